@@ -54,6 +54,11 @@ public record RawEntries(APIVersion version) {
     return value == null ? null : value.value();
   }
 
+  /** What was put, however long ago it has expired; null for a deletion. */
+  public @Nullable RawValue written(byte[] stored) {
+    return RawFormat.of(version).visible(stored, 0);
+  }
+
   /** The stored value, which is visible, as a store of API V2 keeps it. */
   public byte[] valueForV2(byte[] stored, long nowSeconds) {
     RawValue value = RawFormat.of(version).visible(stored, nowSeconds);

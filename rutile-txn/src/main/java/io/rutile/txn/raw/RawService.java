@@ -96,6 +96,15 @@ public final class RawService {
             timestamps));
   }
 
+  /**
+   * A timestamp at or below which this store will write no more versions, at most {@code wanted}.
+   *
+   * @param wanted no later than one that the oracle has given out
+   */
+  public long resolve(long wanted) {
+    return timestamps.resolve(wanted);
+  }
+
   /** The reads, to be run by whoever owns the read pool. */
   public RawReads reads() {
     return reads;
@@ -279,7 +288,7 @@ public final class RawService {
                   RawCASResponse.getDefaultInstance(),
                   error -> RawCASResponse.newBuilder().setRegionError(error).build(),
                   text -> RawCASResponse.newBuilder().setError(text).build());
-          return scheduler.schedule(new CompareAndSwap(request, write, settings, timestamps));
+          return schedule(new CompareAndSwap(request, write, settings, timestamps));
         });
   }
 
@@ -288,7 +297,7 @@ public final class RawService {
       return CompletableFuture.completedFuture(request.success());
     }
     if (atomic || format.versioned()) {
-      return scheduler.schedule(new RawWork.Blind<>(request, settings, timestamps, atomic));
+      return schedule(new RawWork.Blind<>(request, settings, timestamps, atomic));
     }
     if (!format.ttlSupported()) {
       return proposePlain(request);
@@ -297,6 +306,12 @@ public final class RawService {
     return ticket == ExpiryFence.HELD
         ? scheduler.schedule(new RawWork.Blind<>(request, settings, timestamps, true))
         : proposePlain(request).whenComplete((response, failure) -> expiryFence.leave(ticket));
+  }
+
+  private <R extends Message> CompletionStage<R> schedule(RawWork<R> work) {
+    return format.versioned()
+        ? timestamps.track(() -> scheduler.schedule(work))
+        : scheduler.schedule(work);
   }
 
   private <R extends Message> CompletionStage<R> proposePlain(RawWriteRequest<R> request) {

@@ -6,7 +6,7 @@ package io.rutile.txn.raw;
  * @param value the user's bytes
  * @param expireSeconds unix time at which it ceases to exist, 0 for never
  */
-record RawValue(byte[] value, long expireSeconds) {
+public record RawValue(byte[] value, long expireSeconds) {
   /** Seconds left, 0 for no limit. */
   long ttl(long nowSeconds) {
     return expireSeconds == 0 ? 0 : expireSeconds - nowSeconds;

@@ -84,7 +84,9 @@ abstract class RawWork<R extends Message> implements Work<R> {
     if (!snapshot.maxTsSynced()) {
       throw RegionErrors.maxTimestampNotSynced();
     }
-    timestamp = timestamps.next(snapshot).toCompletableFuture();
+    long rangeVersion = context().getRegionEpoch().getVersion();
+    timestamp =
+        timestamps.next(snapshot.regionId(), snapshot.term(), rangeVersion).toCompletableFuture();
     return timestamp;
   }
 

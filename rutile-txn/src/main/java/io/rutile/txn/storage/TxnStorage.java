@@ -268,6 +268,11 @@ public final class TxnStorage implements AutoCloseable {
     return raw;
   }
 
+  /** See {@link RawService#resolve}. */
+  public long resolveRaw(long wanted) {
+    return rawService.resolve(wanted);
+  }
+
   public TxnKv txn() {
     return txn;
   }

@@ -1,0 +1,53 @@
+package io.rutile.txn.raw;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.clock.Clock;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class CausalFenceTest {
+  private final AtomicLong oracle = new AtomicLong();
+  private final CausalFence fence =
+      new CausalFence(
+          new BatchedCausalTimestamps(
+              count -> CompletableFuture.completedFuture(oracle.addAndGet(count)), Clock.system()));
+
+  private long stamp(long term, long rangeVersion) {
+    return fence.next(1, term, rangeVersion).toCompletableFuture().join();
+  }
+
+  @Test
+  void aWriteLiesAboveThoseOfAnEarlierLeader() {
+    stamp(1, 1);
+    long elsewhere = oracle.incrementAndGet();
+    assertThat(stamp(3, 1)).isGreaterThan(elsewhere);
+  }
+
+  @Test
+  void aWriteLiesAboveThoseOfARegionThatWasMergedIn() {
+    stamp(1, 1);
+    long elsewhere = oracle.incrementAndGet();
+    assertThat(stamp(1, 2)).isGreaterThan(elsewhere);
+  }
+
+  @Test
+  void aWriteLiesAboveWhatWasResolved() {
+    stamp(1, 1);
+    long now = oracle.incrementAndGet();
+    assertThat(fence.resolve(now)).isEqualTo(now);
+    assertThat(stamp(1, 1)).isGreaterThan(now);
+  }
+
+  @Test
+  void aWriteUnderWayHoldsTheResolvedTimestampUntilItEnds() {
+    CompletableFuture<Void> write = new CompletableFuture<>();
+    fence.track(() -> write);
+    long stamped = stamp(1, 1);
+    long now = oracle.incrementAndGet();
+    assertThat(fence.resolve(now)).isLessThan(stamped);
+    write.completeExceptionally(new IllegalStateException("refused"));
+    assertThat(fence.resolve(now)).isEqualTo(now);
+  }
+}
