@@ -1,7 +1,6 @@
 package io.rutile.backup.feed;
 
 import io.rutile.backup.storage.Pace;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryQuota;
@@ -29,6 +28,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,11 +55,19 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   /**
    * What feeds work with once the store is there; pools are closed with this.
    *
+   * @param rawResolver lowers a timestamp to one that no raw write can still get; null where raw
+   *     pairs have no versions
    * @param scans reads snapshots
    * @param workers makes rows
    */
   public record Parts(
-      Store store, KvEngine engine, TaskPool scans, TaskPool workers, Clock clock, Timers timers) {}
+      Store store,
+      KvEngine engine,
+      @Nullable LongUnaryOperator rawResolver,
+      TaskPool scans,
+      TaskPool workers,
+      Clock clock,
+      Timers timers) {}
 
   /** A client's connection, and what it is interested in. */
   public final class Client {
@@ -175,7 +183,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       refuse(client, key, FeedErrors.cluster(with.store().clusterId(), cluster));
       return;
     }
-    if (request.getKvApi() == ChangeDataRequest.KvAPI.RawKV) {
+    RowSource maker = rowSource(with, request);
+    if (maker == null) {
       refuse(client, key, FeedErrors.incompatible(RAW_NEEDS));
       return;
     }
@@ -192,7 +201,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       refuse(client, key, FeedErrors.epoch(List.of(region.region())));
       return;
     }
-    Subscription subscription = subscription(with, client, key, region.region(), request);
+    Subscription subscription = subscription(client, key, region.region(), maker);
     client.subscriptions.put(key, subscription);
     byRegion.compute(
         regionId,
@@ -207,14 +216,18 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
   }
 
-  private Subscription subscription(
-      Parts with, Client client, FeedKey key, Region region, ChangeDataRequest request) {
-    RowMaker maker =
-        new RowMaker(
-            new OldValues(with.engine()),
-            request.getStartKey().toByteArray(),
-            request.getEndKey().toByteArray(),
-            request.getFilterLoop());
+  /** Null when this store has no such rows. */
+  private static @Nullable RowSource rowSource(Parts with, ChangeDataRequest request) {
+    byte[] start = request.getStartKey().toByteArray();
+    byte[] end = request.getEndKey().toByteArray();
+    if (request.getKvApi() != ChangeDataRequest.KvAPI.RawKV) {
+      return new RowMaker(new OldValues(with.engine()), start, end, request.getFilterLoop());
+    }
+    LongUnaryOperator resolver = with.rawResolver();
+    return resolver == null ? null : new RawRowMaker(start, end, resolver);
+  }
+
+  private Subscription subscription(Client client, FeedKey key, Region region, RowSource maker) {
     return new Subscription(
         key,
         region,
@@ -257,22 +270,18 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
             .snapshot(RegionContext.of(region.context()), ReadGuard.LEADER)
             .toCompletableFuture()
             .join()) {
-      byte[] start = larger(request.getStartKey().toByteArray(), snapshot.startKey());
-      byte[] end = Bytes.smallerEnd(request.getEndKey().toByteArray(), snapshot.endKey());
+
       ScanRoom room = new ScanRoom(subscription, client.outbox, with.clock());
+      Parcels parcels =
+          new Parcels(rows -> {
+            pace.take(bytes(rows));
+            return subscription.send(rows) && room.await();
+          });
       boolean done;
-      try (OldValues old = new OldValues(with.engine())) {
+      try {
         done =
-            new ChangeScan(
-                    snapshot,
-                    subscription.maker(),
-                    old,
-                    request.getCheckpointTs(),
-                    rows -> {
-                      pace.take(bytes(rows));
-                      return subscription.send(rows) && room.await();
-                    })
-                .run(start, end);
+            subscription.maker().scan(snapshot, request.getCheckpointTs(), parcels::add)
+                && parcels.flush();
       } finally {
         subscription.maker().rest();
       }
@@ -293,10 +302,6 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
   private static long bytes(List<Row> rows) {
     return rows.stream().mapToLong(row -> row.getSerializedSize()).sum();
-  }
-
-  private static byte[] larger(byte[] a, byte[] b) {
-    return Bytes.compare(a, b) >= 0 ? a : b;
   }
 
   /** Soon, together with others: to wake a thread costs more than most changes do. */
@@ -349,7 +354,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   public void onResolved(Region region, long timestamp) {
     Parts with = parts;
     for (Subscription subscription : of(region.getId())) {
-      if (with != null && subscription.isOfEpoch(region) && subscription.onResolved(timestamp)) {
+      if (with != null
+          && subscription.isOfEpoch(region)
+          && subscription.onResolved(subscription.maker().resolved(timestamp))) {
         work(with, subscription);
       }
     }

@@ -20,26 +20,18 @@ import java.util.function.Predicate;
  * Used once, by one thread.
  */
 final class ChangeScan {
-  private static final int BATCH_ROWS = 256;
-  private static final long BATCH_BYTES = 1 << 20;
 
   private final RegionSnapshot snapshot;
   private final RowMaker maker;
   private final OldValues old;
   private final long since;
-  private final Predicate<List<Row>> client;
-  private List<Row> batch = new ArrayList<>();
-  private long batchBytes;
+  private final Predicate<Row> client;
 
   /**
    * @param client takes rows; says whether it wants more
    */
   ChangeScan(
-      RegionSnapshot snapshot,
-      RowMaker maker,
-      OldValues old,
-      long since,
-      Predicate<List<Row>> client) {
+      RegionSnapshot snapshot, RowMaker maker, OldValues old, long since, Predicate<Row> client) {
     this.snapshot = snapshot;
     this.maker = maker;
     this.old = old;
@@ -49,21 +41,7 @@ final class ChangeScan {
 
   /** Returns false when the client wanted no more. */
   boolean run(byte[] start, byte[] end) {
-    return locks(start, end) && versions(start, end) && (batch.isEmpty() || client.test(batch));
-  }
-
-  private boolean add(List<Row> rows) {
-    for (Row row : rows) {
-      batch.add(row);
-      batchBytes += row.getSerializedSize();
-    }
-    if (batch.size() < BATCH_ROWS && batchBytes < BATCH_BYTES) {
-      return true;
-    }
-    List<Row> full = batch;
-    batch = new ArrayList<>();
-    batchBytes = 0;
-    return client.test(full);
+    return locks(start, end) && versions(start, end);
   }
 
   private boolean locks(byte[] start, byte[] end) {
@@ -72,7 +50,7 @@ final class ChangeScan {
       for (boolean valid = locks.seekToFirst(); valid; valid = locks.next()) {
         if (LockCodec.decode(locks.value()) instanceof Lock lock) {
           Row row = maker.prewrite(locks.key(), lock);
-          if (row != null && !add(List.of(row))) {
+          if (row != null && !client.test(row)) {
             return false;
           }
         }
@@ -91,7 +69,7 @@ final class ChangeScan {
           valid = records.next();
           continue;
         }
-        if (!add(versionsOf(KeyCodec.truncateTimestamp(versioned), records))) {
+        if (!versionsOf(KeyCodec.truncateTimestamp(versioned), records).stream().allMatch(client)) {
           return false;
         }
         valid = records.valid();

@@ -9,6 +9,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.region.Modify;
+import io.rutile.region.RegionSnapshot;
 import io.rutile.region.observe.AppliedBatch;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockCodec;
@@ -23,11 +24,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes rows of a feed out of what was written. Left out are locks that change nothing, what the
- * client has no interest in, and records that were only written anew. Owned by one thread at a
+ * Makes rows of a feed out of what transactions wrote. Left out are locks that change nothing, what
+ * the client has no interest in, and records that were only written anew. Owned by one thread at a
  * time.
  */
-final class RowMaker {
+final class RowMaker implements RowSource {
   /** Written by a restore, or by a change of a table's columns that feeds do not carry. */
   private static final long NEVER_SENT = 0x1FF00;
 
@@ -50,8 +51,18 @@ final class RowMaker {
     this.filterLoop = filterLoop;
   }
 
-  /** To be called when some rows are made and others may follow later. */
-  void rest() {
+  @Override
+  public boolean scan(RegionSnapshot snapshot, long since, Predicate<Row> client) {
+    return new ChangeScan(snapshot, this, old, since, client).run(start, end);
+  }
+
+  @Override
+  public long resolved(long committed) {
+    return committed;
+  }
+
+  @Override
+  public void rest() {
     old.close();
   }
 
@@ -61,12 +72,8 @@ final class RowMaker {
         && !(filterLoop && (txnSource & BY_FEEDS) != 0);
   }
 
-  /**
-   * Makes the rows of an applied entry, in the order of its changes.
-   *
-   * @param client takes each at once, since what was before may be long; says whether it wants more
-   */
-  void rows(AppliedBatch batch, Predicate<Row> client) {
+  @Override
+  public void rows(AppliedBatch batch, Predicate<Row> client) {
     KnownBefore before = new KnownBefore(batch.before());
     Map<ByteString, byte[]> values = new HashMap<>();
     for (Modify modify : batch.modifies()) {

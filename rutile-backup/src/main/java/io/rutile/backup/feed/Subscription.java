@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Subscription {
   private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
-  private static final int ROWS_AT_A_TIME = 256;
+
   private static final int ITEMS_AT_A_TIME = 256;
   private static final long BYTES_AT_A_TIME = 1 << 20;
   private static final long ENTRY_BYTES = 64;
@@ -52,7 +52,7 @@ final class Subscription {
   private final Region region;
   private final Outbox outbox;
   private final MemoryQuota quota;
-  private final RowMaker maker;
+  private final RowSource maker;
   private final Consumer<Subscription> onStop;
   private final Deque<Item> items = new ArrayDeque<>();
   private Phase phase = Phase.SCANNING;
@@ -69,7 +69,7 @@ final class Subscription {
       Region region,
       Outbox outbox,
       MemoryQuota quota,
-      RowMaker maker,
+      RowSource maker,
       Consumer<Subscription> onStop) {
     this.key = key;
     this.region = region;
@@ -95,7 +95,7 @@ final class Subscription {
     return phase == Phase.ENDED;
   }
 
-  RowMaker maker() {
+  RowSource maker() {
     return maker;
   }
 
@@ -200,53 +200,36 @@ final class Subscription {
   }
 
   private void pass(List<Item> some) {
-    Parcel parcel = new Parcel();
+    Parcels parcels = new Parcels(this::offer);
     for (Item item : some) {
       switch (item) {
-        case Item.Applied applied -> maker.rows(applied.batch(), parcel::add);
-        case Item.Initialized _ -> {
-          boolean unused = parcel.add(Row.newBuilder().setType(LogType.INITIALIZED).build());
-        }
+        case Item.Applied applied -> maker.rows(applied.batch(), parcels::add);
+        case Item.Initialized _ ->
+            parcels.add(Row.newBuilder().setType(LogType.INITIALIZED).build());
         case Item.Resolved reached -> {
-          if (parcel.send()) {
+          if (parcels.flush()) {
             sendResolved(reached.timestamp());
           }
         }
       }
     }
-    boolean unused = parcel.send();
+    parcels.flush();
   }
 
   /**
-   * Gathers rows for an event, which has some size at most: what was before may be longer than the
-   * changes that the quota has admitted. A client that has no room for them loses the region.
+   * Sends rows of changes; false when the subscription has ended. What was before may be longer
+   * than the changes that the quota has admitted: a client that has no room for them loses the
+   * region.
    */
-  private final class Parcel {
-    private List<Row> rows = new ArrayList<>();
-    private long bytes;
-
-    /** Returns false when nothing more is wanted. */
-    boolean add(Row row) {
-      rows.add(row);
-      bytes += row.getSerializedSize();
-      return (bytes < BYTES_AT_A_TIME && rows.size() < ROWS_AT_A_TIME) || send();
-    }
-
-    boolean send() {
-      if (rows.isEmpty()) {
-        return !hasEnded();
+  private boolean offer(List<Row> rows) {
+    Event event = event(rows);
+    synchronized (this) {
+      if (phase == Phase.ENDED || outbox.offer(event)) {
+        return phase != Phase.ENDED;
       }
-      Event event = event().setEntries(Entries.newBuilder().addAllEntries(rows)).build();
-      rows = new ArrayList<>();
-      bytes = 0;
-      synchronized (Subscription.this) {
-        if (phase == Phase.ENDED || outbox.offer(event)) {
-          return phase != Phase.ENDED;
-        }
-      }
-      end(FeedErrors.congested(key.regionId()));
-      return false;
     }
+    end(FeedErrors.congested(key.regionId()));
+    return false;
   }
 
   private synchronized void sendResolved(long timestamp) {
@@ -257,15 +240,18 @@ final class Subscription {
 
   /** Sends rows of the scan, which waits for its client; false when the subscription has ended. */
   synchronized boolean send(List<Row> rows) {
-    for (int from = 0; from < rows.size() && phase != Phase.ENDED; from += ROWS_AT_A_TIME) {
-      List<Row> some = rows.subList(from, Math.min(from + ROWS_AT_A_TIME, rows.size()));
-      outbox.add(event().setEntries(Entries.newBuilder().addAllEntries(some)).build());
+    if (phase != Phase.ENDED) {
+      outbox.add(event(rows));
     }
     return phase != Phase.ENDED;
   }
 
-  private Event.Builder event() {
-    return Event.newBuilder().setRegionId(key.regionId()).setRequestId(key.requestId());
+  private Event event(List<Row> rows) {
+    return Event.newBuilder()
+        .setRegionId(key.regionId())
+        .setRequestId(key.requestId())
+        .setEntries(Entries.newBuilder().addAllEntries(rows))
+        .build();
   }
 
   /** Ends it without a word: its reason is to follow by {@link #tell}. False when it had ended. */

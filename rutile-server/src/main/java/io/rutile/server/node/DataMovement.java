@@ -10,6 +10,7 @@ import io.rutile.base.clock.Timers;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.client.pd.PdClient;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.TikvConfig;
@@ -106,6 +107,7 @@ final class DataMovement implements AutoCloseable {
         new ChangeFeeds.Parts(
             with.store(),
             with.engine(),
+            config.storage().api() == APIVersion.V2 ? with.storage()::resolveRaw : null,
             pools.create("cdc-scan", scans, ChangeFeeds.waitingPerThread(scans)),
             pools.create("cdc", FEED_THREADS, FEEDS_WAITING_MAX),
             with.clock(),

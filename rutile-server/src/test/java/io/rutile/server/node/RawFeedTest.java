@@ -1,0 +1,160 @@
+package io.rutile.server.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.client.kv.KeyMode;
+import io.rutile.client.kv.RawClient;
+import io.rutile.client.kv.Transaction;
+import io.rutile.client.kv.TxnClient;
+import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.pd.GrpcPdClient;
+import io.rutile.client.pd.PdClient;
+import io.rutile.proto.cdcpb.ChangeDataRequest;
+import io.rutile.proto.cdcpb.Event.LogType;
+import io.rutile.proto.cdcpb.Event.Row;
+import io.rutile.proto.metapb.Region;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Change feeds of raw pairs in API V2. */
+class RawFeedTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final int KEYSPACE_BYTES = 4;
+
+  @TempDir static Path directory;
+
+  private static StoreGroup stores;
+  private static ChannelPool channels;
+  private static PdClient pd;
+
+  @BeforeAll
+  static void start() throws Exception {
+    stores =
+        new StoreGroup(
+            directory,
+            1,
+            Map.of(
+                "storage.api-version",
+                "2",
+                "storage.enable-ttl",
+                "true",
+                "cdc.min-ts-interval",
+                "20ms"));
+    channels = new ChannelPool(ChannelOptions.DEFAULT);
+    pd = GrpcPdClient.connect(channels, List.of(stores.pd.endpoint()), Clock.system(), PATIENCE);
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    pd.close();
+    channels.close();
+    stores.close();
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static RawClient client(int keyspace) {
+    return new RawClient(channels, pd, KeyMode.rawV2(keyspace), Clock.system());
+  }
+
+  /** Follows all keys from a keyspace on. */
+  private static FeedReader follow(int keyspace, long since) {
+    Region region = stores.regionOf(Bytes.EMPTY).getRegion();
+    FeedReader reader = new FeedReader(stores.channel(stores.leaderStore(Bytes.EMPTY)));
+    reader.request(
+        ChangeDataRequest.newBuilder()
+            .setRequestId(1)
+            .setRegionId(region.getId())
+            .setRegionEpoch(region.getRegionEpoch())
+            .setStartKey(ByteString.copyFrom(KeyCodec.encode(KeyMode.rawV2(keyspace).prefix())))
+            .setCheckpointTs(since)
+            .setKvApi(ChangeDataRequest.KvAPI.RawKV)
+            .build());
+    return reader;
+  }
+
+  private static List<Row> rowsUntilNow(FeedReader reader) {
+    long region = stores.regionOf(Bytes.EMPTY).getRegion().getId();
+    long now = stores.pd.timestamp();
+    await().atMost(PATIENCE).until(() -> reader.resolvedTs(new FeedReader.Key(1, region)) >= now);
+    return reader.rows(1, region).stream()
+        .filter(row -> row.getType() != LogType.INITIALIZED)
+        .toList();
+  }
+
+  private static String key(Row row) {
+    return row.getKey().substring(KEYSPACE_BYTES).toStringUtf8();
+  }
+
+  @Test
+  void versionsSinceTheCheckpointAndWhatComes() {
+    RawClient raw = client(9);
+    raw.put(bytes("a"), bytes("known"));
+    long since;
+    try (FeedReader reader = follow(9, 0)) {
+      since = rowsUntilNow(reader).getLast().getCommitTs();
+    }
+    raw.put(bytes("a"), bytes("scanned"), 1000, false);
+    writeBeside();
+    try (FeedReader reader = follow(9, since)) {
+      assertThat(rowsUntilNow(reader)).hasSize(1);
+      writeBeside();
+      raw.compareAndSwap(bytes("b"), Optional.empty(), bytes("swapped"));
+      raw.delete(bytes("a"), false);
+      assertThat(rowsUntilNow(reader))
+          .allMatch(
+              row -> row.getType() == LogType.COMMITTED && row.getStartTs() == row.getCommitTs())
+          .extracting(
+              RawFeedTest::key,
+              Row::getOpType,
+              row -> row.getValue().toStringUtf8(),
+              row -> row.getExpireTsUnixSecs() > 0)
+          .containsExactly(
+              tuple("a", Row.OpType.PUT, "scanned", true),
+              tuple("b", Row.OpType.PUT, "swapped", false),
+              tuple("a", Row.OpType.DELETE, "", false));
+    }
+  }
+
+  /** A pair before the range, and a transaction's long value, which lies in the same family. */
+  private static void writeBeside() {
+    client(1).put(bytes("other"), bytes("v"));
+    Transaction transaction =
+        new TxnClient(channels, pd, KeyMode.txnV2(9), Clock.system()).begin(TxnOptions.DEFAULT);
+    transaction.put(bytes("long"), new byte[1000]);
+    transaction.commit();
+  }
+
+  /** The reader fails at a row at or below a timestamp that was resolved. */
+  @Test
+  void everyWriteComesOnceAndBeforeItsTimestampIsResolved() {
+    RawClient raw = client(5);
+    List<String> keys = IntStream.range(0, 600).mapToObj(i -> "k" + i).toList();
+    try (FeedReader reader = follow(5, 0)) {
+      keys.parallelStream().forEach(key -> raw.put(bytes(key), bytes("v")));
+      assertThat(rowsUntilNow(reader))
+          .extracting(RawFeedTest::key)
+          .filteredOn(key -> key.startsWith("k"))
+          .containsExactlyInAnyOrderElementsOf(keys);
+    }
+  }
+}
