@@ -23,8 +23,7 @@ import org.slf4j.LoggerFactory;
  * turn in {@link #FAIRNESS_TURNS} looks at the low queue first, so that it cannot starve.
  *
  * <p>Admission is bounded by the number of tasks that wait; what was admitted may resume without
- * limit. The semaphore counts tasks in the queues; a worker owns one permit for the task it takes,
- * so it never finds all queues empty while it runs.
+ * limit. The semaphore counts tasks in the queues; a worker owns one permit for the task it takes.
  *
  * <p>Threads: any may offer. {@link #close} waits for the workers to finish what they have, up to
  * {@link #CLOSE_NANOS_MAX} in all, and runs what is left in the queues.
@@ -44,6 +43,7 @@ public final class WorkerPool implements TaskPool {
 
   private final Map<Priority, Queue<Runnable>> queues = new EnumMap<>(Priority.class);
   private final Semaphore available = new Semaphore(0);
+  private final Semaphore dismissals = new Semaphore(0);
   private final AtomicInteger queued = new AtomicInteger();
   private final LongAdder handled = new LongAdder();
   private final Clock clock;
@@ -116,7 +116,9 @@ public final class WorkerPool implements TaskPool {
         workers.add(worker);
         worker.start();
       }
-      available.release(Math.max(0, threads - wanted));
+      int spare = Math.max(0, threads - wanted);
+      dismissals.release(spare);
+      available.release(spare);
       threads = wanted;
     }
   }
@@ -199,7 +201,7 @@ public final class WorkerPool implements TaskPool {
     int turn = 0;
     while (true) {
       available.acquireUninterruptibly();
-      Runnable task = take(++turn % FAIRNESS_TURNS == 0);
+      Runnable task = next(++turn % FAIRNESS_TURNS == 0);
       if (task == null) {
         return;
       }
@@ -212,6 +214,18 @@ public final class WorkerPool implements TaskPool {
         times.ran(spent);
       }
     }
+  }
+
+  /**
+   * The task of a permit; null when the worker is to end. The queues are looked at one by one, so
+   * another worker may take the task ahead while a new one comes behind: then this one looks again.
+   */
+  private @Nullable Runnable next(boolean lowFirst) {
+    Runnable task = take(lowFirst);
+    while (task == null && !closed && !dismissals.tryAcquire()) {
+      task = take(lowFirst);
+    }
+    return task;
   }
 
   private @Nullable Runnable take(boolean lowFirst) {

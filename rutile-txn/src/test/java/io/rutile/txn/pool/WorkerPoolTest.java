@@ -12,6 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class WorkerPoolTest {
@@ -153,6 +154,32 @@ class WorkerPoolTest {
       latch.await();
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
+    }
+  }
+
+  /** Workers that look at the queues in different orders take each other's tasks. */
+  @Test
+  void noWorkerEndsWhileTasksOfAllPrioritiesComeAndGo() {
+    List<Thread> workers = new CopyOnWriteArrayList<>();
+    ThreadFactory factory =
+        task -> {
+          workers.add(WorkerPool.threads("test").newThread(task));
+          return workers.getLast();
+        };
+    AtomicInteger left = new AtomicInteger(3_000_000);
+    try (WorkerPool pool = new WorkerPool(factory, 4, 100, Clock.system())) {
+      for (int i = 0; i < 3; i++) {
+        relay(pool, left);
+      }
+      await().atMost(2, TimeUnit.MINUTES).until(() -> left.get() <= 0);
+      assertThat(workers).allMatch(Thread::isAlive);
+    }
+  }
+
+  private static void relay(WorkerPool pool, AtomicInteger left) {
+    int number = left.decrementAndGet();
+    if (number > 0) {
+      pool.resume(number % 2 == 0 ? Priority.HIGH : Priority.LOW, () -> relay(pool, left));
     }
   }
 }
