@@ -155,15 +155,22 @@ public final class RegionReporter {
 
   /**
    * Tells of a region that came out of a split before it has a leader, which will be the peer here:
-   * else nobody could find its keys until then. Its own reports follow.
+   * else nobody could find its keys until then. Its own reports follow. Peers that are behind here
+   * have nothing of the part either, and must not be promoted.
    */
   public void reportPart(Region part, long storeId) {
+    List<Peer> pending =
+        part.getPeersList().stream()
+            .filter(peer ->
+                reportedPending.stream().anyMatch(old -> old.getStoreId() == peer.getStoreId()))
+            .toList();
     for (Peer peer : part.getPeersList()) {
       if (peer.getStoreId() == storeId) {
         pd.regionHeartbeat(
             RegionHeartbeatRequest.newBuilder()
                 .setRegion(part)
                 .setLeader(peer)
+                .addAllPendingPeers(pending)
                 .setApproximateSize(measured ? approximateBytes() : 0)
                 .setApproximateKvSize(measured ? approximateBytes() : 0)
                 .setApproximateKeys(measured ? approximateKeys() : 0)

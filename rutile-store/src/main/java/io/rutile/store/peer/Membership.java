@@ -200,6 +200,9 @@ final class Membership {
           links.sendTombstone(member);
         }
       }
+      // Only a heartbeat makes a store create a new peer.
+      replica.node().ping();
+      replica.markDirty();
     }
     reports.report();
     if (changed.image().peer(replica.peerId()) == null) {

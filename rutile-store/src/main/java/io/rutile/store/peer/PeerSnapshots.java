@@ -128,6 +128,10 @@ final class PeerSnapshots {
     }
     built = snapshot;
     builtNanos = replica.host().turnNanos();
+    if (snapshot != null && replica.node().isLeader()) {
+      replica.node().ping(); // at the answer the node asks for the snapshot again
+      replica.markDirty();
+    }
   }
 
   /** Lets go of a snapshot that nobody came for, since its receiver or the leadership is gone. */

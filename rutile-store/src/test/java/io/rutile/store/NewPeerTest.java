@@ -1,0 +1,71 @@
+package io.rutile.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A learner from its addition until it has the region's data. */
+class NewPeerTest {
+  @TempDir Path directory;
+
+  private static RegionHeartbeatRequest where(SimCluster cluster) {
+    return ReplicationTest.where(cluster, "a");
+  }
+
+  private static int leader(SimCluster cluster) {
+    return cluster.indexOf(where(cluster).getLeader().getStoreId());
+  }
+
+  private static void addLearner(SimCluster cluster) {
+    Peer learner =
+        Peer.newBuilder()
+            .setId(cluster.pd().allocId())
+            .setStoreId(cluster.storeId(1 - leader(cluster)))
+            .setRole(PeerRole.Learner)
+            .build();
+    ReplicationTest.change(
+        cluster, where(cluster).getRegion().getId(), ConfChangeType.AddLearnerNode, learner);
+    assertThat(cluster.runUntil(() -> where(cluster).getPendingPeersCount() == 1, SimClient.SECOND))
+        .isTrue();
+  }
+
+  @Test
+  void itGetsItsSnapshotWithoutWaitingForATick() {
+    try (SimCluster cluster = new SimCluster(5, 2, RaftstoreConfig.defaults(), directory)) {
+      new SimClient(cluster).put("a", "1");
+      addLearner(cluster);
+      assertThat(
+              cluster.runUntil(
+                  () -> where(cluster).getPendingPeersCount() == 0, SimClient.SECOND / 2))
+          .isTrue();
+    }
+  }
+
+  /** Else the placement driver promotes it, and the part has no majority. */
+  @Test
+  void itIsPendingInTheFirstReportOfAPartThatIsSplitOff() {
+    try (SimCluster cluster = new SimCluster(5, 2, RaftstoreConfig.defaults(), directory)) {
+      new SimClient(cluster).put("a", "1");
+      cluster.pause(1 - leader(cluster));
+      addLearner(cluster);
+      var whole = where(cluster).getRegion();
+      cluster
+          .store(leader(cluster))
+          .splitRegion(whole.getId(), whole.getRegionEpoch(), List.of(SimClient.bytes("m")));
+      assertThat(
+              cluster.runUntil(
+                  () -> where(cluster).getRegion().getId() != whole.getId(), SimClient.SECOND))
+          .isTrue();
+      assertThat(where(cluster).getPendingPeersCount()).isEqualTo(1);
+    }
+  }
+}
