@@ -69,6 +69,7 @@ import io.rutile.pd.takeover.Inheritance;
 import io.rutile.pd.takeover.TakeOver;
 import io.rutile.pd.tso.TsoMetrics;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.diagnostics.DiagnosticsService;
@@ -335,6 +336,7 @@ public final class PdServer implements AutoCloseable {
         .routes(routes(members))
         .interceptor(new MemberForwarding(store, memberId, channels))
         .service(new PdService(gate, members))
+        .onEventLoop(PDGrpc.getTsoMethod())
         .service(new KeyspaceService(gate))
         .interceptor(new LeaderCalls(etcd, channels))
         .service(new MetaStorageService(gate))

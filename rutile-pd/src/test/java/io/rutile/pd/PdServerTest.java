@@ -55,6 +55,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -279,6 +280,22 @@ class PdServerTest {
       number++;
     }
     assertThat(number).isEqualTo(1001);
+  }
+
+  /** Each request takes a millisecond of the window, so these use it up several times. */
+  @Test
+  void timestampRequestsThatWaitForTheWindowKeepTheirOrder() throws Exception {
+    var responses = new LinkedBlockingQueue<TsoResponse>();
+    CountDownLatch done = new CountDownLatch(1);
+    StreamObserver<TsoRequest> requests = PDGrpc.newStub(channel()).tso(collector(responses, done));
+    List<Integer> counts = IntStream.range(200_000, 212_000).boxed().toList();
+    counts.forEach(count ->
+        requests.onNext(TsoRequest.newBuilder().setHeader(header()).setCount(count).build()));
+    requests.onCompleted();
+
+    assertThat(done.await(2, TimeUnit.MINUTES)).isTrue();
+    assertThat(responses.stream().map(TsoResponse::getCount).toList()).isEqualTo(counts);
+    assertThat(responses.stream().map(PdServerTest::compose).toList()).isSorted();
   }
 
   private static <T> StreamObserver<T> collector(LinkedBlockingQueue<T> into, CountDownLatch done) {

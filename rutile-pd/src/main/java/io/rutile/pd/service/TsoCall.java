@@ -1,16 +1,22 @@
 package io.rutile.pd.service;
 
 import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.proto.pdpb.Timestamp;
 import io.rutile.proto.pdpb.TsoRequest;
 import io.rutile.proto.pdpb.TsoResponse;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * One timestamp stream: one response for each request, in order; when the client has said all, the
- * stream ends with OK after the last response. gRPC calls the methods one at a time.
+ * stream ends with OK after the last response.
+ *
+ * <p>It runs on the event loop, since a change of thread costs many times what a timestamp does.
+ * Only a request that finds the window used up waits on a thread of its own; the stream is not read
+ * meanwhile.
  */
 final class TsoCall implements StreamObserver<TsoRequest> {
   /** Times to ask again when the window is used up. */
@@ -22,25 +28,39 @@ final class TsoCall implements StreamObserver<TsoRequest> {
   private static final int TIMED = 16;
 
   private final Gate gate;
-  private final StreamObserver<TsoResponse> out;
-  private boolean ended;
+  private final ServerCallStreamObserver<TsoResponse> out;
+  private volatile boolean ended;
+
+  /** The last request that had to wait. */
+  private CompletableFuture<?> waiting = CompletableFuture.completedFuture(null);
+
   private int requests;
 
   TsoCall(Gate gate, StreamObserver<TsoResponse> out) {
     this.gate = gate;
-    this.out = out;
+    this.out = (ServerCallStreamObserver<TsoResponse>) out;
+    this.out.disableAutoRequest();
+    this.out.request(1);
   }
 
   @Override
   public void onNext(TsoRequest request) {
-    if (ended) {
-      return;
+    if (!ended && !answer(request, false)) {
+      waiting = CompletableFuture.runAsync(() -> answer(request, true), Thread::startVirtualThread);
     }
+  }
+
+  /** Returns false when it would have to wait, and may not. */
+  private boolean answer(TsoRequest request, boolean mayWait) {
     boolean timed = (requests++ & TIMED - 1) == 0;
     long began = timed ? gate.tsoMetrics().nanos() : 0;
     try {
       TimestampOracle oracle = gate.oracle(request.getHeader());
-      long last = allocate(oracle, Integer.toUnsignedLong(request.getCount()));
+      long count = Integer.toUnsignedLong(request.getCount());
+      long last = mayWait ? allocate(oracle, count) : oracle.allocate(count);
+      if (last == TimestampOracle.RETRY) {
+        return false;
+      }
       out.onNext(
           TsoResponse.newBuilder()
               .setHeader(gate.header())
@@ -50,10 +70,12 @@ final class TsoCall implements StreamObserver<TsoRequest> {
       if (timed) {
         gate.tsoMetrics().handled(began, TIMED);
       }
+      out.request(1);
     } catch (RuntimeException e) {
       ended = true;
       out.onError(Gate.status(e));
     }
+    return true;
   }
 
   static Timestamp timestamp(long composed) {
@@ -84,6 +106,10 @@ final class TsoCall implements StreamObserver<TsoRequest> {
 
   @Override
   public void onCompleted() {
+    waiting.thenRun(this::complete);
+  }
+
+  private void complete() {
     if (!ended) {
       ended = true;
       out.onCompleted();

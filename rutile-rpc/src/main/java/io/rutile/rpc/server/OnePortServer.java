@@ -1,7 +1,10 @@
 package io.rutile.rpc.server;
 
 import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServerCall;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -19,7 +22,9 @@ import io.rutile.rpc.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -146,6 +151,7 @@ public final class OnePortServer implements AutoCloseable {
     private final ExecutorService virtualThreads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("rpc-", 0).factory());
     private Executor executor = virtualThreads;
+    private final Set<String> onEventLoop = new HashSet<>();
     private boolean serving = true;
 
     private Builder() {}
@@ -216,6 +222,18 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
+    /** The same for one method. */
+    public Builder onEventLoop(MethodDescriptor<?, ?> method) {
+      onEventLoop.add(method.getFullMethodName());
+      return this;
+    }
+
+    private <Q, R> @Nullable Executor executorOf(ServerCall<Q, R> call, Metadata headers) {
+      return onEventLoop.contains(call.getMethodDescriptor().getFullMethodName())
+          ? Runnable::run
+          : null;
+    }
+
     /** The server listens early, but serves only when {@link #setServing} says so. */
     public Builder notServingYet() {
       this.serving = false;
@@ -242,6 +260,9 @@ public final class OnePortServer implements AutoCloseable {
               .fallbackHandlerRegistry(late)
               .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));
       limits(builder, limit);
+      if (!onEventLoop.isEmpty()) {
+        builder.callExecutor(this::executorOf);
+      }
       EventLoops shared = loops;
       if (shared != null) {
         builder
