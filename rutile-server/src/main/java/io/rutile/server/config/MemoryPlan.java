@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param directBytes buffers of connections, outside of the heap
  * @param memtableBytes writes that are not in files yet
  * @param blockCacheBytes blocks of data files
- * @param runtimeBytes Java itself: threads, compiled code, the collector's notes
+ * @param runtimeBytes Java itself: threads, compiled code, the collector's notes; and hot rows
  */
 public record MemoryPlan(
     long memoryBytes,
@@ -34,6 +34,8 @@ public record MemoryPlan(
   private static final int HEAP_PART_OF_SHARE = 3;
   private static final long RUNTIME_BYTES = 192L << 20;
   private static final int RUNTIME_PART_OF_HEAP = 16;
+  private static final int HOT_ROWS_PART_OF_HEAP = 16;
+  private static final long HOT_ROW_BYTES_MAX = 1L << 30;
 
   /**
    * What the engine may hold in memtables.
@@ -54,7 +56,10 @@ public record MemoryPlan(
         Math.min(
             memtables.fullBytes,
             limit == null ? rest / BUFFERS_PART_OF_REST : limit == 0 ? Long.MAX_VALUE : limit);
-    long runtime = RUNTIME_BYTES + machine.heapBytes() / RUNTIME_PART_OF_HEAP;
+    long runtime =
+        RUNTIME_BYTES
+            + machine.heapBytes() / RUNTIME_PART_OF_HEAP
+            + hotRowBytes(machine.heapBytes());
     long left = rest - direct - written - runtime - rest / SYSTEM_PART_OF_REST;
     long cache =
         blockCacheBytes != null
@@ -72,6 +77,11 @@ public record MemoryPlan(
   public static long directBytes(Machine machine) {
     long rest = machine.memoryBytes() - machine.heapBytes();
     return Math.min(machine.heapBytes(), Math.max(DIRECT_BYTES_MIN, rest / BUFFERS_PART_OF_REST));
+  }
+
+  /** What hot rows may take beside such a heap. */
+  public static long hotRowBytes(long heapBytes) {
+    return Math.min(heapBytes / HOT_ROWS_PART_OF_HEAP, HOT_ROW_BYTES_MAX);
   }
 
   /** The heap of each of several servers that share that machine evenly, with small caches. */

@@ -164,8 +164,7 @@ public record TikvConfig(
    * @param open items that nobody has set
    */
   private Map<String, String> derived(Machine whole, Set<String> open) {
-    Machine machine =
-        memoryUsageLimit == null ? whole : whole.withMemoryAtMost(memoryUsageLimit.bytes());
+    Machine machine = limited(whole);
     int cores = machine.cores();
     Map<String, String> items = new HashMap<>();
     items.put(MEMORY, String.valueOf(machine.memoryBytes()));
@@ -189,7 +188,11 @@ public record TikvConfig(
 
   /** Where the memory of that machine goes. */
   public MemoryPlan memory(Machine machine) {
-    return memory(machine, Set.of());
+    return memory(limited(machine), Set.of());
+  }
+
+  private Machine limited(Machine whole) {
+    return memoryUsageLimit == null ? whole : whole.withMemoryAtMost(memoryUsageLimit.bytes());
   }
 
   private MemoryPlan memory(Machine machine, Set<String> open) {

@@ -12,7 +12,7 @@ class MemoryPlanTest {
 
   /** Whether that is a machine or the limit of a control group makes no difference. */
   @ParameterizedTest
-  @CsvSource({"1, 23", "2, 32", "4, 37", "8, 39", "16, 41", "64, 44"})
+  @CsvSource({"1, 21", "2, 31", "4, 35", "8, 38", "16, 39", "64, 44"})
   void allPartsStayBelowTheMemory(long gib, int cachePercent) {
     TikvConfig config = TikvConfig.load(null, Map.of(), machine(gib * GIB));
     MemoryPlan plan = config.memory(machine(gib * GIB));
@@ -53,7 +53,7 @@ class MemoryPlanTest {
     assertThat(plan(Map.of(), machine(2 * GIB)))
         .hasToString(
             "up to 1920 of 2048 MiB of memory: heap 512, connections 256, memtables 256, block"
-                + " cache 672, Java 224");
+                + " cache 640, Java 256");
   }
 
   private static MemoryPlan plan(Map<String, String> items, Machine machine) {
@@ -67,5 +67,12 @@ class MemoryPlanTest {
   /** With the heap that the launcher gives. */
   private static Machine machine(long memory) {
     return new Machine(2, memory, memory / 4);
+  }
+
+  @Test
+  void aHeapThatIsTooLargeForTheLimitDoesNotFit() {
+    Machine machine = machine(32 * GIB);
+    TikvConfig config = TikvConfig.load(null, Map.of("memory-usage-limit", "4GB"), machine);
+    assertThat(config.memory(machine).fits()).isFalse();
   }
 }

@@ -6,7 +6,7 @@ import io.rutile.store.region.DataKeys;
 import java.util.Arrays;
 
 /**
- * A write batch that knows the marks of the rows it touches. What was rolled back stays marked,
+ * A write batch that knows the hashes of the rows it touches. What was rolled back stays marked,
  * which does no harm. Owned by one thread until it is written.
  */
 final class MarkedBatch implements WriteBatch {
@@ -19,7 +19,7 @@ final class MarkedBatch implements WriteBatch {
   private static final int INITIAL_KEYS = 64;
 
   private final WriteBatch batch;
-  private int[] touched = new int[INITIAL_KEYS];
+  private long[] touched = new long[INITIAL_KEYS];
   private int count;
   private boolean touchesAll;
 
@@ -31,12 +31,12 @@ final class MarkedBatch implements WriteBatch {
     return batch;
   }
 
-  void begin(WriteMarks marks) {
+  void begin(RowCache rows) {
     for (int i = 0; i < count; i++) {
-      marks.begin(touched[i]);
+      rows.beginWrite(touched[i]);
     }
     if (touchesAll) {
-      marks.beginAll();
+      rows.marks().beginAll();
     }
   }
 
@@ -63,7 +63,7 @@ final class MarkedBatch implements WriteBatch {
     }
     // All versions of a key are one row.
     int end = cf == Cf.WRITE ? Math.max(1, key.length - TIMESTAMP_BYTES) : key.length;
-    touched[count++] = WriteMarks.indexOf(RowHash.of(key, 1, end));
+    touched[count++] = RowHash.of(key, 1, end);
   }
 
   @Override

@@ -20,7 +20,7 @@ public final class MarkedSnapshot extends ForwardingReader implements EngineSnap
 
   /**
    * This snapshot holds {@code row} under that key, without the data prefix; it is kept for other
-   * readers if it is still current and looks worth it. Key and row must not change any more.
+   * readers if it is still current and looks worth it.
    */
   public void keep(Cf cf, byte[] key, HotRow row) {
     rows.offer(time, cf, key, row);

@@ -2,67 +2,55 @@ package io.rutile.store.rowcache;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.region.HotRow;
-import io.rutile.store.rowcache.RowTable.Entry;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hot rows by family and key, without the data prefix, in the heap.
+ * Hot rows by family and key, without the data prefix.
  *
  * <p>What for: a point get from RocksDB costs one to four microseconds even when every block is
  * cached, for the way through skip list, index, filter and block; a row found here costs a tenth of
- * that, and no other thread. What it costs: each key that is written marks its row, twice an atomic
- * operation; nothing is looked up or removed on writes.
+ * that, and no other thread. What it costs: each key that is written marks its row and drops it.
  *
  * <p>A row is taken in when it is offered for the second time, as far as a small memory of hashes
- * tells, so that keys read once leave the table alone. Memory is bounded by the number of places,
- * the size of a row, and the sum of all. The table begins small and doubles when rows have to go
- * that were still good.
+ * tells, so that keys read once take no room.
  *
- * <p>What is found is the row as it is now, because an entry carries the marks under which it was
- * read.
+ * <p>What is found is the row as it is now: a write drops it before the engine has the new one, and
+ * its mark keeps out what readers have seen before it ended. Any thread.
  */
 public final class RowCache {
   /** Rows that are longer are not kept: for them copying dominates, not finding. */
   private static final int ROW_BYTES_MAX = 4 << 10;
 
-  /** What a row is expected to take, which decides the number of places. */
-  private static final int ROW_BYTES_EXPECTED = 256;
+  /** What a row is expected to take, which decides how many offers are remembered. */
+  private static final int ROW_BYTES_EXPECTED = 128;
 
-  private static final int ROWS_MAX = 1 << 24;
-  private static final int SETS_MIN = 128;
-  private static final int SETS_AT_FIRST = 4096;
-  private static final int SWEEP_SETS = 8;
+  private static final int OFFERS_MAX = 1 << 24;
+  private static final int SHARD_BYTES_MIN = 1 << 20;
+  private static final int SHARDS_MAX = 64;
 
   private final WriteMarks marks = new WriteMarks();
-  private final long capacityBytes;
-  private final int setsMax;
-  private final AtomicBoolean growing = new AtomicBoolean();
+  private final RowShard[] shards;
 
   /** Of each row that was offered lately a byte of its hash, in a place that the rest says. */
   private final byte[] offeredOnce;
 
-  /** Good rows that had to go from the table as it is. */
-  private final AtomicInteger displaced = new AtomicInteger();
-
-  private volatile RowTable table;
-
   /**
-   * @param capacityBytes heap for rows; what the table itself takes, up to a tenth of that, comes
-   *     on top
+   * @param capacityBytes memory for rows, outside of the heap; the tables that find them, 12 to 25
+   *     bytes a row, come on top
    */
   public RowCache(long capacityBytes) {
-    this.capacityBytes = capacityBytes;
-    long rows = Math.min(capacityBytes / ROW_BYTES_EXPECTED, ROWS_MAX);
-    this.setsMax = Math.max(SETS_MIN, Integer.highestOneBit(2 * (int) rows / RowTable.WAYS | 1));
-    this.offeredOnce = new byte[setsMax * RowTable.WAYS];
-    this.table = new RowTable(Math.min(setsMax, SETS_AT_FIRST));
+    int count = Integer.highestOneBit(Math.clamp(capacityBytes / SHARD_BYTES_MIN, 1, SHARDS_MAX));
+    this.shards = new RowShard[count];
+    Arrays.setAll(shards, i -> new RowShard(marks, capacityBytes / count));
+    this.offeredOnce =
+        new byte
+            [Integer.highestOneBit(Math.clamp(capacityBytes / ROW_BYTES_EXPECTED, 1, OFFERS_MAX))];
   }
 
-  /** Heap that kept rows take, in bytes, as far as it is known. */
+  /** Memory that kept rows take, in bytes. */
   public long sizeBytes() {
-    return table.bytes();
+    return Arrays.stream(shards).mapToLong(RowShard::bytes).sum();
   }
 
   WriteMarks marks() {
@@ -72,19 +60,7 @@ public final class RowCache {
   /** The row as it is now, or null when it is not at hand. */
   public @Nullable HotRow find(Cf cf, byte[] key) {
     long hash = RowHash.of(key, 0, key.length);
-    Entry entry = table.find(hash, cf, key);
-    if (entry == null || !isCurrent(hash, entry)) {
-      return null;
-    }
-    if (!entry.used) {
-      entry.used = true;
-    }
-    return entry;
-  }
-
-  private boolean isCurrent(long hash, Entry entry) {
-    return marks.mark(WriteMarks.indexOf(hash)) == entry.mark
-        && marks.markOfAll() == entry.markOfAll;
+    return shardOf(hash).find(hash, cf, key);
   }
 
   /**
@@ -94,25 +70,19 @@ public final class RowCache {
    */
   void offer(long time, Cf cf, byte[] key, HotRow row) {
     long hash = RowHash.of(key, 0, key.length);
-    long mark = marks.mark(WriteMarks.indexOf(hash));
-    long markOfAll = marks.markOfAll();
-    RowTable into = table;
-    if (!WriteMarks.isCurrent(mark, time)
-        || !WriteMarks.isCurrent(markOfAll, time)
-        || key.length + row.value().length > ROW_BYTES_MAX
-        || !offeredBefore(hash)) {
-      return;
+    if (key.length + row.value().length <= ROW_BYTES_MAX && offeredBefore(hash)) {
+      shardOf(hash).offer(time, hash, cf, key, row);
     }
-    Entry replaced = into.place(hash, new Entry(cf, key, row, mark, markOfAll));
-    for (int turn = 0; turn < SWEEP_SETS && into.bytes() > capacityBytes; turn++) {
-      into.sweepOne();
-    }
-    if (replaced != null
-        && into.sets() < setsMax
-        && isCurrent(RowHash.of(replaced.key, 0, replaced.key.length), replaced)
-        && displaced.incrementAndGet() >= into.sets()) {
-      grow(into);
-    }
+  }
+
+  /** A write to the row of that hash begins; {@link WriteMarks#end} has to follow. */
+  void beginWrite(long hash) {
+    marks.begin(hash);
+    shardOf(hash).drop(hash);
+  }
+
+  private RowShard shardOf(long hash) {
+    return shards[(int) (hash >>> Integer.SIZE) & shards.length - 1];
   }
 
   private boolean offeredBefore(long hash) {
@@ -123,19 +93,5 @@ public final class RowCache {
     }
     offeredOnce[slot] = tag;
     return false;
-  }
-
-  /** One thread copies the rows; the others go on with the table as it is. */
-  private void grow(RowTable from) {
-    if (table == from && growing.compareAndSet(false, true)) {
-      try {
-        if (table == from) {
-          table = from.grown(2 * from.sets());
-          displaced.set(0);
-        }
-      } finally {
-        growing.set(false);
-      }
-    }
   }
 }

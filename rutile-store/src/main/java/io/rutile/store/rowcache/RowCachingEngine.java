@@ -58,7 +58,7 @@ public final class RowCachingEngine extends ForwardingEngine {
       throw new EngineException(
           EngineException.Kind.INVALID_ARGUMENT, "not a batch of this engine");
     }
-    touching.begin(marks);
+    touching.begin(rows);
     try {
       engine.write(touching.batch(), sync);
     } finally {

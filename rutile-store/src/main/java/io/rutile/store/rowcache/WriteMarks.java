@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * <p>Safe for use by any thread; takes no lock.
  */
 final class WriteMarks {
-  private static final int MARKS_LOG = 16;
+  private static final int MARKS_LOG = 14;
   private static final int MARKS = 1 << MARKS_LOG;
 
   /** Bits of a mark that count writes under way; the others hold the time. */
@@ -34,7 +34,7 @@ final class WriteMarks {
   private final AtomicLong clock = new AtomicLong();
 
   /** The mark that the row of that hash shares. */
-  static int indexOf(long hash) {
+  private static int indexOf(long hash) {
     return (int) (hash >>> Long.SIZE - MARKS_LOG);
   }
 
@@ -43,9 +43,9 @@ final class WriteMarks {
     return clock.get();
   }
 
-  /** A write to rows of that mark begins. */
-  void begin(int index) {
-    marks.getAndIncrement(index);
+  /** A write to the row of that hash begins. */
+  void begin(long hash) {
+    marks.getAndIncrement(indexOf(hash));
   }
 
   /** A write to any number of rows begins. */
@@ -58,8 +58,8 @@ final class WriteMarks {
     return clock.incrementAndGet();
   }
 
-  void end(int index, long time) {
-    marks.getAndUpdate(index, mark -> ended(mark, time));
+  void end(long hash, long time) {
+    marks.getAndUpdate(indexOf(hash), mark -> ended(mark, time));
   }
 
   void endAll(long time) {
@@ -70,9 +70,9 @@ final class WriteMarks {
     return Math.max(mark >>> COUNT_BITS, time) << COUNT_BITS | (mark & COUNT_MASK) - 1;
   }
 
-  /** The mark as it stands, to be compared later. */
-  long mark(int index) {
-    return marks.get(index);
+  /** The mark of the row of that hash. */
+  long mark(long hash) {
+    return marks.get(indexOf(hash));
   }
 
   /** The mark of writes to any number of rows. */

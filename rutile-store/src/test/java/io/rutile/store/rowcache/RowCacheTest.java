@@ -148,12 +148,12 @@ class RowCacheTest {
     keepNow(Cf.DEFAULT, "k", "1");
     WriteMarks marks = rows.marks();
     byte[] key = bytes("k");
-    int mark = WriteMarks.indexOf(RowHash.of(key, 0, key.length));
-    marks.begin(mark);
+    long hash = RowHash.of(key, 0, key.length);
+    rows.beginWrite(hash);
     assertThat(found(Cf.DEFAULT, "k")).isNull();
     keepNow(Cf.DEFAULT, "k", "1");
     assertThat(found(Cf.DEFAULT, "k")).isNull();
-    marks.end(mark, marks.tick());
+    marks.end(hash, marks.tick());
     keepNow(Cf.DEFAULT, "k", "1");
     assertThat(found(Cf.DEFAULT, "k")).isEqualTo("1");
   }
@@ -182,6 +182,38 @@ class RowCacheTest {
     }
     keepNow(Cf.DEFAULT, "k", "2");
     assertThat(found(Cf.DEFAULT, "k")).isEqualTo("2");
+  }
+
+  @Test
+  void rowsThatAreWrittenAgainAndAgainTakeNoMoreRoomAndLeaveOthersAlone() {
+    keepNow(Cf.DEFAULT, "still", "1");
+    for (int i = 0; i < 20_000; i++) {
+      keepNow(Cf.DEFAULT, "key" + i, "v".repeat(100));
+      put(Cf.DEFAULT, bytes("key" + i), "w");
+    }
+    assertThat(rows.sizeBytes()).isEqualTo(RowPage.BYTES);
+    assertThat(found(Cf.DEFAULT, "still")).isEqualTo("1");
+  }
+
+  @Test
+  void sweptPagesKeepEachRowUnderItsKey() {
+    SplittableRandom random = new SplittableRandom(2);
+    String[] values = new String[1000];
+    int hits = 0;
+    for (int i = 0; i < 30_000; i++) {
+      int key = random.nextInt(values.length);
+      String kept = found(Cf.DEFAULT, "key" + key);
+      if (kept != null) {
+        assertThat(kept).isEqualTo(values[key]);
+        hits++;
+      }
+      if (kept == null || random.nextInt(4) == 0) {
+        values[key] = (i + ",").repeat(random.nextInt(600));
+        put(Cf.DEFAULT, bytes("key" + key), values[key]);
+        keepNow(Cf.DEFAULT, "key" + key, values[key]);
+      }
+    }
+    assertThat(hits).isGreaterThan(10_000);
   }
 
   @Test
@@ -215,7 +247,7 @@ class RowCacheTest {
   void rowsThatAreAskedForOutliveThoseThatAreNot() {
     keepNow(Cf.DEFAULT, "hot", "1");
     for (int i = 0; i < 20_000; i++) {
-      keepNow(Cf.DEFAULT, "cold" + i, "v");
+      keepNow(Cf.DEFAULT, "cold" + i, "v".repeat(200));
       assertThat(found(Cf.DEFAULT, "hot")).isEqualTo("1");
     }
   }

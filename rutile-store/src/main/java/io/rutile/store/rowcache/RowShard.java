@@ -1,0 +1,160 @@
+package io.rutile.store.rowcache;
+
+import io.rutile.engine.api.Cf;
+import io.rutile.region.HotRow;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.StampedLock;
+import org.agrona.collections.Int2IntHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows of a {@link RowCache} that share some bits of their hash: pages, and a table from hash
+ * to place. No row is an object, so the collector has nothing to trace or to move when rows come
+ * and go.
+ *
+ * <p>New rows fill one page. When it is full, a new one is made, unless there are enough, or a
+ * quarter of their room is taken by rows that were written since. Then the pages are swept in turn;
+ * if room is short, a sweep also drops the rows that nobody has asked for since the last one.
+ *
+ * <p>Any thread. Only writers of the engine wait for the lock; to others a busy shard is a miss.
+ */
+final class RowShard {
+  private static final int NOWHERE = -1;
+
+  private final StampedLock lock = new StampedLock();
+  private final WriteMarks marks;
+  private final int pagesMax;
+  private final List<RowPage> pages = new ArrayList<>();
+
+  /** Page and offset by the low half of the hash; of rows that share it, one is kept. */
+  private Int2IntHashMap places = new Int2IntHashMap(NOWHERE);
+
+  /** The mark of all rows under which these were read. */
+  private long markOfAll;
+
+  private long liveBytes;
+  private int filling;
+  private int swept;
+
+  RowShard(WriteMarks marks, long capacityBytes) {
+    this.marks = marks;
+    this.pagesMax = Math.clamp(capacityBytes / RowPage.BYTES, 1, Integer.MAX_VALUE / RowPage.BYTES);
+  }
+
+  /** What the pages take, near enough while others write. */
+  long bytes() {
+    return (long) pages.size() * RowPage.BYTES;
+  }
+
+  @Nullable HotRow find(long hash, Cf cf, byte[] key) {
+    long stamp = lock.tryReadLock();
+    if (stamp == 0) {
+      return null;
+    }
+    try {
+      int place = places.get((int) hash);
+      if (place == NOWHERE || markOfAll != marks.markOfAll()) {
+        return null;
+      }
+      RowPage page = pages.get(place / RowPage.BYTES);
+      int at = place % RowPage.BYTES;
+      return page.isOf(at, cf, key) ? page.read(at) : null;
+    } finally {
+      lock.unlockRead(stamp);
+    }
+  }
+
+  /**
+   * Takes a row in, if it is still current. The marks are read under the lock: a writer who sets
+   * his later comes to {@link #drop} after this.
+   *
+   * @param time what {@link WriteMarks#now} said before the row's snapshot was taken
+   */
+  void offer(long time, long hash, Cf cf, byte[] key, HotRow row) {
+    long stamp = lock.tryWriteLock();
+    if (stamp == 0) {
+      return;
+    }
+    try {
+      long all = marks.markOfAll();
+      if (!WriteMarks.isCurrent(all, time) || !WriteMarks.isCurrent(marks.mark(hash), time)) {
+        return;
+      }
+      if (all != markOfAll) {
+        beginAnew(all);
+      }
+      int size = RowPage.sizeOf(key, row);
+      if (findRoom(size)) {
+        forget(
+            places.put((int) hash, filling * RowPage.BYTES + pages.get(filling).add(cf, key, row)));
+        liveBytes += size;
+      }
+    } finally {
+      lock.unlockWrite(stamp);
+    }
+  }
+
+  /** The row of that hash is about to be written. */
+  void drop(long hash) {
+    long stamp = lock.writeLock();
+    try {
+      forget(places.remove((int) hash));
+    } finally {
+      lock.unlockWrite(stamp);
+    }
+  }
+
+  private void forget(int place) {
+    if (place != NOWHERE) {
+      liveBytes -= pages.get(place / RowPage.BYTES).size(place % RowPage.BYTES);
+    }
+  }
+
+  private void beginAnew(long all) {
+    markOfAll = all;
+    places = new Int2IntHashMap(NOWHERE);
+    pages.forEach(RowPage::rewind);
+    liveBytes = 0;
+  }
+
+  /** Sweeps one page at most, so that the lock is never held for long. */
+  private boolean findRoom(int size) {
+    if (hasRoom(size)) {
+      return true;
+    }
+    boolean crowded = 4 * liveBytes >= 3 * bytes();
+    if (crowded && pages.size() < pagesMax) {
+      filling = pages.size();
+      pages.add(new RowPage());
+    } else {
+      swept = (swept + 1) % pages.size();
+      filling = swept;
+      sweep(swept, crowded);
+    }
+    return hasRoom(size);
+  }
+
+  private boolean hasRoom(int size) {
+    return !pages.isEmpty() && pages.get(filling).end() + size <= RowPage.BYTES;
+  }
+
+  private void sweep(int number, boolean crowded) {
+    RowPage page = pages.get(number);
+    int first = number * RowPage.BYTES;
+    int end = page.end();
+    page.rewind();
+    for (int at = 0, size; at < end; at += size) {
+      size = page.size(at);
+      int hash = (int) page.hash(at);
+      if (places.get(hash) != first + at) {
+        continue;
+      }
+      if (crowded && !page.isAskedFor(at)) {
+        forget(places.remove(hash));
+      } else {
+        places.put(hash, first + page.takeBack(at));
+      }
+    }
+  }
+}
