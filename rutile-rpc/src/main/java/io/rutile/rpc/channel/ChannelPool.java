@@ -4,8 +4,10 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
+import io.rutile.rpc.netty.EventLoops;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Channels by address ({@code host:port}), made on first use and kept until {@link #close()}. gRPC
@@ -16,10 +18,20 @@ public final class ChannelPool implements AutoCloseable {
   private static final long CLOSE_SECONDS_MAX = 5;
 
   private final ChannelOptions options;
+  private final @Nullable EventLoops loops;
   private final ConcurrentHashMap<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   public ChannelPool(ChannelOptions options) {
+    this(options, null);
+  }
+
+  /**
+   * @param loops threads to share with a server, which stay the caller's to close; null for gRPC's
+   *     own
+   */
+  public ChannelPool(ChannelOptions options, @Nullable EventLoops loops) {
     this.options = options;
+    this.loops = loops;
   }
 
   /** The channel to {@code address}, which may carry a scheme ({@code http://host:port}). */
@@ -53,6 +65,9 @@ public final class ChannelPool implements AutoCloseable {
             .keepAliveWithoutCalls(false) // etcd's port, which is PD's, cuts off who pings idly
             .flowControlWindow(options.windowBytes())
             .maxInboundMessageSize(options.maxMessageBytes());
+    if (loops != null) {
+      builder.eventLoopGroup(loops.group()).channelType(loops.channelType());
+    }
     if (options.ssl() == null) {
       builder.negotiationType(NegotiationType.PLAINTEXT);
     } else {

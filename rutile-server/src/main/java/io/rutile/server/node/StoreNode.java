@@ -31,6 +31,7 @@ import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.config.LiveConfig;
+import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.join.JoinCheck;
 import io.rutile.server.join.PdRelease;
@@ -106,8 +107,6 @@ public final class StoreNode implements AutoCloseable {
   private static final int FLUSH_NEEDS = 2;
 
   private static final int FORWARD_CONNECTIONS = 4;
-  private static final int ROW_CACHE_SHARE_OF_HEAP = 16;
-  private static final long ROW_CACHE_BYTES_MAX = 1L << 30;
 
   private final LiveConfig live;
   private final TikvConfig config;
@@ -250,7 +249,7 @@ public final class StoreNode implements AutoCloseable {
                 clock,
                 wire.timers(),
                 metrics));
-    serve(server, store, storage, data, wire.timers(), movement);
+    serve(server, store, storage, data, wire, movement);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
     serving.set(store);
     LOG.atInfo()
@@ -288,20 +287,20 @@ public final class StoreNode implements AutoCloseable {
     ThreadTimers timers = opened(new ThreadTimers("store-timer"));
     TlsIdentity tls = config.security().tls().map(f -> opened(TlsIdentity.load(f))).orElse(null);
     ChannelOptions options = ChannelOptions.of(tls);
-    return new Wire(loops, timers, tls, options, opened(new ChannelPool(options)));
+    return new Wire(loops, timers, tls, options, opened(new ChannelPool(options, loops)));
   }
 
   private Data openData(Path directory) throws IOException {
     SpaceReserve.free(directory);
     FileKeys keys = FileEncryption.prepare(config, clock);
-    RowCache rows = new RowCache(rowCacheBytes());
+    RowCache rows = new RowCache(MemoryPlan.hotRowBytes(Runtime.getRuntime().maxMemory()));
     VersionFilter filter = new VersionFilter();
     RocksKvEngine rocks =
         opened(RocksKvEngine.open(config.engineDir(), config.rocks(), filter, keys));
     live.onChange(changed -> rocks.configure(changed.rocks()));
     KvEngine engine = new RowCachingEngine(rocks, rows);
     metrics
-        .gauge("rutile_row_cache_bytes", "Heap that kept rows take")
+        .gauge("rutile_row_cache_bytes", "Memory that kept rows take")
         .labels()
         .callback(rows::sizeBytes);
     SegmentRaftLog log = opened(SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys));
@@ -398,13 +397,9 @@ public final class StoreNode implements AutoCloseable {
   /** PD need not understand compressed requests, so that Raft has connections of its own then. */
   private ChannelPool raftChannels(Wire wire) {
     Gzip gzip = config.grpc().gzip();
-    return gzip == null ? wire.channels() : opened(new ChannelPool(wire.options().withGzip(gzip)));
-  }
-
-  /** Heap for hot rows: little enough to leave the collector in peace. */
-  private static long rowCacheBytes() {
-    return Math.min(
-        Runtime.getRuntime().maxMemory() / ROW_CACHE_SHARE_OF_HEAP, ROW_CACHE_BYTES_MAX);
+    return gzip == null
+        ? wire.channels()
+        : opened(new ChannelPool(wire.options().withGzip(gzip), wire.loops()));
   }
 
   private static void follow(TxnStorage storage, TikvConfig config) {
@@ -512,7 +507,7 @@ public final class StoreNode implements AutoCloseable {
       Store store,
       TxnStorage storage,
       Data data,
-      ThreadTimers timers,
+      Wire wire,
       DataMovement movement) {
     Coprocessor queries = new Coprocessor(storage, clock, Randoms.system(), config.queries());
     queries.loadFunctions();
@@ -531,8 +526,8 @@ public final class StoreNode implements AutoCloseable {
                     metrics,
                     slowLog(),
                     clock,
-                    timers,
-                    fatal,
+                    wire.timers(),
+                    wire.loops(),
                     TRANSPORT,
                     memory,
                     movement.importer(),

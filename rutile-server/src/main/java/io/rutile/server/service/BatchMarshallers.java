@@ -5,6 +5,7 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -52,9 +53,12 @@ final class BatchMarshallers {
   private BatchMarshallers() {}
 
   private static byte[] bytes(InputStream stream) throws IOException {
-    return stream instanceof KnownLength
-        ? stream.readNBytes(stream.available())
-        : stream.readAllBytes();
+    if (!(stream instanceof KnownLength)) {
+      return stream.readAllBytes();
+    }
+    byte[] message = new byte[stream.available()];
+    new DataInputStream(stream).readFully(message);
+    return message;
   }
 
   /** A message of which gRPC may know the length, and which it copies once. */
@@ -66,7 +70,11 @@ final class BatchMarshallers {
 
     @Override
     public int drainTo(OutputStream target) throws IOException {
-      return (int) transferTo(target);
+      int length = available();
+      target.write(
+          buf, pos, length); // transferTo would make a copy for a stream that it does not know
+      pos = count;
+      return length;
     }
   }
 }

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * turn reaches the queue goes along. While the transport is not ready nothing is written; its ready
  * callback starts the next turn.
  *
- * <p>A turn is the work of encoding. Threads whose business is reading do it themselves ({@link
- * #addAll}), which saves a hand-over to another thread for each frame; apply threads, which others
- * wait for, leave it to a response writer ({@link #add}).
+ * <p>A turn is the work of encoding. Threads that have served gets do it themselves ({@link
+ * #addAll}). Others leave it to the connection's event loop ({@link #add}), which has to wake up
+ * for the socket anyway.
  *
  * <p>Answers count against the {@link MemoryQuota} from when they are added until the transport has
  * passed them on, so that clients which do not read them cannot fill the heap.
@@ -67,7 +67,7 @@ final class BatchWriter {
   }
 
   private final ServerCallStreamObserver<BatchAnswer> call;
-  private final Executor writers;
+  private final Executor eventLoop;
   private final Clock clock;
   private final LongSupplier transportLoad;
   private final HealthReporter health;
@@ -93,7 +93,7 @@ final class BatchWriter {
   BatchWriter(
       ServerCallStreamObserver<BatchAnswer> call, ServiceContext context, IntConsumer written) {
     this.call = call;
-    this.writers = context.responseWriters();
+    this.eventLoop = context.eventLoop().get();
     this.clock = context.clock();
     this.transportLoad = context.transportLoad();
     this.health = context.health();
@@ -164,7 +164,7 @@ final class BatchWriter {
 
   private void startTurn() {
     if (turns.getAndIncrement() == 0) {
-      writers.execute(this::turn);
+      eventLoop.execute(this::turn);
     }
   }
 

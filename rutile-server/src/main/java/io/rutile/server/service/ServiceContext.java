@@ -7,13 +7,14 @@ import io.rutile.rpc.server.OpenStreams;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * What the services of one store share. Immutable.
  *
  * @param cluster refuses requests for other clusters
- * @param responseWriters serialises and writes responses which the apply threads must not spend
- *     time on
+ * @param eventLoop gives the loop of the connection that is being read, which also encodes the
+ *     responses that other threads finish
  * @param clock time for durations and delays
  * @param transportLoad CPU use of the transport's threads in percent of one core
  * @param health health feedback
@@ -25,7 +26,7 @@ import java.util.function.LongSupplier;
  */
 record ServiceContext(
     ClusterGuard cluster,
-    Executor responseWriters,
+    Supplier<Executor> eventLoop,
     Clock clock,
     LongSupplier transportLoad,
     HealthReporter health,

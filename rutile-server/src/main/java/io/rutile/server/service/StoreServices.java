@@ -11,14 +11,13 @@ import io.rutile.base.clock.Timers;
 import io.rutile.base.log.Logging;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
-import io.rutile.base.thread.Fatal;
-import io.rutile.base.thread.Threads;
 import io.rutile.coprocessor.request.Coprocessor;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.diagnostics.DiagnosticsService;
+import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.server.status.OnlineConfig;
 import io.rutile.store.Store;
@@ -28,21 +27,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The gRPC services of one store, put together.
  *
- * <p>Owns the threads {@code grpc-writer-i}, which write responses that apply threads complete, and
- * the virtual threads of debug requests and snapshot files. Close it after the server that its
- * services were added to: until then responses are still to be written.
+ * <p>Owns the virtual threads of debug requests and snapshot files. Close it after the server that
+ * its services were added to: until then responses are still to be written.
  */
 public final class StoreServices implements AutoCloseable {
-  private static final int WRITERS = 2;
-  private static final Duration HEALTH_FEEDBACK_INTERVAL = Duration.ofSeconds(1);
-  private static final long CLOSE_SECONDS_MAX = 5;
 
-  private final ExecutorService writers;
+  private static final Duration HEALTH_FEEDBACK_INTERVAL = Duration.ofSeconds(1);
+
   private final ExecutorService blocking;
   private final List<BindableService> services;
   private final OpenStreams streams = new OpenStreams();
@@ -67,7 +62,7 @@ public final class StoreServices implements AutoCloseable {
       SlowLog slowLog,
       Clock clock,
       Timers timers,
-      Fatal fatal,
+      EventLoops loops,
       String transportThreads,
       MemoryQuota memory,
       Importer importer,
@@ -76,15 +71,14 @@ public final class StoreServices implements AutoCloseable {
       LogBackup log) {}
 
   public StoreServices(Parts parts) {
-    this.writers =
-        Executors.newFixedThreadPool(WRITERS, Threads.factory("grpc-writer", parts.fatal()));
+
     this.blocking =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("store-rpc-", 0).factory());
     Store store = parts.store();
     ServiceContext context =
         new ServiceContext(
             new ClusterGuard(store.clusterId()),
-            writers,
+            parts.loops()::current,
             parts.clock(),
             new TransportLoad(parts.transportThreads(), parts.clock()),
             new HealthReporter(store.storeId(), store::slowScore),
@@ -140,15 +134,6 @@ public final class StoreServices implements AutoCloseable {
 
   @Override
   public void close() {
-    writers.shutdown();
     blocking.shutdownNow();
-    try {
-      if (!writers.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS)) {
-        writers.shutdownNow();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      writers.shutdownNow();
-    }
   }
 }

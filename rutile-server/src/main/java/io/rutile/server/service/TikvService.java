@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * written by {@link BatchFrame} and {@link BatchAnswer}.
  *
  * <p>Threads: methods are called on the transport's event loops and never block. A read's response
- * is written by the read pool's thread that finished it; a write's by a response writer, so that
- * apply threads only apply.
+ * is written by the read pool's thread that finished it; a write's by the event loop, so that apply
+ * threads only apply.
  */
 public final class TikvService implements TikvGrpc.AsyncService, BindableService {
   private final Storage storage;
@@ -159,7 +159,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     if (command.writes()) {
       served.whenCompleteAsync(
           (response, failure) -> answer(command, beginNanos, response, failure, call),
-          context.responseWriters());
+          context.eventLoop().get());
     } else {
       served.whenComplete(
           (response, failure) -> answer(command, beginNanos, response, failure, call));

@@ -73,7 +73,7 @@ class BatchCommandsTest {
     ServiceContext context =
         new ServiceContext(
             new ClusterGuard(CLUSTER),
-            writers,
+            () -> writers,
             clock,
             () -> 42,
             new HealthReporter(3, () -> 1),
