@@ -40,7 +40,7 @@ public final class EncodedBatch implements WriteBatch {
   public static final int HEADER_BYTES = 12;
 
   /** A cleared batch keeps a buffer of at most this size. */
-  private static final int RETAINED_BYTES = 1 << 20;
+  private static final int RETAINED_BYTES = 8 << 20;
 
   private static final int INITIAL_BYTES = 256;
   private static final int COUNT_OFFSET = 8;

@@ -32,7 +32,7 @@ public final class LogBatch implements RaftLogBatch {
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   private static final int INITIAL_BYTES = 4 << 10;
-  private static final int RETAINED_BYTES = 4 << 20;
+  private static final int RETAINED_BYTES = 16 << 20;
   private static final int MAX_BYTES = 1 << 30;
 
   private final CRC32C crc = new CRC32C();

@@ -77,6 +77,7 @@ public final class RocksKvEngine implements KvEngine {
   private final RangeEstimates estimates;
   private final LiveOptions live;
   private final TableFiles tables;
+  private final RestingMemtables resting;
   private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
   private final LockIndex locks = new LockIndex(this::plainSnapshot);
@@ -96,6 +97,7 @@ public final class RocksKvEngine implements KvEngine {
     this.metrics = new RocksMetrics(database, families, options);
     this.estimates = new RangeEstimates(database, metrics);
     this.live = new LiveOptions(database, families, options, config);
+    this.resting = new RestingMemtables(database, families);
     this.tables = new TableFiles(path, database, options);
   }
 
@@ -407,6 +409,7 @@ public final class RocksKvEngine implements KvEngine {
   @Override
   public void maintain() {
     locks.learn();
+    run("memtables cannot be looked at", resting::look);
   }
 
   @Override

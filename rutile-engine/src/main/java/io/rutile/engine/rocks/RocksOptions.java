@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
@@ -41,6 +42,7 @@ final class RocksOptions implements AutoCloseable {
   private static final double NO_UNIFORM_MARK = -1;
 
   private static final double INDEX_SHARE_OF_CACHE = 0.1;
+  private static final double FILTER_SHARE_OF_MEMTABLE = 0.01;
   private static final long RATE_REFILL_MICROS = 100_000;
   private static final int RATE_FAIRNESS = 10;
   private static final long NO_RATE_LIMIT = 1L << 40;
@@ -175,13 +177,25 @@ final class RocksOptions implements AutoCloseable {
   }
 
   private ColumnFamilyOptions emptyFamily(@Nullable CompactionFilter filter) {
+    ColumnFamilyOptions plain =
+        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(withoutSetters());
     if (filter == null) {
-      return new ColumnFamilyOptions();
+      return plain;
     }
-    try (Options carrier = new Options()) {
+    try (plain;
+        DBOptions any = new DBOptions();
+        Options carrier = new Options(any, plain)) {
       NativeCompactionFilters.install(carrier, filter);
       return new ColumnFamilyOptions(carrier);
     }
+  }
+
+  /** Options that RocksJava knows by name only. */
+  private static Properties withoutSetters() {
+    Properties options = new Properties();
+    // Blocks of files that were compacted away leave the cache at once, not when it is full.
+    options.setProperty("uncache_aggressiveness", "300");
+    return options;
   }
 
   private ColumnFamilyOptions family(
@@ -221,6 +235,12 @@ final class RocksOptions implements AutoCloseable {
         // RocksDB's default writes every file anew after 30 days.
         .setTtl(0)
         .setPeriodicCompactionSeconds(0);
+    if (!versioned) {
+      // A get of a key that the memtable does not have is spared the search of its skip list.
+      options
+          .setMemtableWholeKeyFiltering(true)
+          .setMemtablePrefixBloomSizeRatio(FILTER_SHARE_OF_MEMTABLE);
+    }
     TitanConfig titan = config.titan();
     if (titan.enabled()) {
       options

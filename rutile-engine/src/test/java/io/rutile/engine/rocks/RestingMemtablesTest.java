@@ -1,0 +1,41 @@
+package io.rutile.engine.rocks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.base.codec.Numbers;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.WriteBatch;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RestingMemtablesTest {
+  private static final int VALUE_BYTES = 1 << 20;
+
+  @TempDir Path directory;
+
+  @Test
+  void aLargeMemtableIsFlushedOnceItsWritesHaveEnded() {
+    try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.defaults(8 << 20))) {
+      long writes = RestingMemtables.BYTES_MIN / VALUE_BYTES + 3 * RestingMemtables.LOOKS;
+      for (int i = 0; i < writes; i++) {
+        try (WriteBatch batch = engine.newWriteBatch()) {
+          batch.put(Cf.DEFAULT, Numbers.longBytes(i), new byte[VALUE_BYTES]);
+          engine.write(batch, false);
+        }
+        engine.maintain();
+      }
+      assertThat(engine.diskUse().unflushedBytes()).isGreaterThan(writes * VALUE_BYTES);
+
+      for (int i = 0; i < RestingMemtables.LOOKS; i++) {
+        engine.maintain();
+      }
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> engine.diskUse().unflushedBytes() < RestingMemtables.BYTES_MIN);
+      assertThat(engine.get(Cf.DEFAULT, Numbers.longBytes(0))).hasSize(VALUE_BYTES);
+    }
+  }
+}
