@@ -1,5 +1,6 @@
 package io.rutile.cli;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
 import io.rutile.base.log.LogConfig;
 import io.rutile.base.log.Logging;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -114,6 +114,11 @@ final class PlaygroundCommand implements Callable<Integer> {
       description = "storage.enable-ttl: raw keys may expire (always so in API version 2)")
   private boolean enableTtl;
 
+  @Option(
+      names = "--one-process",
+      description = "runs several stores in this process: it takes less, but none can be killed")
+  private boolean oneProcess;
+
   @Spec CommandSpec spec;
 
   @Override
@@ -124,6 +129,7 @@ final class PlaygroundCommand implements Callable<Integer> {
     return ForegroundProcess.run(process -> {
       Path directory = directory(process, out);
       Logging.start(LogConfig.defaults().withFile(directory.resolve("rutile.log").toString()));
+      boolean isNew = !Files.exists(directory.resolve(storeName(0)));
       PlaygroundHosts hosts = PlaygroundHosts.of(host, advertiseHost);
       List<PdServer> members =
           PlaygroundPd.start(process, directory.resolve("pd"), hosts, pdPort, pds);
@@ -132,9 +138,14 @@ final class PlaygroundCommand implements Callable<Integer> {
         items.add(items(directory, hosts, members, i));
       }
       List<StoreEndpoint> endpoints =
-          stores == 1
-              ? List.of(startStore(process, config(items.getFirst())))
+          stores == 1 || oneProcess
+              ? items.stream().map(each -> startStore(process, config(each))).toList()
               : StoreProcess.startAll(process, items, out);
+      if (isNew
+          && stores >= PlaygroundReplicas.REPLICAS
+          && !PlaygroundReplicas.await(pdEndpoints(hosts, members), Clock.system())) {
+        out.println("Not all regions have three replicas yet.");
+      }
       printEndpoints(out, members, endpoints);
     });
   }
@@ -142,11 +153,7 @@ final class PlaygroundCommand implements Callable<Integer> {
   /** The configuration of the store with that index. */
   private Map<String, String> items(
       Path directory, PlaygroundHosts hosts, List<PdServer> members, int index) {
-    String endpoints =
-        members.stream()
-            .map(member -> hosts.local() + ":" + member.clientPort())
-            .collect(Collectors.joining(","));
-    String name = "tikv-" + (index + 1);
+    String name = storeName(index);
     Map<String, String> items = TikvConfig.sharedMachine();
     items.put("server.addr", host + ":" + nth(kvPort, index));
     items.put("server.advertise-addr", hosts.advertise() + ":" + nth(kvPort, index));
@@ -154,12 +161,20 @@ final class PlaygroundCommand implements Callable<Integer> {
     items.put("storage.data-dir", directory.resolve(name).toString());
     items.put("storage.api-version", String.valueOf(apiVersion));
     items.put("storage.enable-ttl", String.valueOf(enableTtl));
-    items.put("pd.endpoints", endpoints);
+    items.put("pd.endpoints", String.join(",", pdEndpoints(hosts, members)));
     if (stores > 1) { // one alone writes into the playground's log
       items.put("log.file.filename", directory.resolve(name + ".log").toString());
       items.put("server.graceful-shutdown-timeout", "1s"); // all stop at once: there is no heir
     }
     return items;
+  }
+
+  private static String storeName(int index) {
+    return "tikv-" + (index + 1);
+  }
+
+  private static List<String> pdEndpoints(PlaygroundHosts hosts, List<PdServer> members) {
+    return members.stream().map(member -> hosts.local() + ":" + member.clientPort()).toList();
   }
 
   static TikvConfig config(Map<String, String> items) {

@@ -39,7 +39,7 @@ final class SampleTable {
     return Bytes.prefixEnd(Arrays.copyOf(start(), PREFIX_BYTES));
   }
 
-  private static byte[] key(long handle) {
+  static byte[] key(long handle) {
     return ByteBuffer.allocate(19)
         .put((byte) 't')
         .putLong(TABLE_ID ^ Long.MIN_VALUE)
@@ -65,7 +65,7 @@ final class SampleTable {
     engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
   }
 
-  private static byte[] row(SplittableRandom random) {
+  static byte[] row(SplittableRandom random) {
     ByteBuffer values = ByteBuffer.allocate(128).order(ByteOrder.LITTLE_ENDIAN);
     short[] ends = new short[COLUMNS - 1];
     ends[0] = (short) values.putLong(random.nextLong()).position();

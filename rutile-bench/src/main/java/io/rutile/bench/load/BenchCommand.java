@@ -2,6 +2,7 @@ package io.rutile.bench.load;
 
 import io.rutile.base.file.Directories;
 import io.rutile.bench.copr.CoprBench;
+import io.rutile.bench.copr.TidbCalls;
 import io.rutile.bench.raft.RaftBench;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    subcommands = {TsoBench.class, RaftBench.class, CoprBench.class},
+    subcommands = {TsoBench.class, RaftBench.class, CoprBench.class, TidbCalls.class},
     description =
         "Puts load on a cluster and on two limits in the same call: a bare gRPC echo of the same"
             + " messages and the bare storage engine; with --beside on a second cluster too. Read"

@@ -1,0 +1,158 @@
+package io.rutile.bench.copr;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.client.kv.KeyMode;
+import io.rutile.client.kv.Transaction;
+import io.rutile.client.kv.TxnClient;
+import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.pd.GrpcPdClient;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.coprocessor.KeyRange;
+import io.rutile.proto.coprocessor.Request;
+import io.rutile.proto.etcdserverpb.KVGrpc;
+import io.rutile.proto.etcdserverpb.PutRequest;
+import io.rutile.proto.etcdserverpb.RangeRequest;
+import io.rutile.proto.etcdserverpb.RequestOp;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.kvrpcpb.BatchGetRequest;
+import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
+import io.rutile.proto.kvrpcpb.ResolveLockRequest;
+import io.rutile.proto.kvrpcpb.SplitRegionRequest;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Makes the kinds of calls that TiDB makes, so that {@code bin/train-start} gets their classes into
+ * the start-up cache. It measures nothing, and writes into the range of a table: it is for clusters
+ * that are thrown away.
+ */
+@Command(name = "tidb-calls", hidden = true, description = "Makes the calls that TiDB makes.")
+public final class TidbCalls implements Runnable {
+  private static final int ROUNDS = 60;
+  private static final int ROWS_A_ROUND = 20;
+  private static final int ROUNDS_A_SPLIT = 20;
+  private static final int DAG = 103;
+  private static final List<TxnOptions> COMMITS =
+      List.of(TxnOptions.DEFAULT, TxnOptions.ASYNC_COMMIT, TxnOptions.ONE_PC);
+
+  @Option(names = "--pd", required = true, split = ",", description = "PD endpoints.")
+  List<String> endpoints = List.of();
+
+  /** A region's leader, and the context of requests to it. */
+  private record Leader(TikvGrpc.TikvBlockingStub store, Context context) {}
+
+  @Override
+  public void run() {
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+        PdClient pd =
+            GrpcPdClient.connect(channels, endpoints, Clock.system(), Duration.ofSeconds(10))) {
+      TxnClient client = new TxnClient(channels, pd, KeyMode.TXN_V1, Clock.system());
+      for (int round = 0; round < ROUNDS; round++) {
+        insert(client, round);
+        Leader leader = leaderOfTable(channels, pd);
+        query(leader, PdClient.await(pd.tso()));
+        lookAtRow(leader, PdClient.await(pd.tso()));
+        announce(KVGrpc.newBlockingStub(channels.channel(pd.leaderAddress())));
+        if (round % ROUNDS_A_SPLIT == 0) {
+          ByteString beforeRows = unsafeWrap(SampleTable.key(round - ROUNDS));
+          leader.store.splitRegion(
+              SplitRegionRequest.newBuilder()
+                  .setContext(leader.context)
+                  .addSplitKeys(beforeRows)
+                  .build());
+        }
+      }
+    }
+  }
+
+  private static void insert(TxnClient client, int round) {
+    SplittableRandom random = new SplittableRandom(round);
+    Transaction transaction = client.begin(COMMITS.get(round % COMMITS.size()));
+    for (int row = 0; row < ROWS_A_ROUND; row++) {
+      byte[] key = SampleTable.key((long) round * ROWS_A_ROUND + row);
+      if (row == 0 && round % 2 == 0) {
+        transaction.getForUpdate(key);
+      }
+      transaction.put(key, SampleTable.row(random));
+    }
+    transaction.commit();
+  }
+
+  private static Leader leaderOfTable(ChannelPool channels, PdClient pd) {
+    RegionInfo info =
+        PdClient.await(pd.getRegion(KeyCodec.encode(SampleTable.key(0)))).orElseThrow();
+    Peer peer = info.leader() == null ? info.region().getPeers(0) : info.leader();
+    String address = PdClient.await(pd.getStore(peer.getStoreId())).getAddress();
+    return new Leader(
+        TikvGrpc.newBlockingStub(channels.channel(address)),
+        Context.newBuilder()
+            .setRegionId(info.region().getId())
+            .setRegionEpoch(info.region().getRegionEpoch())
+            .setPeer(peer)
+            .build());
+  }
+
+  private static void query(Leader leader, long now) {
+    KeyRange rows =
+        KeyRange.newBuilder()
+            .setStart(unsafeWrap(SampleTable.key(0)))
+            .setEnd(unsafeWrap(SampleTable.end()))
+            .build();
+    for (SampleQuery query : SampleQuery.values()) {
+      ByteString plan =
+          query.request().toBuilder().setCollectExecutionSummaries(true).build().toByteString();
+      leader.store.coprocessor(
+          Request.newBuilder()
+              .setContext(leader.context)
+              .setTp(DAG)
+              .setStartTs(now)
+              .setData(plan)
+              .addRanges(rows)
+              .build());
+    }
+  }
+
+  private static void lookAtRow(Leader leader, long now) {
+    ByteString key = unsafeWrap(SampleTable.key(0));
+    Context context = leader.context;
+    leader.store.kvBatchGet(
+        BatchGetRequest.newBuilder().setContext(context).addKeys(key).setVersion(now).build());
+    leader.store.mvccGetByKey(
+        MvccGetByKeyRequest.newBuilder().setContext(context).setKey(key).build());
+    leader.store.kvCheckTxnStatus(
+        CheckTxnStatusRequest.newBuilder()
+            .setContext(context)
+            .setPrimaryKey(key)
+            .setLockTs(now)
+            .build());
+    leader.store.kvResolveLock(
+        ResolveLockRequest.newBuilder()
+            .setContext(context)
+            .addKeys(key)
+            .setStartVersion(now)
+            .build());
+  }
+
+  /** As TiDB tells its other servers of a new schema. */
+  private static void announce(KVGrpc.KVBlockingStub etcd) {
+    ByteString key = ByteString.copyFromUtf8("/rutile/rehearsal");
+    PutRequest put = PutRequest.newBuilder().setKey(key).setValue(key).build();
+    etcd.put(put);
+    etcd.txn(TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put)).build());
+    etcd.range(RangeRequest.newBuilder().setKey(key).build());
+  }
+}
