@@ -22,8 +22,16 @@ public interface RegionSnapshot extends EngineReader, AutoCloseable {
   /** Raft term under which this peer leads (or, on a follower, its current term). */
   long term();
 
-  /** Applied Raft index: changes with every write to the region, so it versions the data. */
+  /**
+   * Applied Raft index: changes with every write to the region, so it versions the data. The
+   * snapshot may hold later entries too.
+   */
   long dataVersion();
+
+  /** Index of the very last entry that the snapshot holds; it may cost a read. */
+  default long lastIndex() {
+    return dataVersion();
+  }
 
   /**
    * Whether max_ts has been synchronised with the oracle since this peer became leader or took in

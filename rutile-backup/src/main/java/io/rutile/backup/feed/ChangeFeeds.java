@@ -285,7 +285,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       } finally {
         subscription.maker().rest();
       }
-      if (done && subscription.onScanned(snapshot.dataVersion())) {
+      if (done && subscription.onScanned(snapshot.lastIndex())) {
         work(with, subscription);
       }
       wanted.run();

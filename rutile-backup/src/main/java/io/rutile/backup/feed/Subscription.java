@@ -56,6 +56,7 @@ final class Subscription {
   private final Consumer<Subscription> onStop;
   private final Deque<Item> items = new ArrayDeque<>();
   private Phase phase = Phase.SCANNING;
+  private long scannedIndex;
   private long itemBytes;
   private long resolved;
   private boolean working;
@@ -117,7 +118,7 @@ final class Subscription {
   boolean onApplied(AppliedBatch batch) {
     long bytes = sizeOf(batch);
     synchronized (this) {
-      if (phase == Phase.ENDED) {
+      if (phase == Phase.ENDED || batch.index() <= scannedIndex) {
         return false;
       }
       if (quota.tryAcquire(bytes)) {
@@ -143,7 +144,8 @@ final class Subscription {
   /**
    * The rows of the snapshot are sent.
    *
-   * @param index everything up to it was in the snapshot
+   * @param index everything up to it was in the snapshot, and nothing else; an entry is readable
+   *     before it is told of, so some of them may still come
    */
   synchronized boolean onScanned(long index) {
     if (phase != Phase.SCANNING) {
@@ -153,6 +155,7 @@ final class Subscription {
       items.remove();
       release(applied.bytes());
     }
+    scannedIndex = index;
     phase = Phase.LIVE;
     items.add(new Item.Initialized());
     return mustWork();

@@ -83,6 +83,20 @@ class SubscriptionTest {
     assertThat(quota.usedBytes()).isZero();
   }
 
+  /** TiCDC ends itself at a commit whose prewrite it has not seen. */
+  @Test
+  void whatTheSnapshotHadIsNotSentWhenItIsToldOfLate() {
+    Subscription subscription = subscription(1, false);
+    subscription.onScanned(5);
+    subscription.onApplied(prewrite(5, 1, 0));
+    subscription.onApplied(prewrite(6, 1, 0));
+    subscription.work();
+    assertThat(rows())
+        .filteredOn(row -> row.getType() != LogType.INITIALIZED)
+        .extracting(Event.Row::getStartTs)
+        .containsExactly(6L);
+  }
+
   @Test
   void aClientThatDoesNotReadLosesItsRegionAndNotMore() {
     Subscription subscription = subscription(1, false);

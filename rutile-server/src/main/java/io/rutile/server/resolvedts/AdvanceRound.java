@@ -124,7 +124,10 @@ final class AdvanceRound {
     open.remove(regionId);
     long safeTs = region.resolver().resolve(timestamp);
     ReadProgress.State state = progress.state(regionId);
-    if (safeTs == 0 || state == null) {
+    // The locks may have been read behind a commit of which feeds have yet to hear.
+    if (safeTs == 0
+        || state == null
+        || !progress.isObserved(regionId, region.resolver().readIndex())) {
       return;
     }
     LeaderInfo info =

@@ -41,6 +41,7 @@ class AdvanceRoundTest {
   private final List<Asked> asked = new ArrayList<>();
   private final Set<Long> following = new HashSet<>();
   private boolean rangeChanging;
+  private boolean observed = true;
 
   @Test
   void withoutAMajorityNothingBecomesSafeAndNobodyIsTold() {
@@ -95,12 +96,21 @@ class AdvanceRoundTest {
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isZero();
   }
 
+  @Test
+  void nothingIsResolvedBeforeFeedsHaveHeardOfWhatTheLocksWereReadBehind() {
+    observed = false;
+    assertThat(run(region(PeerRole.Voter))).isZero();
+  }
+
   /** The safe timestamp of the region after a round. */
   private long run(Region region) {
     RegionHandle handle = new RegionHandle(region.getId(), 1, 0);
     RegionImage image = new RegionImage(region, region.getPeers(0));
     SafeTs safeTs = new SafeTs(handle::appliedIndex);
     handle.publishApplied(42);
+    if (observed) {
+      handle.publishObserved();
+    }
     handle.publish(
         new ReadView(
             image,

@@ -113,6 +113,7 @@ final class ApplyContext {
       services.observers().forEach(observer -> observer.onApplied(batches));
     }
     for (AppliedRegion region : touched) {
+      region.handle().publishObserved();
       ApplyResult result = region.takeResult();
       if (result != null) {
         services.results().accept(region.handle(), result);

@@ -6,12 +6,15 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.region.Buckets;
 import io.rutile.region.HotRow;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.RegionTxnState;
 import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.ReadRange;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
@@ -175,6 +178,14 @@ public final class ClampedSnapshot implements RegionSnapshot {
   @Override
   public long dataVersion() {
     return dataVersion;
+  }
+
+  @Override
+  public long lastIndex() {
+    byte[] state = shared.snapshot().get(Cf.RAFT, LocalKeys.applyState(image.id()));
+    return state == null
+        ? dataVersion
+        : LocalRecords.parse(RaftApplyState.parser(), state, "an apply state").getAppliedIndex();
   }
 
   @Override

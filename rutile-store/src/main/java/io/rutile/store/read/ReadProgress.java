@@ -47,6 +47,12 @@ public final class ReadProgress {
             view.safeTs().get());
   }
 
+  /** Whether the store's observers have been told of the region's entries up to that one. */
+  public boolean isObserved(long regionId, long index) {
+    RegionHandle handle = directory.handle(regionId);
+    return handle != null && handle.observedIndex() >= index;
+  }
+
   /**
    * Whether the peer here follows (or is) that leader. If so, takes over what the leader says about
    * the safe timestamp.

@@ -14,6 +14,7 @@ public final class RegionHandle {
   private volatile @Nullable ReadView view;
   private volatile @Nullable RegionBuckets buckets;
   private volatile long appliedIndex;
+  private volatile long observedIndex;
   private volatile int events;
   private volatile boolean followed;
   private volatile boolean hibernating;
@@ -58,6 +59,16 @@ public final class RegionHandle {
   /** Apply worker only. */
   public void publishApplied(long index) {
     appliedIndex = index;
+  }
+
+  /** Observers have been told of the entries up to it, which is later than they can be read. */
+  public long observedIndex() {
+    return observedIndex;
+  }
+
+  /** Apply worker only: observers have been told of all that is applied. */
+  public void publishObserved() {
+    observedIndex = appliedIndex;
   }
 
   /**

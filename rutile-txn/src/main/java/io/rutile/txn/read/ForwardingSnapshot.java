@@ -51,6 +51,11 @@ abstract class ForwardingSnapshot extends ForwardingReader implements RegionSnap
   }
 
   @Override
+  public long lastIndex() {
+    return snapshot.lastIndex();
+  }
+
+  @Override
   public boolean maxTsSynced() {
     return snapshot.maxTsSynced();
   }

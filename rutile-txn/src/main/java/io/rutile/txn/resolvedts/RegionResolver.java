@@ -49,6 +49,7 @@ public final class RegionResolver {
   private OpenLocks pipelined = new OpenLocks();
   private List<Change> kept = new ArrayList<>();
   private long keptBytes;
+  private long readIndex;
 
   /** Grows with every reading of the locks, so that one that was given up changes nothing. */
   private long reading;
@@ -122,7 +123,7 @@ public final class RegionResolver {
         }
       }
     }
-    onRead(number, snapshot.dataVersion(), found);
+    onRead(number, snapshot.lastIndex(), found);
   }
 
   private synchronized void onRead(long number, long index, List<Modify> found) {
@@ -130,6 +131,7 @@ public final class RegionResolver {
       return;
     }
     phase = Phase.READY;
+    readIndex = index;
     found.forEach(this::take);
     for (Change change : kept) {
       if (change.index() > index) {
@@ -138,6 +140,11 @@ public final class RegionResolver {
     }
     kept = new ArrayList<>();
     keptBytes = 0;
+  }
+
+  /** The last entry of the snapshot in which the locks were read. */
+  public synchronized long readIndex() {
+    return readIndex;
   }
 
   /** Whether the region's locks have been read. */
