@@ -37,6 +37,11 @@ final class MergedRuns implements AutoCloseable {
   private int ahead = FIRST_AHEAD;
   private long steps;
 
+  /** Entries of the last look ahead, and how many of them were taken. */
+  private int shown;
+
+  private int used;
+
   /**
    * @param runs newest first, each on its first entry
    * @param upperBound exclusive, empty for none
@@ -81,6 +86,10 @@ final class MergedRuns implements AutoCloseable {
 
   /** Shows entries that follow the current one: values of its run that lie before the fence. */
   int lookAhead(EntriesAhead into, int most) {
+    if (used < shown) {
+      // The reader has to go step by step here; each of his steps must not cost a whole look.
+      ahead = Math.min(ahead, 2 * used + 1);
+    }
     int wanted = Math.min(most, ahead);
     int count = current().lookAhead(into, wanted);
     if (fenceLength > 0 && count > 0 && !isBeforeFence(into, count - 1)) {
@@ -90,6 +99,8 @@ final class MergedRuns implements AutoCloseable {
     } else if (count == ahead) {
       ahead = Math.min(EntriesAhead.MAX, 2 * ahead);
     }
+    shown = count;
+    used = 0;
     into.show(count);
     return count;
   }
@@ -119,9 +130,10 @@ final class MergedRuns implements AutoCloseable {
     return runs.getFirst() instanceof MemtableRun memtables && 2 * memtables.steps() > steps;
   }
 
-  void skip(EntriesAhead shown, int count) {
+  void skip(EntriesAhead entries, int count) {
+    used = count;
     steps += count;
-    current().skip(shown, count);
+    current().skip(entries, count);
     common = ALWAYS_COMPARE;
   }
 

@@ -3,6 +3,7 @@ package io.rutile.engine.rocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
@@ -69,6 +70,29 @@ class MergedRunsTest {
     assertThat(wholeScans).as("scans to the end, with deletions: " + deletes).isGreaterThan(5);
     assertThat(skippedEntries).as("entries read many at once").isGreaterThan(100);
     assertThat(shortScansPastIterators).as("steps of short scans").isGreaterThan(100);
+  }
+
+  @Test
+  void aReaderWhoTakesNothingIsShownLittle() {
+    int entries = 5000;
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
+      WriteBatch batch = engine.newWriteBatch();
+      for (int i = 0; i < entries; i++) {
+        batch.put(Cf.WRITE, Numbers.longBytes(i), new byte[10]);
+      }
+      engine.write(batch, false);
+      engine.flush(Cf.WRITE);
+      int shown = 0;
+      try (RocksSnapshot snapshot = engine.plainSnapshot();
+          EntriesAhead ahead = new EntriesAhead();
+          MergedRuns merged =
+              snapshot.scanTables(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        while (merged.next()) {
+          shown += merged.lookAhead(ahead, EntriesAhead.MAX);
+        }
+      }
+      assertThat(shown).isBetween(1, 2 * entries);
+    }
   }
 
   private static void write(RocksKvEngine engine, SplittableRandom random, boolean deletes) {

@@ -4,7 +4,8 @@ import io.rutile.base.memory.OffHeap;
 
 /**
  * A write record of the kind that nearly all are, read where it lies: a Put of a short or long
- * value with no further field. Owned by one thread.
+ * value with no further field but its source, which imported and replicated rows have. Owned by one
+ * thread.
  */
 final class PlainPut {
   private static final long CONTINUES = 0x8080808080808080L;
@@ -26,11 +27,20 @@ final class PlainPut {
       return OffHeap.getByte(end - 1) >= 0;
     }
     if (end - at < 2 || OffHeap.getByte(at) != 'v') {
-      return false;
+      valueAddress = 0;
+      return isSource(at, end);
     }
     valueAddress = at + 2;
     valueLength = OffHeap.getByte(at + 1) & 0xFF;
-    return valueAddress + valueLength == end;
+    long rest = valueAddress + valueLength;
+    return rest == end || isSource(rest, end);
+  }
+
+  private static boolean isSource(long from, long end) {
+    return end - from >= 2
+        && OffHeap.getByte(from) == 'S'
+        && endOfVarint(from + 1, end) == end
+        && OffHeap.getByte(end - 1) >= 0;
   }
 
   private static long endOfVarint(long from, long end) {
