@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SilentClientsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration NIGHT = Duration.ofMinutes(10);
+  private static final int TURNS = 500;
   private static final long QUOTA_BYTES = 4 << 20;
   private static final byte[] KEY = "row".getBytes(StandardCharsets.UTF_8);
   private static final String VALUE = "v".repeat(64 << 10);
@@ -125,30 +127,33 @@ class SilentClientsTest {
         .build();
   }
 
-  /** Writes for a while and returns how often a second; the memory stays within the quota. */
-  private static double write(Duration time) throws Exception {
-    Clock clock = Clock.system();
-    long began = clock.monotonicNanos();
-    int written = 0;
-    while (clock.monotonicNanos() - began < time.toNanos()) {
-      for (int i = 0; i < 20; i++, written++) {
-        stores.commit(KEY, stores.prewrite(KEY, VALUE));
-      }
-      assertThat(waitingBytes()).isLessThan(QUOTA_BYTES + 2 * VALUE.length());
+  /** Writes a megabyte; returns how many nanoseconds it took. */
+  private static long write(StoreGroup to) {
+    long began = Clock.system().monotonicNanos();
+    for (int i = 0; i < 16; i++) {
+      to.commit(KEY, to.prewrite(KEY, VALUE));
     }
-    return written / ((clock.monotonicNanos() - began) / (double) TimeUnit.SECONDS.toNanos(1));
+    return Clock.system().monotonicNanos() - began;
   }
 
-  /** Returns how much of their speed writes keep. */
-  private static double writeUnread(Duration time) throws Exception {
-    double alone = write(time);
+  /** Runs the writes again and again beside a client that does not read. */
+  private static void writeUnread(Duration time, Runnable writes) {
     Unread client = new Unread();
     ManagedChannel channel =
         NettyChannelBuilder.forTarget(store().address()).usePlaintext().build();
     try {
       var requests = ChangeDataGrpc.newStub(channel).eventFeedV2(client);
       requests.onNext(follow());
-      double followed = write(time);
+      AtomicLong mostWaiting = new AtomicLong();
+      await()
+          .pollInterval(time.dividedBy(TURNS))
+          .during(time)
+          .atMost(time.plus(PATIENCE))
+          .until(() -> {
+            writes.run();
+            return mostWaiting.accumulateAndGet(waitingBytes(), Math::max)
+                < QUOTA_BYTES + 2 * VALUE.length();
+          });
       await()
           .atMost(PATIENCE)
           .until(() -> {
@@ -159,7 +164,7 @@ class SilentClientsTest {
       await()
           .atMost(PATIENCE)
           .until(() -> client.events.stream().anyMatch(event -> event.getError().hasCongested()));
-      return followed / alone;
+
     } finally {
       channel.shutdownNow();
     }
@@ -167,14 +172,25 @@ class SilentClientsTest {
 
   @Test
   void whoDoesNotReadLosesTheRegionAndHoldsNobodyUp() throws Exception {
-    assertThat(writeUnread(Duration.ofSeconds(1))).isPositive();
+    writeUnread(Duration.ofSeconds(1), () -> write(stores));
     await().atMost(PATIENCE).until(() -> waitingBytes() == 0);
   }
 
+  /** By turns with a store that nobody follows, so that a busy machine slows both. */
   @Test
   @Tag("night")
-  void writesKeepTheirSpeedWhoeverDoesNotRead() throws Exception {
-    assertThat(writeUnread(NIGHT)).isGreaterThan(0.7);
+  void writesKeepTheirSpeedWhoeverDoesNotRead(@TempDir Path elsewhere) throws Exception {
+    AtomicLong aloneNanos = new AtomicLong();
+    AtomicLong followedNanos = new AtomicLong();
+    try (StoreGroup alone = new StoreGroup(elsewhere, 1, Map.of())) {
+      writeUnread(
+          NIGHT,
+          () -> {
+            aloneNanos.addAndGet(write(alone));
+            followedNanos.addAndGet(write(stores));
+          });
+    }
+    assertThat((double) aloneNanos.get() / followedNanos.get()).isGreaterThan(0.7);
   }
 
   /** A call without a message, in frames of HTTP/2, since gRPC's clients ping so rarely. */
