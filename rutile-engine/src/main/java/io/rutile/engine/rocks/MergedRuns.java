@@ -95,7 +95,7 @@ final class MergedRuns implements AutoCloseable {
     if (fenceLength > 0 && count > 0 && !isBeforeFence(into, count - 1)) {
       count = firstBehindFence(into, count - 1);
       // What lies behind it was looked at in vain, and will be again.
-      ahead = Math.max(FIRST_AHEAD, 2 * count);
+      ahead = Math.clamp(2L * count, FIRST_AHEAD, EntriesAhead.MAX);
     } else if (count == ahead) {
       ahead = Math.min(EntriesAhead.MAX, 2 * ahead);
     }

@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,11 +77,7 @@ class MergedRunsTest {
   void aReaderWhoTakesNothingIsShownLittle() {
     int entries = 5000;
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
-      WriteBatch batch = engine.newWriteBatch();
-      for (int i = 0; i < entries; i++) {
-        batch.put(Cf.WRITE, Numbers.longBytes(i), new byte[10]);
-      }
-      engine.write(batch, false);
+      writeSmall(engine, IntStream.range(0, entries));
       engine.flush(Cf.WRITE);
       int shown = 0;
       try (RocksSnapshot snapshot = engine.plainSnapshot();
@@ -93,6 +90,38 @@ class MergedRunsTest {
       }
       assertThat(shown).isBetween(1, 2 * entries);
     }
+  }
+
+  /** A block has more of such entries than are shown at once. */
+  @Test
+  void smallEntriesWithFewNewerOnesBetweenThemAreAllRead() {
+    int entries = 50_000;
+    SplittableRandom random = new SplittableRandom(1);
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
+      writeSmall(engine, IntStream.range(0, entries));
+      engine.flush(Cf.WRITE);
+      writeSmall(engine, random.ints(entries / 1000, 0, entries));
+      int read = 0;
+      try (RocksSnapshot snapshot = engine.plainSnapshot();
+          EntriesAhead ahead = new EntriesAhead();
+          MergedRuns merged =
+              snapshot.scanTables(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        while (merged.next()) {
+          int shown = merged.lookAhead(ahead, entries);
+          if (shown > 0) {
+            merged.skip(ahead, shown);
+          }
+          read += 1 + shown;
+        }
+      }
+      assertThat(read).isEqualTo(entries);
+    }
+  }
+
+  private static void writeSmall(RocksKvEngine engine, IntStream keys) {
+    WriteBatch batch = engine.newWriteBatch();
+    keys.forEach(key -> batch.put(Cf.WRITE, Numbers.longBytes(key), new byte[10]));
+    engine.write(batch, false);
   }
 
   private static void write(RocksKvEngine engine, SplittableRandom random, boolean deletes) {
