@@ -247,6 +247,7 @@ class VolumeSnapshotTest {
     assertThat(stores.leaderStore(key("a"))).isEqualTo(leader);
     assertThat(preparation.finish()).isTrue();
     assertThat(split("b").getRegionsCount()).isEqualTo(2);
+    await().atMost(PATIENCE).until(() -> !stores.regionOf(key("g")).getRegion().equals(region));
     List<SSTMeta> again = file("g");
     assertThat(ingest("g", again)).isEqualTo(Error.getDefaultInstance());
   }
