@@ -1,7 +1,5 @@
 package io.rutile.store.agent;
 
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -14,15 +12,18 @@ public final class Mailbox<T> {
   private static final int CHUNK = 1024;
 
   private final MpscUnboundedAtomicArrayQueue<T> queue = new MpscUnboundedAtomicArrayQueue<>(CHUNK);
-  private final AtomicReference<@Nullable Thread> waiting = new AtomicReference<>();
+  private volatile Runnable wake = () -> {};
 
   public void offer(T command) {
     queue.offer(command);
-    wake();
+    wake.run();
   }
 
-  /** Offers without ending the owner's wait: the caller calls {@link #wake()} soon. */
-  public void offerQuietly(T command) {
+  /**
+   * Offers without waking a thread: for an agent of the same {@link Crew} whose turn ends soon. The
+   * crew looks for mail after each turn.
+   */
+  public void passOn(T command) {
     queue.offer(command);
   }
 
@@ -39,20 +40,14 @@ public final class Mailbox<T> {
     return queue.isEmpty();
   }
 
-  /** Ends the owner's wait; of those who offer while it wakes up only the first pays for that. */
+  /** Has the owner take its turn now, if something was {@linkplain #passOn passed on}. */
   public void wake() {
-    Thread owner = waiting.get();
-    if (owner != null && waiting.compareAndSet(owner, null)) {
-      LockSupport.unpark(owner);
+    if (!queue.isEmpty()) {
+      wake.run();
     }
   }
 
-  /** Owner only: waits until something is offered, at most so long; may return early. */
-  void await(long nanos) {
-    waiting.set(Thread.currentThread());
-    if (queue.isEmpty()) {
-      LockSupport.parkNanos(this, nanos);
-    }
-    waiting.set(null);
+  void onMail(Runnable listener) {
+    wake = listener;
   }
 }

@@ -15,7 +15,7 @@ import org.agrona.collections.Long2ObjectHashMap;
  * <p>A snapshot is installed and files of clients are taken in elsewhere, since that waits for the
  * engine; meanwhile only the commands for the region wait.
  *
- * <p>Owned by: its own thread; store loops reach it through {@link #mailbox()}.
+ * <p>Owned by: the thread that takes its turn; store loops reach it through {@link #mailbox()}.
  */
 public final class ApplyWorker implements Agent {
   /** Bytes in the write batch after which it is written although more entries wait. */
@@ -58,10 +58,7 @@ public final class ApplyWorker implements Agent {
     while (command != null) {
       worked = true;
       take(command);
-      if (context.batch().sizeBytes() >= BATCH_BYTES) {
-        context.flush();
-      }
-      command = mailbox.poll();
+      command = context.batch().sizeBytes() < BATCH_BYTES ? mailbox.poll() : null;
     }
     if (worked) {
       context.flush();

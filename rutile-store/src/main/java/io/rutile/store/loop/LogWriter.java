@@ -15,7 +15,7 @@ import java.util.List;
  * next batch gathers, so batches grow with the load. Of loops that write by themselves it hears
  * only what may be forgotten.
  *
- * <p>Owned by: its own thread.
+ * <p>Owned by: the thread that takes its turn.
  */
 public final class LogWriter implements Agent {
   private final LogWrites writes;
@@ -59,7 +59,7 @@ public final class LogWriter implements Agent {
     metrics.logGathered(clock.monotonicNanos() - began);
     writes.writePatiently(sync);
     for (LogCommand.Append append : written) {
-      append.loop().mailbox().offer(new StoreCommand.Persisted(append.appends()));
+      append.loop().mailbox().passOn(new StoreCommand.Persisted(append.appends()));
     }
     written.clear();
     done.forEach(Runnable::run);

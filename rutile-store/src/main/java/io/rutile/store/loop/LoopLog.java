@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoopLog {
   private final StoreLoop loop;
-  private final Mailbox<LogCommand> logWriter;
+  private final LoopLinks links;
   private final @Nullable LogWrites own;
   private List<LogAppend> gathered = new ArrayList<>();
   private List<LogAppend> written = List.of();
   private int handedOver;
   private final Clock clock;
 
-  LoopLog(StoreLoop loop, StoreContext store, Mailbox<LogCommand> logWriter) {
+  LoopLog(StoreLoop loop, StoreContext store, LoopLinks links) {
     this.loop = loop;
-    this.logWriter = logWriter;
+    this.links = links;
     this.clock = store.clock();
     this.own = store.config().pools().logWriters() == 0 ? new LogWrites(store) : null;
   }
@@ -51,7 +51,7 @@ final class LoopLog {
     List<LogAppend> made = gathered;
     if (own == null || handedOver > 0 || !writeByItself(own, made)) {
       handedOver++;
-      logWriter.offer(new LogCommand.Append(loop, made, clock.monotonicNanos()));
+      links.logWriter().passOn(new LogCommand.Append(loop, made, clock.monotonicNanos()));
     } else {
       written = made;
     }
@@ -59,7 +59,8 @@ final class LoopLog {
   }
 
   /** False when the disk is full: what may be written in part is to be written again as a whole. */
-  private static boolean writeByItself(LogWrites writes, List<LogAppend> made) {
+  private boolean writeByItself(LogWrites writes, List<LogAppend> made) {
+    links.applies().forEach(Mailbox::wake); // what is committed does not wait for this sync
     try {
       for (LogAppend append : made) {
         writes.put(append);
@@ -76,6 +77,11 @@ final class LoopLog {
       writes.clear();
       return false;
     }
+  }
+
+  /** Whether the loop has made something durable of which its peers have not heard yet. */
+  boolean hasWritten() {
+    return !written.isEmpty();
   }
 
   /** The log writer has done what it was handed. */

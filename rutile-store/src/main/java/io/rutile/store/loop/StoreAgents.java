@@ -6,7 +6,7 @@ import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.proto.replicationmodepb.ReplicationStatus;
 import io.rutile.store.agent.Agent;
-import io.rutile.store.agent.AgentThread;
+import io.rutile.store.agent.Crew;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.ApplyServices;
@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * All agents of one store and their links. Made by the thread that opens the store; afterwards safe
- * for use by any thread. With {@link #start} each agent gets a thread; a simulator calls {@link
- * #turnAll} instead.
+ * for use by any thread. With {@link #start} they get threads, those that a write passes as one
+ * {@link Crew}; a simulator calls {@link #turnAll} instead.
  *
  * <p>The first failure of any agent is fatal for the process: an invariant or the disk is broken,
  * and nothing may be acknowledged after that. Where the process goes on, since it is a test or has
@@ -51,7 +51,8 @@ public final class StoreAgents implements AutoCloseable {
   private final List<StoreLoop> storeLoops = new ArrayList<>();
   private final List<Mailbox<StoreCommand>> loopMailboxes = new ArrayList<>();
   private final List<Agent> agents = new ArrayList<>();
-  private final List<AgentThread> threads = new ArrayList<>();
+  private final List<Agent> writePath = new ArrayList<>();
+  private final List<Crew> crews = new ArrayList<>();
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final StoreReporter reporter;
   private final RecoveryPlans recovery;
@@ -96,9 +97,10 @@ public final class StoreAgents implements AutoCloseable {
       storeLoops.add(loop);
       loopMailboxes.add(loop.mailbox());
     }
-    agents.addAll(storeLoops);
-    agents.add(logWriter);
-    agents.addAll(applyWorkers);
+    writePath.addAll(storeLoops);
+    writePath.add(logWriter);
+    writePath.addAll(applyWorkers);
+    agents.addAll(writePath);
     agents.addAll(context.workers().all());
   }
 
@@ -121,7 +123,7 @@ public final class StoreAgents implements AutoCloseable {
         () -> {
           for (int i = 0; i < loopCount; i++) {
             if (!gathered.get(i).isEmpty()) {
-              loopMailboxes.get(i).offer(new StoreCommand.Applied(gathered.get(i)));
+              loopMailboxes.get(i).passOn(new StoreCommand.Applied(gathered.get(i)));
               gathered.set(i, new ArrayList<>());
             }
           }
@@ -220,10 +222,11 @@ public final class StoreAgents implements AutoCloseable {
 
   public void start() {
     reporter.tick(); // the placement driver decides nothing before it has heard of the store
-    for (Agent agent : agents) {
-      threads.add(new AgentThread(agent, context.clock(), this::onFailure));
+    crews.add(new Crew(writePath, context.clock(), this::onFailure));
+    for (Agent worker : context.workers().all()) {
+      crews.add(new Crew(List.of(worker), context.clock(), this::onFailure));
     }
-    threads.forEach(AgentThread::start);
+    crews.forEach(Crew::start);
   }
 
   /** Turns every agent once, in a fixed order; returns whether any of them did something. */
@@ -271,10 +274,10 @@ public final class StoreAgents implements AutoCloseable {
     }
     closed = true;
     context.disk().close();
-    if (threads.isEmpty()) {
+    if (crews.isEmpty()) {
       agents.forEach(Agent::close);
     }
-    threads.forEach(thread -> thread.stop(STOP_PATIENCE));
+    crews.forEach(crew -> crew.stop(STOP_PATIENCE));
     transport.close();
     context.snapshots().close();
   }

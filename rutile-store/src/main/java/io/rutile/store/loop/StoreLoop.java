@@ -28,10 +28,8 @@ import io.rutile.store.snapshot.SnapshotRegistry;
 import io.rutile.store.snapshot.SnapshotSource;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.agrona.collections.LongHashSet;
@@ -45,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * committed entries to the apply workers. So one fsync serves all regions of a turn, and a message
  * never waits for the disk unless it promises something about it.
  *
- * <p>Owned by: its own thread; others reach it through {@link #mailbox()}.
+ * <p>Owned by: the thread that takes its turn; others reach it through {@link #mailbox()}.
  */
 public final class StoreLoop implements Agent, PeerHost {
   private final int index;
@@ -63,7 +61,6 @@ public final class StoreLoop implements Agent, PeerHost {
   private final Outbound outbound;
   private final LoopLog log;
   private final HandOver handOver = new HandOver();
-  private final Set<Mailbox<ApplyCommand>> applying = new HashSet<>();
   private @Nullable Peer current;
   private boolean crowded;
   private long turnNanos;
@@ -74,7 +71,7 @@ public final class StoreLoop implements Agent, PeerHost {
     this.links = links;
     this.filter = new MessageFilter(store);
     this.outbound = new Outbound(links.transport(), store.metrics().messages());
-    this.log = new LoopLog(this, store, links.logWriter());
+    this.log = new LoopLog(this, store, links);
     this.ticker = new Ticker(store.clock(), store.config().election().baseTick());
     this.turnNanos = store.clock().monotonicNanos();
   }
@@ -91,7 +88,7 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public long nextTurnNanos() {
-    return ticker.nextNanos();
+    return dirty.isEmpty() && !log.hasWritten() ? ticker.nextNanos() : turnNanos;
   }
 
   /** Takes on a peer that was here before the store started. Before the first turn. */
@@ -173,8 +170,6 @@ public final class StoreLoop implements Agent, PeerHost {
     }
     current = null;
     outbound.flush();
-    applying.forEach(Mailbox::wake);
-    applying.clear();
     log.flush();
     handOver.look();
   }
@@ -468,9 +463,7 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public void apply(ApplyCommand command) {
-    Mailbox<ApplyCommand> worker = links.applyOf(command.regionId());
-    worker.offerQuietly(command);
-    applying.add(worker);
+    links.applyOf(command.regionId()).passOn(command);
   }
 
   @Override

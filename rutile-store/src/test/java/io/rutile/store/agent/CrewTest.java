@@ -1,0 +1,177 @@
+package io.rutile.store.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.base.clock.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class CrewTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final int ROUNDS = 20_000;
+  private static final int STEPS = 5;
+
+  private final Clock clock = Clock.system();
+  private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+  private final List<Runner> agents = IntStream.range(0, 3).mapToObj(Runner::new).toList();
+  private final Crew crew = new Crew(agents, clock, failures::add);
+  private final Semaphore disk = new Semaphore(0);
+
+  /** Runs its mail, and notices when two threads take its turn at once. */
+  private final class Runner implements Agent {
+    private final Worker worker;
+    private final AtomicBoolean inTurn = new AtomicBoolean();
+    private final AtomicInteger turns = new AtomicInteger();
+    private final AtomicInteger closes = new AtomicInteger();
+    private boolean ticks;
+
+    Runner(int number) {
+      worker = new Worker("agent-" + number);
+    }
+
+    @Override
+    public String name() {
+      return worker.name();
+    }
+
+    @Override
+    public Mailbox<Runnable> mailbox() {
+      return worker.mailbox();
+    }
+
+    @Override
+    public boolean turn() {
+      assertThat(inTurn.getAndSet(true)).as("in a turn already").isFalse();
+      boolean worked = worker.turn();
+      turns.incrementAndGet();
+      inTurn.set(false);
+      return worked;
+    }
+
+    @Override
+    public long nextTurnNanos() {
+      return ticks ? clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(2) : Long.MAX_VALUE;
+    }
+
+    @Override
+    public void close() {
+      closes.incrementAndGet();
+    }
+  }
+
+  @BeforeEach
+  void start() {
+    crew.start();
+  }
+
+  @AfterEach
+  void eachAgentIsClosedOnce() {
+    disk.release(agents.size());
+    crew.stop(PATIENCE);
+    assertThat(agents).allSatisfy(agent -> assertThat(agent.closes).hasValue(1));
+    assertThat(failures).isEmpty();
+  }
+
+  /** Nobody looks for mail by the clock, so mail that a thread sleeps through stays for ever. */
+  @Test
+  void noMailIsSleptThroughAndNoTurnIsTakenTwice() throws InterruptedException {
+    Semaphore arrived = new Semaphore(0);
+    for (int round = 0; round < ROUNDS; round++) {
+      int atOnce = 1 + round % 4;
+      for (int i = 0; i < atOnce; i++) {
+        int first = round + i;
+        agent(first).mailbox().offer(() -> relay(first, STEPS, arrived));
+      }
+      assertThat(arrived.tryAcquire(atOnce, PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    }
+  }
+
+  private void relay(int at, int steps, Semaphore arrived) {
+    if (steps == 0) {
+      arrived.release();
+    } else {
+      agent(at + steps).mailbox().passOn(() -> relay(at + steps, steps - 1, arrived));
+    }
+  }
+
+  @Test
+  void aThreadFollowsTheWorkThatItsAgentPassesOn() {
+    await().atMost(PATIENCE).until(this::isPassedOnWithinOneThread);
+  }
+
+  private boolean isPassedOnWithinOneThread() {
+    CompletableFuture<Boolean> same = new CompletableFuture<>();
+    agent(0)
+        .mailbox()
+        .offer(() -> {
+          Thread first = Thread.currentThread();
+          agent(1).mailbox().passOn(() -> same.complete(Thread.currentThread().equals(first)));
+        });
+    return same.join();
+  }
+
+  @Test
+  void anAgentGetsMailAndTicksWhileItsThreadWaitsForTheDiskOfAnother() {
+    Runner loop = agent(0);
+    loop.mailbox()
+        .offer(() -> {
+          loop.ticks = true;
+          agent(1).mailbox().passOn(disk::acquireUninterruptibly);
+          agent(2).mailbox().passOn(disk::acquireUninterruptibly);
+        });
+    await().atMost(PATIENCE).until(() -> disk.getQueueLength() == 2);
+
+    int before = loop.turns.get();
+    await().atMost(PATIENCE).until(() -> loop.turns.get() > before + 3);
+    assertAnswers(loop);
+  }
+
+  @Test
+  void anAgentThatThrowsIsReportedAndClosedWhileTheOthersGoOn() {
+    IllegalStateException broken = new IllegalStateException("an invariant");
+    Runnable breaks =
+        () -> {
+          throw broken;
+        };
+    agent(0).mailbox().offer(() -> agent(1).mailbox().passOn(breaks));
+    await().atMost(PATIENCE).until(() -> agent(1).closes.get() == 1);
+
+    assertThat(failures.poll()).isSameAs(broken);
+    agent(1).mailbox().offer(breaks);
+    assertAnswers(agent(0));
+    assertAnswers(agent(2));
+  }
+
+  @Test
+  void aStopDoesNotWaitForAnAgentThatHangs() {
+    agent(1).mailbox().offer(disk::acquireUninterruptibly);
+    await().atMost(PATIENCE).until(disk::hasQueuedThreads);
+
+    crew.stop(Duration.ofMillis(10));
+
+    await().atMost(PATIENCE).until(() -> agent(0).closes.get() + agent(2).closes.get() == 2);
+    assertThat(agent(1).closes).hasValue(0);
+  }
+
+  private static void assertAnswers(Runner agent) {
+    CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    agent.mailbox().offer(() -> answer.complete(true));
+    assertThat(answer).succeedsWithin(PATIENCE);
+  }
+
+  private Runner agent(int number) {
+    return agents.get(number % agents.size());
+  }
+}
