@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What Java holds of the process's memory, by part. The engine tells of its own parts, memtables
- * and block cache, under TiKV's names.
+ * What Java and the C library's allocator hold of the process's memory, by part. The engine tells
+ * under TiKV's names how much of the allocator's are memtables and block cache.
  */
 final class MemoryMetrics implements Readings {
   private static final String NAME = "rutile_memory_bytes";
@@ -28,6 +28,11 @@ final class MemoryMetrics implements Readings {
       }
     }
     parts.put("connections", DirectMemory.usedBytes());
+    MallocUse.now()
+        .ifPresent(use -> {
+          parts.put("malloc", use.usedBytes());
+          parts.put("malloc_free", use.freeBytes());
+        });
     parts.forEach((part, bytes) -> sink.put(NAME, Map.of("part", part), bytes));
   }
 

@@ -19,10 +19,14 @@ class MemoryMetricsTest {
           assertThat(name).isEqualTo("rutile_memory_bytes");
           parts.put(labels.get("part"), value);
         });
-    assertThat(parts).containsOnlyKeys("buffers", "classes", "code", "connections", "heap");
+    assertThat(parts).containsKeys("buffers", "classes", "code", "connections", "heap");
     assertThat(parts.get("buffers")).isGreaterThanOrEqualTo(buffer.capacity());
     assertThat(parts.get("heap")).isBetween(1e6, (double) Runtime.getRuntime().maxMemory());
     assertThat(parts.get("classes")).isPositive();
     assertThat(parts.get("code")).isPositive();
+    if (MallocUse.now().isPresent()) {
+      assertThat(parts.get("malloc")).isGreaterThanOrEqualTo(parts.get("buffers"));
+      assertThat(parts.get("malloc_free")).isPositive();
+    }
   }
 }

@@ -1,0 +1,53 @@
+package io.rutile.server.metrics;
+
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
+import java.lang.invoke.MethodHandle;
+import java.util.Collections;
+import java.util.Optional;
+
+/**
+ * What the C library's allocator holds, as glibc tells from 2.33 on.
+ *
+ * @param usedBytes given out: to the engine's memtables and caches, to buffers, to Java itself
+ * @param freeBytes kept in the arenas for later; of these only what was touched is resident
+ */
+@SuppressWarnings("restricted") // One call into the C library.
+record MallocUse(long usedBytes, long freeBytes) {
+  /** Places in {@code struct mallinfo2}, all of whose fields are sizes. */
+  private static final int FIELDS = 10;
+
+  private static final int MAPPED = 4;
+  private static final int USED = 7;
+  private static final int FREE = 8;
+
+  private static final Optional<MethodHandle> MALLINFO =
+      Linker.nativeLinker().defaultLookup().find("mallinfo2").map(MallocUse::link);
+
+  /** Empty with another C library. */
+  static Optional<MallocUse> now() {
+    return MALLINFO.map(MallocUse::read);
+  }
+
+  private static MethodHandle link(MemorySegment function) {
+    MemoryLayout[] fields = Collections.nCopies(FIELDS, JAVA_LONG).toArray(MemoryLayout[]::new);
+    return Linker.nativeLinker()
+        .downcallHandle(function, FunctionDescriptor.of(MemoryLayout.structLayout(fields)));
+  }
+
+  private static MallocUse read(MethodHandle mallinfo) {
+    try (Arena arena = Arena.ofConfined()) {
+      long[] info =
+          ((MemorySegment) mallinfo.invokeExact((SegmentAllocator) arena)).toArray(JAVA_LONG);
+      return new MallocUse(info[MAPPED] + info[USED], info[FREE]);
+    } catch (Throwable e) {
+      throw new IllegalStateException("the allocator does not tell what it holds", e);
+    }
+  }
+}
