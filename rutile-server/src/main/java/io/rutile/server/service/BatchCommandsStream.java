@@ -280,8 +280,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
-    private <Q extends Message, R extends Message> void serve(
-        Command<Q, R> command, long id, Request item) {
+    private <Q extends Message, R> void serve(Command<Q, R> command, long id, Request item) {
       Q request = command.requestOf(item);
       if (!accepts(command.contextOf(request))) {
         return;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * One kind of data request: an RPC of its own and, if a BatchCommands frame has a place for it, an
  * item of one. Both are served alike. Immutable; any thread may use it.
  */
-final class Command<Q extends Message, R extends Message> {
+final class Command<Q extends Message, R> {
   private static final String WORD_BOUNDARY = "(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])";
 
   private final MethodDescriptor<Q, R> method;
@@ -31,7 +31,8 @@ final class Command<Q extends Message, R extends Message> {
   private final RpcMetrics.Rpc metrics;
   private final boolean writes;
   private final Function<Q, CompletionStage<R>> serve;
-  private final R noResponse;
+  private final ResponseForm<R> form;
+  private final Message noResponse;
   private final FieldDescriptor context;
   private final @Nullable FieldDescriptor regionError;
   private final @Nullable FieldDescriptor requestItem;
@@ -44,11 +45,13 @@ final class Command<Q extends Message, R extends Message> {
    * @param serve serves a request without blocking
    */
   Command(
-      MethodDescriptor<Q, R> method,
+      MethodDescriptor<Q, ? extends Message> method,
+      ResponseForm<R> form,
       RpcMetrics metrics,
       boolean writes,
       Function<Q, CompletionStage<R>> serve) {
-    this.method = method;
+    this.method = method.toBuilder(method.getRequestMarshaller(), form.marshaller()).build();
+    this.form = form;
     this.name = nameOf(method);
     this.metrics = metrics.rpc(name);
     this.writes = writes;
@@ -68,7 +71,7 @@ final class Command<Q extends Message, R extends Message> {
     return bare.replaceAll(WORD_BOUNDARY, "_").toLowerCase(Locale.ROOT);
   }
 
-  private static <M extends Message> M prototype(MethodDescriptor.Marshaller<M> marshaller) {
+  static <M extends Message> M prototype(MethodDescriptor.Marshaller<M> marshaller) {
     return Objects.requireNonNull(((PrototypeMarshaller<M>) marshaller).getMessagePrototype());
   }
 
@@ -113,7 +116,7 @@ final class Command<Q extends Message, R extends Message> {
   }
 
   Response item(R response) {
-    return Response.newBuilder().setField(Objects.requireNonNull(responseItem), response).build();
+    return form.item().apply(Objects.requireNonNull(responseItem), response);
   }
 
   /** Serves {@code request}; a failure of any kind is in the stage, never thrown. */
@@ -126,11 +129,12 @@ final class Command<Q extends Message, R extends Message> {
   }
 
   /** The answer when serving failed: the client must never be left waiting for its deadline. */
-  @SuppressWarnings("unchecked") // A message's builder builds that message.
   R failed(Throwable failure) {
-    return regionError == null
-        ? noResponse
-        : (R) noResponse.newBuilderForType().setField(regionError, errorOf(failure)).build();
+    return form.of()
+        .apply(
+            regionError == null
+                ? noResponse
+                : noResponse.newBuilderForType().setField(regionError, errorOf(failure)).build());
   }
 
   /** {@link #failed} as an item of a BatchCommands answer. */

@@ -12,6 +12,7 @@ import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request.CmdCase;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.txn.read.Encoded;
 import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.TxnKv;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ final class Commands {
 
     get = read(TikvGrpc.getKvGetMethod(), txn::get);
     read(TikvGrpc.getKvBatchGetMethod(), txn::batchGet);
-    read(TikvGrpc.getKvScanMethod(), txn::scan);
+    scan(TikvGrpc.getKvScanMethod(), txn::encodedScan);
     write(TikvGrpc.getKvPrewriteMethod(), txn::prewrite);
     write(TikvGrpc.getKvCommitMethod(), txn::commit);
     write(TikvGrpc.getKvPessimisticLockMethod(), txn::pessimisticLock);
@@ -68,8 +69,8 @@ final class Commands {
 
     rawGet = read(TikvGrpc.getRawGetMethod(), raw::get);
     read(TikvGrpc.getRawBatchGetMethod(), raw::batchGet);
-    read(TikvGrpc.getRawScanMethod(), raw::scan);
-    read(TikvGrpc.getRawBatchScanMethod(), raw::batchScan);
+    scan(TikvGrpc.getRawScanMethod(), raw::encodedScan);
+    scan(TikvGrpc.getRawBatchScanMethod(), raw::encodedBatchScan);
     rawPut = write(TikvGrpc.getRawPutMethod(), raw::put);
     write(TikvGrpc.getRawBatchPutMethod(), raw::batchPut);
     write(TikvGrpc.getRawDeleteMethod(), raw::delete);
@@ -85,15 +86,20 @@ final class Commands {
 
   private <Q extends Message, R extends Message> Command<Q, R> read(
       MethodDescriptor<Q, R> method, Function<Q, CompletionStage<R>> serve) {
-    return add(new Command<>(method, metrics, false, serve));
+    return add(new Command<>(method, ResponseForm.messages(method), metrics, false, serve));
   }
 
   private <Q extends Message, R extends Message> Command<Q, R> write(
       MethodDescriptor<Q, R> method, Function<Q, CompletionStage<R>> serve) {
-    return add(new Command<>(method, metrics, true, serve));
+    return add(new Command<>(method, ResponseForm.messages(method), metrics, true, serve));
   }
 
-  private <Q extends Message, R extends Message> Command<Q, R> add(Command<Q, R> command) {
+  private <Q extends Message, R extends Message> void scan(
+      MethodDescriptor<Q, R> method, Function<Q, CompletionStage<Encoded<R>>> serve) {
+    add(new Command<>(method, ResponseForm.encoded(method), metrics, false, serve));
+  }
+
+  private <Q extends Message, R> Command<Q, R> add(Command<Q, R> command) {
     all.add(command);
     CmdCase item = CmdCase.forNumber(command.itemNumber());
     if (item != CmdCase.CMD_NOT_SET) {

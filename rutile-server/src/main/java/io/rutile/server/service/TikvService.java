@@ -61,7 +61,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     methods.add(
         ServerMethodDefinition.create(
             TikvGrpc.getBatchCommandsMethod().toBuilder(
-                    BatchMarshallers.FRAMES, BatchMarshallers.ANSWERS)
+                    WireMarshallers.FRAMES, WireMarshallers.ANSWERS)
                 .build(),
             ServerCalls.asyncBidiStreamingCall(
                 call -> batchCommands((ServerCallStreamObserver<BatchAnswer>) call))));
@@ -72,8 +72,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
         TikvGrpc.bindService(this), methods.toArray(new ServerMethodDefinition<?, ?>[0]));
   }
 
-  private <Q extends Message, R extends Message> ServerMethodDefinition<Q, R> unary(
-      Command<Q, R> command) {
+  private <Q extends Message, R> ServerMethodDefinition<Q, R> unary(Command<Q, R> command) {
     return ServerMethodDefinition.create(
         command.method(),
         ServerCalls.asyncUnaryCall((request, call) -> serve(command, request, call)));
@@ -139,7 +138,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     call.onCompleted();
   }
 
-  private <Q extends Message, R extends Message> void serve(
+  private <Q extends Message, R> void serve(
       Command<Q, R> command, Q request, StreamObserver<R> call) {
     long beginNanos = context.clock().monotonicNanos();
     Status refusal = context.cluster().refusal(command.contextOf(request));
@@ -153,7 +152,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     Asker.ask(client::isCancelled, () -> serve(command, request, call, beginNanos));
   }
 
-  private <Q extends Message, R extends Message> void serve(
+  private <Q extends Message, R> void serve(
       Command<Q, R> command, Q request, StreamObserver<R> call, long beginNanos) {
     CompletionStage<R> served = command.start(request);
     if (command.writes()) {
@@ -166,7 +165,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     }
   }
 
-  private <R extends Message> void answer(
+  private <R> void answer(
       Command<?, R> command,
       long beginNanos,
       @Nullable R response,

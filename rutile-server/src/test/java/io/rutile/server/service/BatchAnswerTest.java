@@ -50,12 +50,12 @@ class BatchAnswerTest {
   void passesThroughTheMarshallersUnchanged() throws IOException {
     byte[] bytes = {10, 0, 18, 1, 5};
     BatchAnswer answer = new BatchAnswer(bytes);
-    try (InputStream stream = BatchMarshallers.ANSWERS.stream(answer)) {
-      assertThat(BatchMarshallers.ANSWERS.parse(stream).encoded()).isEqualTo(bytes);
+    try (InputStream stream = WireMarshallers.ANSWERS.stream(answer)) {
+      assertThat(WireMarshallers.ANSWERS.parse(stream).encoded()).isEqualTo(bytes);
     }
     BatchFrame frame = BatchFrame.decode(bytes);
     ByteArrayOutputStream copy = new ByteArrayOutputStream();
-    try (InputStream stream = BatchMarshallers.FRAMES.stream(frame)) {
+    try (InputStream stream = WireMarshallers.FRAMES.stream(frame)) {
       assertThat(stream.available()).isEqualTo(bytes.length);
       stream.transferTo(copy);
     }

@@ -233,7 +233,7 @@ class BatchCommandsTest {
         "put", request -> CompletableFuture.failedFuture(RegionErrors.regionNotFound(5)));
     fake.methods.put("delete", request -> CompletableFuture.failedFuture(new AssertionError("?")));
     fake.methods.put(
-        "scan",
+        "encodedScan",
         request -> {
           throw new IllegalStateException("broken");
         });

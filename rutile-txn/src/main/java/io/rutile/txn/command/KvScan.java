@@ -1,10 +1,7 @@
 package io.rutile.txn.command;
 
-import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
-
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
-import io.rutile.base.memory.OffHeap;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.KvPair;
@@ -18,6 +15,8 @@ import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadSpec;
+import io.rutile.txn.read.Encoded;
+import io.rutile.txn.read.PairEncoder;
 import io.rutile.txn.scan.NewestRows;
 import io.rutile.txn.scan.ScanRange;
 import java.util.List;
@@ -28,7 +27,7 @@ import java.util.List;
  * takes one of the pairs with its error; any other error ends the scan. With a sample step of n
  * every n-th key is given, and locks are not looked at.
  */
-public final class KvScan implements ReadCommand<ScanResponse> {
+public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
   private final ScanRequest request;
   private final byte[] lower;
   private final byte[] upper;
@@ -75,31 +74,31 @@ public final class KvScan implements ReadCommand<ScanResponse> {
   }
 
   @Override
-  public ScanResponse read(ReadEnv env) {
+  public Encoded<ScanResponse> read(ReadEnv env) {
     checkStart(env.snapshot());
-    ScanResponse.Builder response = ScanResponse.newBuilder();
+    PairEncoder pairs = new PairEncoder(ScanResponse.PAIRS_FIELD_NUMBER, env.memory());
     int step = Math.max(1, request.getSampleStep());
     long limit = Integer.toUnsignedLong(request.getLimit());
     try (NewestRows rows = open(env)) {
       rows.hold();
-      for (long seen = 0; response.getPairsCount() < limit; seen++) {
+      for (long seen = 0; pairs.count() < limit; seen++) {
         try {
           if (!rows.next()) {
             break;
           }
           if (seen % step == 0) {
-            env.memory().add(rows.keyLength() + rows.valueLength());
-            response.addPairs(pair(rows));
+            byte[] key = KeyCodec.decode(rows.keyAddress(), rows.keyLength());
+            pairs.add(key, rows.valueAddress(), rows.valueLength());
           }
         } catch (TxnException refused) {
           if (!(refused.error() instanceof TxnError.KeyIsLocked)) {
             throw refused;
           }
-          response.addPairs(KvPair.newBuilder().setError(KeyErrors.of(refused)));
+          pairs.add(KvPair.newBuilder().setError(KeyErrors.of(refused)).build());
         }
       }
     }
-    return response.build();
+    return pairs.finish(ScanResponse.parser());
   }
 
   /** A scan may run into the end of the region, but has to begin inside. */
@@ -126,22 +125,15 @@ public final class KvScan implements ReadCommand<ScanResponse> {
         : NewestRows.ascending(env.snapshot(), spec, range, env.statistics());
   }
 
-  private static KvPair pair(NewestRows row) {
-    return KvPair.newBuilder()
-        .setKey(unsafeWrap(KeyCodec.decode(row.keyAddress(), row.keyLength())))
-        .setValue(unsafeWrap(OffHeap.toArray(row.valueAddress(), row.valueLength())))
-        .build();
-  }
-
   @Override
-  public ScanResponse failure(TxnException exception) {
+  public Encoded<ScanResponse> failure(TxnException exception) {
     ScanResponse.Builder response = ScanResponse.newBuilder();
     response.setError(KeyErrors.of(exception));
-    return response.addPairs(KvPair.newBuilder().setError(response.getError())).build();
+    return Encoded.of(response.addPairs(KvPair.newBuilder().setError(response.getError())).build());
   }
 
   @Override
-  public ScanResponse regionError(Error error) {
-    return ScanResponse.newBuilder().setRegionError(error).build();
+  public Encoded<ScanResponse> regionError(Error error) {
+    return Encoded.of(ScanResponse.newBuilder().setRegionError(error).build());
   }
 }

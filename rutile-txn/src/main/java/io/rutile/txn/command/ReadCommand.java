@@ -1,6 +1,5 @@
 package io.rutile.txn.command;
 
-import com.google.protobuf.Message;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
@@ -11,9 +10,9 @@ import io.rutile.txn.error.TxnException;
  * A request that only reads. It runs in two steps, {@link #beforeSnapshot} and {@link #read}, with
  * the snapshot of {@link #guard()} taken in between: that order is what makes async commit correct.
  *
- * @param <R> the response message
+ * @param <R> the response, a message or its encoding
  */
-public interface ReadCommand<R extends Message> {
+public interface ReadCommand<R> {
   /** The name that metrics and logs use for this kind of read. */
   String tag();
 

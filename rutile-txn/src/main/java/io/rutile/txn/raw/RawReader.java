@@ -1,22 +1,18 @@
 package io.rutile.txn.raw;
 
-import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
-
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
-import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.region.HotRow;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.read.PairSink;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads raw entries of one family in one snapshot at one moment. Owned by one thread. */
@@ -98,7 +94,7 @@ final class RawReader {
   }
 
   /** Up to {@code limit} pairs of [start, end) in ascending order. */
-  void scanForward(byte[] start, byte[] end, long limit, boolean keyOnly, Consumer<KvPair> sink) {
+  void scanForward(byte[] start, byte[] end, long limit, boolean keyOnly, PairSink sink) {
     byte[] lower = format.encodeKey(start);
     requireSeekable(lower);
     byte[] upper = end.length == 0 ? Bytes.EMPTY : format.encodeKey(end);
@@ -111,16 +107,19 @@ final class RawReader {
     try (InPlaceCursor cursor = snapshot.inPlace(cf, lower, upper, how)) {
       cursor.hold();
       for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
-        byte[] key = format.encodedKeyOf(cursor.key());
-        if (!format.versioned() || !Arrays.equals(key, previous)) {
+        if (format instanceof RawFormatV1) { // stored as they came, so taken from where they lie
+          int valueLength = keyOnly ? 0 : cursor.valueLength();
+          long value = keyOnly ? 0 : cursor.valueAddress();
+          sink.add(cursor.keyAddress(), cursor.keyLength(), value, valueLength);
+          found++;
+        } else {
+          byte[] key = format.encodedKeyOf(cursor.key());
+          boolean older = format.versioned() && Arrays.equals(key, previous);
           previous = key;
-          RawValue value = format.visible(cursor.value(), nowSeconds);
-          if (value != null) {
-            sink.accept(pair(key, value, keyOnly));
-            if (++found == limit) {
-              break;
-            }
-          }
+          found += !older && show(key, cursor.value(), keyOnly, sink) ? 1 : 0;
+        }
+        if (found == limit) {
+          break;
         }
         pause(cursor);
       }
@@ -137,7 +136,7 @@ final class RawReader {
   }
 
   /** Up to {@code limit} pairs of [end, start) in descending order; an empty start has no bound. */
-  void scanReverse(byte[] start, byte[] end, long limit, boolean keyOnly, Consumer<KvPair> sink) {
+  void scanReverse(byte[] start, byte[] end, long limit, boolean keyOnly, PairSink sink) {
     byte[] upper = start.length == 0 ? Bytes.EMPTY : format.encodeKey(start);
     if (upper.length > 0) {
       requireSeekable(upper);
@@ -160,35 +159,27 @@ final class RawReader {
           pause(cursor);
         }
         pause(cursor);
-        RawValue value = format.visible(stored, nowSeconds);
-        if (value != null) {
-          sink.accept(pair(key, value, keyOnly));
-          found++;
-        }
+        found += show(key, stored, keyOnly, sink) ? 1 : 0;
       }
     }
   }
 
   /** Shows every visible entry of [start, end): user key and value. */
-  void forEach(byte[] start, byte[] end, BiConsumer<byte[], byte[]> visitor) {
-    scanForward(
-        start,
-        end,
-        Long.MAX_VALUE,
-        false,
-        pair -> visitor.accept(pair.getKey().toByteArray(), pair.getValue().toByteArray()));
+  void forEach(byte[] start, byte[] end, PairSink visitor) {
+    scanForward(start, end, Long.MAX_VALUE, false, visitor);
   }
 
   private boolean isVersionOf(InPlaceCursor cursor, byte[] encodedKey) {
     return Arrays.equals(format.encodedKeyOf(cursor.key()), encodedKey);
   }
 
-  private KvPair pair(byte[] encodedKey, RawValue value, boolean keyOnly) {
-    KvPair.Builder pair = KvPair.newBuilder().setKey(unsafeWrap(format.decodeKey(encodedKey)));
-    if (!keyOnly) {
-      pair.setValue(unsafeWrap(value.value()));
+  /** Hands the entry over unless it is expired or deleted; returns whether it did. */
+  private boolean show(byte[] encodedKey, byte[] stored, boolean keyOnly, PairSink sink) {
+    RawValue value = format.visible(stored, nowSeconds);
+    if (value != null) {
+      sink.add(format.decodeKey(encodedKey), keyOnly ? Bytes.EMPTY : value.value());
     }
-    return pair.build();
+    return value != null;
   }
 
   /** A scan has to begin inside the region or at its end; where it ends is cut to the region. */

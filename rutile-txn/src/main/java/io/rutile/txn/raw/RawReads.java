@@ -27,6 +27,9 @@ import io.rutile.region.HotRow;
 import io.rutile.region.HotRows;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.read.Encoded;
+import io.rutile.txn.read.PairEncoder;
+import io.rutile.txn.read.PairSink;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.ResponseMemory;
 import java.util.List;
@@ -144,7 +147,7 @@ public final class RawReads {
     };
   }
 
-  public Read<RawScanResponse> scan(RawScanRequest request) {
+  public Read<Encoded<RawScanResponse>> scan(RawScanRequest request) {
     Context context = request.getContext();
     byte[] start = request.getStartKey().toByteArray();
     byte[] end = request.getEndKey().toByteArray();
@@ -157,17 +160,17 @@ public final class RawReads {
                     ? settings.gate().rawRange("raw_scan", context.getApiVersion(), end, start)
                     : settings.gate().rawRange("raw_scan", context.getApiVersion(), start, end)),
         (snapshot, memory) -> {
-          RawScanResponse.Builder response = RawScanResponse.newBuilder();
+          PairEncoder pairs = new PairEncoder(RawScanResponse.KVS_FIELD_NUMBER, memory);
           RawReader reader = reader(snapshot, request.getCf(), context);
-          scan(reader, request, start, end, gathering(memory, response::addKvs));
-          return response.build();
+          scan(reader, request, start, end, pairs);
+          return pairs.finish(RawScanResponse.parser());
         },
-        error -> RawScanResponse.newBuilder().setRegionError(error).build(),
-        text -> RawScanResponse.newBuilder().addKvs(failure(text)).build());
+        error -> Encoded.of(RawScanResponse.newBuilder().setRegionError(error).build()),
+        text -> Encoded.of(RawScanResponse.newBuilder().addKvs(failure(text)).build()));
   }
 
   private static void scan(
-      RawReader reader, RawScanRequest request, byte[] start, byte[] end, Consumer<KvPair> sink) {
+      RawReader reader, RawScanRequest request, byte[] start, byte[] end, PairSink sink) {
     long limit = Integer.toUnsignedLong(request.getLimit());
     if (request.getReverse()) {
       reader.scanReverse(start, end, limit, request.getKeyOnly(), sink);
@@ -176,7 +179,7 @@ public final class RawReads {
     }
   }
 
-  public Read<RawBatchScanResponse> batchScan(RawBatchScanRequest request) {
+  public Read<Encoded<RawBatchScanResponse>> batchScan(RawBatchScanRequest request) {
     Context context = request.getContext();
     List<KeyRange> ranges = RawRanges.resolved(request.getRangesList());
     return new RawRead<>(
@@ -191,20 +194,19 @@ public final class RawReads {
           // A client that knows old bounds of the region may have cut its ranges wrongly. It hears
           // of the bounds first, since a snapshot is refused for them.
           RawRanges.check(ranges, request.getReverse());
-          RawBatchScanResponse.Builder response = RawBatchScanResponse.newBuilder();
-          Consumer<KvPair> sink = gathering(memory, response::addKvs);
+          PairEncoder pairs = new PairEncoder(RawBatchScanResponse.KVS_FIELD_NUMBER, memory);
           RawReader reader = reader(snapshot, request.getCf(), context);
           for (KeyRange range : ranges) {
-            scanOne(reader, request, range, sink);
+            scanOne(reader, request, range, pairs);
           }
-          return response.build();
+          return pairs.finish(RawBatchScanResponse.parser());
         },
-        error -> RawBatchScanResponse.newBuilder().setRegionError(error).build(),
-        text -> RawBatchScanResponse.newBuilder().addKvs(failure(text)).build());
+        error -> Encoded.of(RawBatchScanResponse.newBuilder().setRegionError(error).build()),
+        text -> Encoded.of(RawBatchScanResponse.newBuilder().addKvs(failure(text)).build()));
   }
 
   private static void scanOne(
-      RawReader reader, RawBatchScanRequest request, KeyRange range, Consumer<KvPair> sink) {
+      RawReader reader, RawBatchScanRequest request, KeyRange range, PairSink sink) {
     byte[] start = range.getStartKey().toByteArray();
     byte[] end = range.getEndKey().toByteArray();
     long limit = Integer.toUnsignedLong(request.getEachLimit());

@@ -26,6 +26,7 @@ import io.rutile.proto.kvrpcpb.RawScanRequest;
 import io.rutile.proto.kvrpcpb.RawScanResponse;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.raw.RawPut;
+import io.rutile.txn.read.Encoded;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -58,9 +59,17 @@ public interface RawKv {
 
   CompletionStage<RawDeleteRangeResponse> deleteRange(RawDeleteRangeRequest request);
 
-  CompletionStage<RawScanResponse> scan(RawScanRequest request);
+  CompletionStage<Encoded<RawScanResponse>> encodedScan(RawScanRequest request);
 
-  CompletionStage<RawBatchScanResponse> batchScan(RawBatchScanRequest request);
+  default CompletionStage<RawScanResponse> scan(RawScanRequest request) {
+    return encodedScan(request).thenApply(Encoded::decode);
+  }
+
+  CompletionStage<Encoded<RawBatchScanResponse>> encodedBatchScan(RawBatchScanRequest request);
+
+  default CompletionStage<RawBatchScanResponse> batchScan(RawBatchScanRequest request) {
+    return encodedBatchScan(request).thenApply(Encoded::decode);
+  }
 
   CompletionStage<RawGetKeyTTLResponse> getKeyTtl(RawGetKeyTTLRequest request);
 

@@ -29,6 +29,7 @@ import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.raw.RawPut;
 import io.rutile.txn.raw.RawReads;
 import io.rutile.txn.raw.RawService;
+import io.rutile.txn.read.Encoded;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.scheduler.SchedulerMetrics;
@@ -127,12 +128,13 @@ final class RawKvFacade implements RawKv {
   }
 
   @Override
-  public CompletionStage<RawScanResponse> scan(RawScanRequest request) {
+  public CompletionStage<Encoded<RawScanResponse>> encodedScan(RawScanRequest request) {
     return read("raw_scan", reads.scan(request));
   }
 
   @Override
-  public CompletionStage<RawBatchScanResponse> batchScan(RawBatchScanRequest request) {
+  public CompletionStage<Encoded<RawBatchScanResponse>> encodedBatchScan(
+      RawBatchScanRequest request) {
     return read("raw_batch_scan", reads.batchScan(request));
   }
 

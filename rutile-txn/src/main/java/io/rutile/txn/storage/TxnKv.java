@@ -48,6 +48,7 @@ import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatResponse;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
+import io.rutile.txn.read.Encoded;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -64,7 +65,11 @@ public interface TxnKv {
 
   CompletionStage<BatchGetResponse> batchGet(BatchGetRequest request);
 
-  CompletionStage<ScanResponse> scan(ScanRequest request);
+  CompletionStage<Encoded<ScanResponse>> encodedScan(ScanRequest request);
+
+  default CompletionStage<ScanResponse> scan(ScanRequest request) {
+    return encodedScan(request).thenApply(Encoded::decode);
+  }
 
   CompletionStage<PrewriteResponse> prewrite(PrewriteRequest request);
 

@@ -80,6 +80,7 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.lockwait.LockManager;
 import io.rutile.txn.lockwait.PessimisticWaits;
+import io.rutile.txn.read.Encoded;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.resolvedts.PipelinedTxns;
@@ -195,7 +196,7 @@ final class TxnKvFacade implements TxnKv {
   }
 
   @Override
-  public CompletionStage<ScanResponse> scan(ScanRequest request) {
+  public CompletionStage<Encoded<ScanResponse>> encodedScan(ScanRequest request) {
     KvScan command = new KvScan(request);
     boolean reverse = request.getReverse();
     return run(
@@ -360,13 +361,12 @@ final class TxnKvFacade implements TxnKv {
         GetLockWaitInfoResponse.newBuilder().addAllEntries(parts.locks().waits()).build());
   }
 
-  private <R extends Message> TxnRead<R> read(ReadCommand<R> command, @Nullable TxnError refusal) {
+  private <R> TxnRead<R> read(ReadCommand<R> command, @Nullable TxnError refusal) {
     parts.metrics().request(command.tag());
     return new TxnRead<>(command, parts.concurrency(), parts.clock(), refusal);
   }
 
-  private <R extends Message> CompletionStage<R> run(
-      ReadCommand<R> command, @Nullable TxnError refusal) {
+  private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError refusal) {
     return parts.reads().execute(read(command, refusal));
   }
 

@@ -1,6 +1,5 @@
 package io.rutile.txn.storage;
 
-import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.errorpb.Error;
@@ -20,7 +19,7 @@ import io.rutile.txn.read.ResponseMemory;
 import org.jspecify.annotations.Nullable;
 
 /** A transactional read as the read pool runs it. Owned by one thread at a time. */
-final class TxnRead<R extends Message> implements Read<R> {
+final class TxnRead<R> implements Read<R> {
   private final ReadCommand<R> command;
   private final ConcurrencyView concurrency;
   private final Clock clock;

@@ -106,7 +106,7 @@ public final class CommandExecutor implements ScriptExecutor {
     return switch (request) {
       case GetRequest r -> read(new KvGet(r));
       case BatchGetRequest r -> read(new KvBatchGet(r));
-      case ScanRequest r -> read(new KvScan(r));
+      case ScanRequest r -> read(new KvScan(r)).decode();
       case ScanLockRequest r -> read(new ScanLock(r));
       case BufferBatchGetRequest r -> read(new BufferBatchGet(r));
       case MvccGetByKeyRequest r -> read(new MvccGetByKey(r));
@@ -148,7 +148,7 @@ public final class CommandExecutor implements ScriptExecutor {
     return true;
   }
 
-  public <R extends Message> R read(ReadCommand<R> command) {
+  public <R> R read(ReadCommand<R> command) {
     try {
       command.beforeSnapshot(concurrency);
       try (RegionSnapshot snapshot = snapshot(command.guard())) {

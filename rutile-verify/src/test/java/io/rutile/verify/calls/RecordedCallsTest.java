@@ -14,6 +14,7 @@ import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.tikvpb.TikvpbProto;
 import io.rutile.txn.deadlock.DeadlockTransport;
+import io.rutile.txn.read.Encoded;
 import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnKv;
@@ -84,7 +85,8 @@ class RecordedCallsTest {
       CompletableFuture<?> answer =
           ((CompletionStage<?>) method.invoke(target, to)).toCompletableFuture();
       assertThat(answer).as("%s", to).isDone();
-      return (Message) answer.join();
+      Object response = answer.join();
+      return (Message) (response instanceof Encoded<?> encoded ? encoded.decode() : response);
     }
   }
 

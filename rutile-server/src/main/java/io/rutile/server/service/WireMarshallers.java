@@ -1,22 +1,26 @@
 package io.rutile.server.service;
 
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
+import io.rutile.txn.read.Encoded;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/** How gRPC reads and writes the two messages of BatchCommands. Stateless. */
-final class BatchMarshallers {
+/** How gRPC reads and writes the messages that the store encodes by itself. Stateless. */
+final class WireMarshallers {
   static final Marshaller<BatchFrame> FRAMES =
       new Marshaller<>() {
         @Override
         public InputStream stream(BatchFrame frame) {
-          return new Encoded(frame.encoded());
+          return new Outgoing(frame.encoded());
         }
 
         @Override
@@ -37,20 +41,39 @@ final class BatchMarshallers {
       new Marshaller<>() {
         @Override
         public InputStream stream(BatchAnswer answer) {
-          return new Encoded(answer.encoded());
+          return new Outgoing(answer.encoded());
         }
 
         @Override
         public BatchAnswer parse(InputStream stream) {
-          try {
-            return new BatchAnswer(bytes(stream));
-          } catch (IOException e) {
-            throw Status.INTERNAL.withCause(e).asRuntimeException();
-          }
+          return new BatchAnswer(passedOn(stream));
         }
       };
 
-  private BatchMarshallers() {}
+  private WireMarshallers() {}
+
+  /** For responses of that type; does not look into what it reads, either. */
+  static <M extends MessageLite> Marshaller<Encoded<M>> encoded(Parser<M> parser) {
+    return new Marshaller<>() {
+      @Override
+      public InputStream stream(Encoded<M> response) {
+        return new Outgoing(response.bytes().toByteArray());
+      }
+
+      @Override
+      public Encoded<M> parse(InputStream stream) {
+        return new Encoded<>(UnsafeByteOperations.unsafeWrap(passedOn(stream)), parser);
+      }
+    };
+  }
+
+  private static byte[] passedOn(InputStream stream) {
+    try {
+      return bytes(stream);
+    } catch (IOException e) {
+      throw Status.INTERNAL.withCause(e).asRuntimeException();
+    }
+  }
 
   private static byte[] bytes(InputStream stream) throws IOException {
     if (!(stream instanceof KnownLength)) {
@@ -62,9 +85,9 @@ final class BatchMarshallers {
   }
 
   /** A message of which gRPC may know the length, and which it copies once. */
-  private static final class Encoded extends ByteArrayInputStream
+  private static final class Outgoing extends ByteArrayInputStream
       implements KnownLength, Drainable {
-    Encoded(byte[] message) {
+    Outgoing(byte[] message) {
       super(message);
     }
 

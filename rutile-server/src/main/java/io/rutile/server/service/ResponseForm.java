@@ -1,0 +1,52 @@
+package io.rutile.server.service;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnknownFieldSet;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import io.rutile.txn.read.Encoded;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/**
+ * The form in which a command hands its responses over, and how they get to the wire.
+ *
+ * @param marshaller writes the response of an RPC
+ * @param of puts a response that was made elsewhere into this form
+ * @param item makes an item of a BatchCommands answer that has the response in that field
+ */
+record ResponseForm<R>(
+    Marshaller<R> marshaller,
+    Function<Message, R> of,
+    BiFunction<FieldDescriptor, R, Response> item) {
+
+  @SuppressWarnings("unchecked") // A command makes responses of its own type only.
+  static <M extends Message> ResponseForm<M> messages(MethodDescriptor<?, M> method) {
+    return new ResponseForm<>(
+        method.getResponseMarshaller(),
+        message -> (M) message,
+        (field, response) -> Response.newBuilder().setField(field, response).build());
+  }
+
+  static <M extends Message> ResponseForm<Encoded<M>> encoded(MethodDescriptor<?, M> method) {
+    Parser<M> parser = Encoded.of(Command.prototype(method.getResponseMarshaller())).parser();
+    return new ResponseForm<>(
+        WireMarshallers.encoded(parser),
+        message -> new Encoded<>(message.toByteString(), parser),
+        (field, response) -> itemOf(field, response.bytes()));
+  }
+
+  /** Protobuf writes a field that it does not know as it is; the client's does know it. */
+  private static Response itemOf(FieldDescriptor field, ByteString response) {
+    return Response.newBuilder()
+        .setUnknownFields(
+            UnknownFieldSet.newBuilder()
+                .mergeLengthDelimitedField(field.getNumber(), response)
+                .build())
+        .build();
+  }
+}

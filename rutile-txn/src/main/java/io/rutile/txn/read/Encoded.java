@@ -1,0 +1,22 @@
+package io.rutile.txn.read;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+
+/** A response as it goes over the wire; only who wants to look into it pays for its objects. */
+public record Encoded<M extends MessageLite>(ByteString bytes, Parser<M> parser) {
+  @SuppressWarnings("unchecked") // A message's parser parses that message.
+  public static <M extends MessageLite> Encoded<M> of(M message) {
+    return new Encoded<>(message.toByteString(), (Parser<M>) message.getParserForType());
+  }
+
+  public M decode() {
+    try {
+      return parser.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("a response was encoded wrongly", e);
+    }
+  }
+}

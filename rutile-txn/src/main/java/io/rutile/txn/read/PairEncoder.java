@@ -1,0 +1,131 @@
+package io.rutile.txn.read;
+
+import static com.google.protobuf.CodedOutputStream.computeUInt32SizeNoTag;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.memory.OffHeap;
+import io.rutile.proto.kvrpcpb.KvPair;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Writes the pairs of a scan in protobuf's encoding, straight from where the engine has them. As
+ * messages they would be seven objects each, which cost more than reading them does.
+ *
+ * <p>The bytes lie in chunks that grow with the scan, so none is copied to make room. Owned by one
+ * thread.
+ */
+public final class PairEncoder implements PairSink {
+  private static final int FIRST_CHUNK_BYTES = 2 << 10;
+
+  /** Below what the collector treats as a huge object. */
+  private static final int CHUNK_BYTES_MAX = 256 << 10;
+
+  private final int field;
+  private final ResponseMemory memory;
+  private final List<ByteString> chunks = new ArrayList<>();
+  private byte[] chunk = Bytes.EMPTY;
+  private int end;
+  private long count;
+
+  /**
+   * @param field the number of the response's pairs, at most 15
+   * @param memory refuses a pair for which there is no room
+   */
+  public PairEncoder(int field, ResponseMemory memory) {
+    this.field = field;
+    this.memory = memory;
+  }
+
+  /** How many pairs there are so far. */
+  public long count() {
+    return count;
+  }
+
+  @Override
+  public void add(byte[] key, byte[] value) {
+    begin(fieldBytes(key.length) + fieldBytes(value.length));
+    put(KvPair.KEY_FIELD_NUMBER, key);
+    put(KvPair.VALUE_FIELD_NUMBER, value);
+  }
+
+  public void add(byte[] key, long valueAddress, int valueLength) {
+    begin(fieldBytes(key.length) + fieldBytes(valueLength));
+    put(KvPair.KEY_FIELD_NUMBER, key);
+    put(KvPair.VALUE_FIELD_NUMBER, valueAddress, valueLength);
+  }
+
+  @Override
+  public void add(long keyAddress, int keyLength, long valueAddress, int valueLength) {
+    begin(fieldBytes(keyLength) + fieldBytes(valueLength));
+    put(KvPair.KEY_FIELD_NUMBER, keyAddress, keyLength);
+    put(KvPair.VALUE_FIELD_NUMBER, valueAddress, valueLength);
+  }
+
+  /** Adds a pair that has more than key and value, as an error. */
+  public void add(KvPair pair) {
+    ByteString encoded = pair.toByteString();
+    begin(encoded.size());
+    encoded.copyTo(chunk, end);
+    end += encoded.size();
+  }
+
+  /** The response that has these pairs and nothing else. */
+  public <M extends MessageLite> Encoded<M> finish(Parser<M> response) {
+    closeChunk();
+    return new Encoded<>(ByteString.copyFrom(chunks), response);
+  }
+
+  /** An empty field is left out. */
+  private static int fieldBytes(int length) {
+    return length == 0 ? 0 : 1 + computeUInt32SizeNoTag(length) + length;
+  }
+
+  private void begin(int pairBytes) {
+    memory.add(pairBytes);
+    int needed = 1 + computeUInt32SizeNoTag(pairBytes) + pairBytes;
+    if (needed > chunk.length - end) {
+      int grown = Math.clamp(2L * chunk.length, FIRST_CHUNK_BYTES, CHUNK_BYTES_MAX);
+      closeChunk();
+      // Whole pairs of this size fill it, so that little is left over.
+      chunk = new byte[Math.max(1, grown / needed) * needed];
+    }
+    putHead(field, pairBytes);
+    count++;
+  }
+
+  private void closeChunk() {
+    chunks.add(UnsafeByteOperations.unsafeWrap(chunk, 0, end));
+    end = 0;
+  }
+
+  private void put(int number, byte[] bytes) {
+    if (bytes.length > 0) {
+      putHead(number, bytes.length);
+      System.arraycopy(bytes, 0, chunk, end, bytes.length);
+      end += bytes.length;
+    }
+  }
+
+  private void put(int number, long address, int length) {
+    if (length > 0) {
+      putHead(number, length);
+      OffHeap.copyTo(address, length, chunk, end);
+      end += length;
+    }
+  }
+
+  private void putHead(int number, int length) {
+    chunk[end++] = (byte) (number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    int rest = length;
+    for (; rest >= 0x80; rest >>>= 7) {
+      chunk[end++] = (byte) (rest | 0x80);
+    }
+    chunk[end++] = (byte) rest;
+  }
+}
