@@ -22,9 +22,6 @@ import java.util.concurrent.atomic.AtomicInteger;
  * on when there are several.
  */
 final class Lane {
-  /** Stands for the slot in the ids of requests whose answers nobody waits for. */
-  private static final int NO_SLOT = (1 << 16) - 1;
-
   /** What one slot of the frame is about. */
   private static final class Slot {
     private Operation operation = Operation.GET;
@@ -41,6 +38,7 @@ final class Lane {
   private final Slot[] slots;
   private final AtomicInteger due = new AtomicInteger();
   private boolean committing;
+  private long commitTs;
   private long sentNanos;
 
   /** When the next frame is due; of use at a fixed rate only. */
@@ -95,14 +93,7 @@ final class Lane {
 
   /** An answer came; called on an event loop. */
   void answered(int number, Response response) {
-    Commands.Verdict verdict = run.commands().judge(response);
-    if (number == NO_SLOT) {
-      if (verdict != Commands.Verdict.DONE) {
-        run.measurement().failed();
-      }
-      return;
-    }
-    switch (verdict) {
+    switch (run.commands().judge(response)) {
       case DONE -> {
         if (response.hasPrewrite()) {
           prewritten(slots[number], response.getPrewrite());
@@ -135,19 +126,9 @@ final class Lane {
       done();
     } else if (run.config().commit() == LoadConfig.Commit.ASYNC && response.getMinCommitTs() != 0) {
       done();
-      commitLater(slot, response.getMinCommitTs());
+      run.lateCommits().send(number, slot.keys, slot.startTs, response.getMinCommitTs());
     } else {
       slot.prewritten = true;
-    }
-  }
-
-  /** Turns the locks of a committed transaction into records. */
-  private void commitLater(Slot slot, long commitTs) {
-    Routes.Route route = run.routes().of(slot.keys[0]);
-    if (route != null) {
-      Request commit = run.commands().commit(slot.keys, route.context(), slot.startTs, commitTs);
-      run.stream(route.address(), number)
-          .send(List.of(commit), List.of(BatchStream.id(number, NO_SLOT)));
     }
   }
 
@@ -175,16 +156,17 @@ final class Lane {
     Map<String, Frame> frames = new LinkedHashMap<>();
     for (int number = 0; number < slots.length; number++) {
       slots[number].startTs = firstTs + number;
-      add(frames, number, 0);
+      add(frames, number);
     }
     send(frames);
   }
 
-  private void sendCommits(long commitTs) {
+  private void sendCommits(long timestamp) {
+    commitTs = timestamp;
     Map<String, Frame> frames = new LinkedHashMap<>();
     for (int number = 0; number < slots.length; number++) {
       if (slots[number].prewritten) {
-        add(frames, number, commitTs);
+        add(frames, number);
       }
     }
     send(frames);
@@ -192,20 +174,11 @@ final class Lane {
 
   private void sendAgain(int number) {
     Map<String, Frame> frames = new LinkedHashMap<>();
-    if (committing) {
-      run.timestamps(
-          1,
-          ts -> {
-            add(frames, number, ts);
-            send(frames);
-          });
-    } else {
-      add(frames, number, 0);
-      send(frames);
-    }
+    add(frames, number);
+    send(frames);
   }
 
-  private void add(Map<String, Frame> frames, int number, long commitTs) {
+  private void add(Map<String, Frame> frames, int number) {
     Slot slot = slots[number];
     Routes.Route route = run.routes().of(slot.keys[0]);
     if (route == null) {
@@ -214,10 +187,10 @@ final class Lane {
     }
     Frame frame = frames.computeIfAbsent(route.address(), address -> new Frame());
     frame.ids.add(BatchStream.id(this.number, number));
-    frame.requests.add(request(slot, route, commitTs));
+    frame.requests.add(request(slot, route));
   }
 
-  private Request request(Slot slot, Routes.Route route, long commitTs) {
+  private Request request(Slot slot, Routes.Route route) {
     Commands commands = run.commands();
     if (!isTransactional()) {
       return commands.raw(slot.operation, slot.keys[0], route.context());
@@ -225,10 +198,19 @@ final class Lane {
     if (slot.operation != Operation.PUT) {
       return commands.read(slot.operation, slot.keys[0], route.context(), slot.startTs);
     }
+    byte[][] all = slot.keys;
+    slot.keys = run.routes().within(route, all);
     if (committing) {
+      if (slot.keys.length < all.length) { // a split has come between them
+        run.lateCommits()
+            .send(
+                number,
+                Arrays.copyOfRange(all, slot.keys.length, all.length),
+                slot.startTs,
+                commitTs);
+      }
       return commands.commit(slot.keys, route.context(), slot.startTs, commitTs);
     }
-    slot.keys = run.routes().within(route, slot.keys);
     return commands.prewrite(slot.keys, route.context(), slot.startTs);
   }
 

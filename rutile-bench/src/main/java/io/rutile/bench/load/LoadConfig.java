@@ -71,7 +71,7 @@ public record LoadConfig(
 
   public LoadConfig {
     requireIn("threads", threads, 1, 1 << 12);
-    requireIn("connections", connections, 1, 256);
+    requireIn("connections", connections, 1, 1 << 12);
     requireIn("batch", batch, 1, 1 << 12);
     requireIn("value-size", valueBytes, 1, 6 << 20);
     requireIn("keys", keys, 1, 1L << 32);

@@ -34,6 +34,7 @@ final class LoadRun implements BatchStream.Receiver {
   private final Measurement measurement;
   private final ConcurrentHashMap<String, BatchStream> streams = new ConcurrentHashMap<>();
   private final List<Lane> lanes = new ArrayList<>();
+  private final LateCommits lateCommits = new LateCommits(this);
   private final CountDownLatch running;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private final Executor later =
@@ -118,6 +119,10 @@ final class LoadRun implements BatchStream.Receiver {
     return measurement;
   }
 
+  LateCommits lateCommits() {
+    return lateCommits;
+  }
+
   boolean isOver() {
     return over || failure.get() != null;
   }
@@ -170,7 +175,11 @@ final class LoadRun implements BatchStream.Receiver {
 
   @Override
   public void answered(int lane, int slot, Response response) {
-    lanes.get(lane).answered(slot, response);
+    if (slot >= LateCommits.FIRST_NUMBER) {
+      lateCommits.answered(BatchStream.id(lane, slot), response);
+    } else {
+      lanes.get(lane).answered(slot, response);
+    }
   }
 
   @Override

@@ -212,7 +212,7 @@ class LoadToolTest {
         1);
   }
 
-  private static LoadConfig config(Commit commit) {
+  static LoadConfig config(Commit commit) {
     return new LoadConfig(
         Mode.TXN,
         Workload.PUT,

@@ -1,0 +1,67 @@
+package io.rutile.bench.load;
+
+import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The commits of a run that nobody waits for. They are sent again when their region has changed:
+ * the bench resolves no locks, so one that is left would refuse every later use of its key. Safe
+ * for use by any thread.
+ */
+final class LateCommits {
+  /** In the ids of requests, numbers from here on stand for these commits instead of slots. */
+  static final int FIRST_NUMBER = 1 << 15;
+
+  private record Commit(int lane, byte[][] keys, long startTs, long commitTs) {}
+
+  private final LoadRun run;
+  private final AtomicInteger sent = new AtomicInteger();
+  private final Map<Long, Commit> unanswered = new ConcurrentHashMap<>();
+
+  LateCommits(LoadRun run) {
+    this.run = run;
+  }
+
+  /** Turns locks into records, region by region; the keys are in order. */
+  void send(int lane, byte[][] keys, long startTs, long commitTs) {
+    if (keys.length == 0) {
+      return;
+    }
+    Routes.Route route = run.routes().of(keys[0]);
+    if (route == null) {
+      sendAgain(new Commit(lane, keys, startTs, commitTs));
+      return;
+    }
+    byte[][] here = run.routes().within(route, keys);
+    long id =
+        BatchStream.id(lane, FIRST_NUMBER + Math.floorMod(sent.getAndIncrement(), FIRST_NUMBER));
+    unanswered.put(id, new Commit(lane, here, startTs, commitTs));
+    Request commit = run.commands().commit(here, route.context(), startTs, commitTs);
+    run.stream(route.address(), lane).send(List.of(commit), List.of(id));
+    send(lane, Arrays.copyOfRange(keys, here.length, keys.length), startTs, commitTs);
+  }
+
+  void answered(long id, Response response) {
+    Commit commit = unanswered.remove(id);
+    Commands.Verdict verdict = run.commands().judge(response);
+    if (verdict == Commands.Verdict.REROUTE && commit != null) {
+      run.measurement().retried();
+      sendAgain(commit);
+    } else if (verdict != Commands.Verdict.DONE) {
+      run.measurement().failed();
+    }
+  }
+
+  private void sendAgain(Commit commit) {
+    run.afterRefresh(() -> {
+      if (!run.isOver()) {
+        send(commit.lane, commit.keys, commit.startTs, commit.commitTs);
+      }
+    });
+  }
+}
