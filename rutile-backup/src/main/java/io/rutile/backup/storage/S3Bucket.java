@@ -14,11 +14,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -37,6 +33,8 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
+import software.amazon.awssdk.services.sts.StsClient;
+import software.amazon.awssdk.services.sts.StsClientBuilder;
 
 /**
  * A bucket of S3, or of a service that speaks its protocol. Objects up to one part's size are put
@@ -61,19 +59,16 @@ final class S3Bucket implements ObjectStorage {
    * @param partBytes of an object that is put in parts; more when it would have too many
    */
   S3Bucket(S3 place, long partBytes) {
-    if (!place.getRoleArn().isEmpty() || !place.getProfile().isEmpty()) {
-      throw StorageException.unsupported("S3 roles and profiles; give the keys instead");
-    }
     this.place = place;
     this.partBytes = partBytes;
     String prefix = place.getPrefix().replaceAll("^/+|/+$", "");
     this.folder = prefix.isEmpty() ? "" : prefix + "/";
+    Region region = Region.of(place.getRegion().isEmpty() ? "us-east-1" : place.getRegion());
     S3ClientBuilder builder =
         S3Client.builder()
-            .httpClientBuilder(
-                UrlConnectionHttpClient.builder().connectionTimeout(CONNECT).socketTimeout(SILENCE))
-            .region(Region.of(place.getRegion().isEmpty() ? "us-east-1" : place.getRegion()))
-            .credentialsProvider(credentials(place))
+            .httpClientBuilder(http())
+            .region(region)
+            .credentialsProvider(new S3Credentials(place, () -> tokenService(region)))
             .forcePathStyle(place.getForcePathStyle())
             // Other services than Amazon's know neither its newer checksums nor signed chunks.
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
@@ -86,16 +81,13 @@ final class S3Bucket implements ObjectStorage {
     this.client = builder.build();
   }
 
-  /** The keys of the request; without any, those that Amazon's tools would find here. */
-  private static AwsCredentialsProvider credentials(S3 place) {
-    if (place.getAccessKey().isEmpty()) {
-      return DefaultCredentialsProvider.builder().build();
-    }
-    return StaticCredentialsProvider.create(
-        place.getSessionToken().isEmpty()
-            ? AwsBasicCredentials.create(place.getAccessKey(), place.getSecretAccessKey())
-            : AwsSessionCredentials.create(
-                place.getAccessKey(), place.getSecretAccessKey(), place.getSessionToken()));
+  /** Amazon's, or the one that {@code AWS_ENDPOINT_URL_STS} names: never the bucket's endpoint. */
+  private static StsClientBuilder tokenService(Region region) {
+    return StsClient.builder().httpClientBuilder(http()).region(region);
+  }
+
+  private static UrlConnectionHttpClient.Builder http() {
+    return UrlConnectionHttpClient.builder().connectionTimeout(CONNECT).socketTimeout(SILENCE);
   }
 
   private static RetryStrategy retries() {
@@ -107,7 +99,7 @@ final class S3Bucket implements ObjectStorage {
       return request.get();
     } catch (NoSuchKeyException e) {
       throw StorageException.notFound(what, e);
-    } catch (S3Exception e) {
+    } catch (AwsServiceException e) {
       String text = what + ": " + e.getMessage();
       throw switch (e.statusCode()) {
         case NOT_FOUND -> StorageException.notFound(text, e);
@@ -264,17 +256,19 @@ final class S3Bucket implements ObjectStorage {
 
   @Override
   public boolean exists(String name) {
-    try {
-      client.headObject(request -> request.bucket(place.getBucket()).key(folder + name));
-      return true;
-    } catch (S3Exception e) {
-      if (e.statusCode() == NOT_FOUND) {
-        return false;
-      }
-      throw StorageException.disturbed("failed to look at object " + name, e);
-    } catch (SdkException e) {
-      throw StorageException.disturbed("failed to look at object " + name, e);
-    }
+    return call(
+        "failed to look at object " + name,
+        () -> {
+          try {
+            client.headObject(request -> request.bucket(place.getBucket()).key(folder + name));
+            return true;
+          } catch (S3Exception e) {
+            if (e.statusCode() == NOT_FOUND) {
+              return false;
+            }
+            throw e;
+          }
+        });
   }
 
   @Override
@@ -293,6 +287,6 @@ final class S3Bucket implements ObjectStorage {
 
   @Override
   public void close() {
-    client.close();
+    client.close(); // and with it the credentials
   }
 }

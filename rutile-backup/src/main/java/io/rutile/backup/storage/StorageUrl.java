@@ -23,10 +23,13 @@ public final class StorageUrl {
           "access-key",
           "acl",
           "endpoint",
+          "external-id",
           "force-path-style",
           "object-lock-enabled",
+          "profile",
           "provider",
           "region",
+          "role-arn",
           "secret-access-key",
           "session-token",
           "sse",
@@ -71,7 +74,7 @@ public final class StorageUrl {
     }
     Map<String, String> given = query(url);
     String access = given.getOrDefault("access-key", "");
-    boolean named = !access.isEmpty();
+    boolean named = !access.isEmpty() || given.containsKey("profile");
     return S3.newBuilder()
         .setBucket(url.getHost())
         .setPrefix(url.getPath().replaceAll("^/+|/+$", ""))
@@ -81,6 +84,9 @@ public final class StorageUrl {
         .setSse(given.getOrDefault("sse", ""))
         .setSseKmsKeyId(given.getOrDefault("sse-kms-key-id", ""))
         .setAcl(given.getOrDefault("acl", ""))
+        .setProfile(given.getOrDefault("profile", ""))
+        .setRoleArn(given.getOrDefault("role-arn", ""))
+        .setExternalId(given.getOrDefault("external-id", ""))
         .setAccessKey(named ? access : environment.getOrDefault("AWS_ACCESS_KEY_ID", ""))
         .setSecretAccessKey(
             named

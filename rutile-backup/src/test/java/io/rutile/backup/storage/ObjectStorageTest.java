@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.robothy.s3.rest.LocalS3;
 import com.robothy.s3.rest.bootstrap.LocalS3Mode;
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.rutile.proto.backup.HDFS;
 import io.rutile.proto.backup.Local;
 import io.rutile.proto.backup.S3;
 import io.rutile.proto.backup.StorageBackend;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,10 +19,13 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -28,6 +33,18 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What backups need of a storage: a folder, and a bucket of an S3 server on this machine. */
 class ObjectStorageTest {
+  private static final String TOKEN_SERVICE = "aws.endpointUrlSts";
+  private static final String LENT_KEYS =
+      """
+      <AssumeRoleResponse><AssumeRoleResult>
+        <Credentials>
+          <AccessKeyId>lent</AccessKeyId><SecretAccessKey>for a while</SecretAccessKey>
+          <SessionToken>token</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration>
+        </Credentials>
+        <AssumedRoleUser><Arn>arn:aws:sts::123456789012:assumed-role/backup/x</Arn></AssumedRoleUser>
+      </AssumeRoleResult></AssumeRoleResponse>\
+      """;
+
   @TempDir Path directory;
 
   private static StorageBackend bucket(int port) {
@@ -144,9 +161,50 @@ class ObjectStorageTest {
     try (ObjectStorage storage = Storages.open(bucket(server.getAddress().getPort()))) {
       assertThatThrownBy(() -> storage.write("meta", new byte[1]))
           .hasMessageContaining("PermissionDenied");
+      calls.set(0);
+      assertThatThrownBy(() -> storage.exists("meta")).hasMessageContaining("PermissionDenied");
     } finally {
       server.stop(0);
     }
+  }
+
+  @Test
+  void aRoleIsAssumedOnceAndTheBucketIsAskedWithItsKeys() throws Exception {
+    List<String> asked = new CopyOnWriteArrayList<>();
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext("/", exchange -> answerAsTokenServiceAndBucket(exchange, asked));
+    server.start();
+    String here = "http://127.0.0.1:" + server.getAddress().getPort();
+    String place =
+        "s3://backups/daily?access-key=own&secret-access-key=secret&external-id=ticket"
+            + "&role-arn=arn:aws:iam::123456789012:role/backup&endpoint="
+            + here;
+    System.setProperty(TOKEN_SERVICE, here);
+    try (ObjectStorage storage = Storages.open(StorageUrl.parse(place, Map.of()))) {
+      storage.write("one", new byte[1]);
+      storage.write("two", new byte[1]);
+    } finally {
+      System.clearProperty(TOKEN_SERVICE);
+      server.stop(0);
+    }
+    assertThat(asked).hasSize(3);
+    assertThat(asked.getFirst())
+        .contains("Credential=own/", "Action=AssumeRole", "role%2Fbackup", "ExternalId=ticket");
+    assertThat(asked.subList(1, 3)).allMatch(request -> request.contains("Credential=lent/"));
+  }
+
+  private static void answerAsTokenServiceAndBucket(HttpExchange exchange, List<String> asked)
+      throws IOException {
+    String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+    asked.add(exchange.getRequestHeaders().getFirst("Authorization") + " " + body);
+    if (exchange.getRequestMethod().equals("POST")) {
+      exchange.sendResponseHeaders(200, 0);
+      exchange.getResponseBody().write(LENT_KEYS.getBytes(StandardCharsets.UTF_8));
+    } else {
+      exchange.sendResponseHeaders(200, -1);
+    }
+    exchange.close();
   }
 
   @Test
