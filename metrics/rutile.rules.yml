@@ -52,6 +52,11 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} compacts less than is written, and slows writes down."}
+      - alert: LogBackupBehind
+        expr: time() - tikv_log_backup_store_last_checkpoint_ts{} / 262144000 > 1800 and tikv_log_backup_observed_region{} > 0
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "Changes of the last half hour on {{ $labels.instance }} are not in the log backup: see rutile log-backup status."}
       - alert: Errors
         expr: sum by (instance, type) (rate(tikv_critical_error_total{}[5m])) > 0
         labels: {severity: page}

@@ -161,6 +161,11 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return byRegion.containsKey(regionId);
   }
 
+  /** How many regions somebody follows. */
+  public int regionCount() {
+    return byRegion.size();
+  }
+
   public boolean isEmpty() {
     return byRegion.isEmpty();
   }

@@ -67,7 +67,7 @@ public final class LogApply {
       for (int i = 0; i < metas.size(); i++) {
         KVMeta meta = metas.get(i);
         RewriteRule rule = i < rules.size() ? rules.get(i) : RewriteRule.getDefaultInstance();
-        byte[] plain = LogFrame.read(storage, meta, request.getCipherInfo());
+        byte[] plain = LogFrame.read(storage, meta, request);
         LogEvent.forEach(plain, event -> take(event, meta, rule));
       }
     }

@@ -5,6 +5,7 @@ import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.Storages;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.metric.Readings;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.logbackuppb.FlushEvent;
 import io.rutile.proto.metapb.Region;
@@ -69,6 +70,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
   private final List<Consumer<List<FlushEvent>>> listeners = new CopyOnWriteArrayList<>();
   private final AtomicReference<@Nullable CompletableFuture<String>> asked =
       new AtomicReference<>();
+  private final LogReadings readings = new LogReadings(logs.values(), bytes::get);
   private volatile LogSettings settings;
   private volatile @Nullable Task task;
   private volatile @Nullable Thread thread;
@@ -95,6 +97,10 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return thread != null;
   }
 
+  public Readings readings() {
+    return readings;
+  }
+
   private void run(Parts parts) {
     String told = "";
     lookedNanos = parts.clock().monotonicNanos() - LOOK_NANOS;
@@ -102,8 +108,10 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     do {
       try {
         turn(parts);
+        readings.onTurn(false);
         told = "";
       } catch (RuntimeException e) {
+        readings.onTurn(true);
         String text = String.valueOf(e.getMessage());
         if (!text.equals(told)) {
           LOG.warn("changes cannot be logged now", e);
@@ -138,8 +146,9 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     LogTasks tasks = new LogTasks(parts.board());
     long now = parts.clock().monotonicNanos();
     if (now - lookedNanos >= LOOK_NANOS) {
-      Task found = tasks.all().stream().filter(one -> !one.paused()).findFirst().orElse(null);
-      change(parts, found);
+      List<Task> all = tasks.all();
+      readings.onTasks(all);
+      change(parts, all.stream().filter(one -> !one.paused()).findFirst().orElse(null));
       lookedNanos = now;
     }
     Task current = task;
@@ -256,7 +265,11 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     long checkpoint =
         taken.stream().mapToLong(RegionLog.Taken::reached).min().orElse(of.info().getStartTs());
     try (ObjectStorage storage = Storages.open(of.info().getStorage())) {
-      new LogFlush(storage, parts.store().storeId(), parts.cluster().timestamp())
+      new LogFlush(
+              storage,
+              parts.store().storeId(),
+              parts.cluster().timestamp(),
+              LogCipher.of(of.info().getSecurityConfig()))
           .write(taken, checkpoint);
     } catch (RuntimeException e) {
       taken.forEach(one -> one.region().giveBack(one.changes()));

@@ -58,11 +58,13 @@ final class LogFlush {
   private final ObjectStorage storage;
   private final long storeId;
   private final long flushTs;
+  private final LogCipher cipher;
 
   /**
    * @param flushTs a timestamp of now, larger than that of the last flush
    */
-  LogFlush(ObjectStorage storage, long storeId, long flushTs) {
+  LogFlush(ObjectStorage storage, long storeId, long flushTs, LogCipher cipher) {
+    this.cipher = cipher;
     this.storage = storage;
     this.storeId = storeId;
     this.flushTs = flushTs;
@@ -185,7 +187,7 @@ final class LogFlush {
         .build();
   }
 
-  private static DataFileInfo writeFile(
+  private DataFileInfo writeFile(
       FileKey key, FileChanges file, long checkpoint, ByteArrayOutputStream object) {
     List<LogChange> changes = file.changes();
     changes.sort((a, b) -> Bytes.compare(a.key(), b.key()));
@@ -207,11 +209,12 @@ final class LogFlush {
     }
     ByteBuffer plain = ByteBuffer.allocate(size);
     changes.forEach(change -> new LogEvent(change.key(), change.value()).write(plain));
-    byte[] packed = LogFrame.compress(plain.array());
+    DataFileInfo.Builder description = DataFileInfo.newBuilder();
+    byte[] packed = cipher.encrypt(LogFrame.compress(plain.array()), description);
     int offset = object.size();
     object.writeBytes(packed);
     Region region = file.region();
-    return DataFileInfo.newBuilder()
+    return description
         .setSha256(ByteString.copyFrom(Sha256.of(plain.array())))
         .setNumberOfEntries(changes.size())
         .setMinTs(minTs)

@@ -3,13 +3,12 @@ package io.rutile.backup.log;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
 import com.github.luben.zstd.ZstdInputStream;
-import io.rutile.backup.storage.FileCipher;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.Sha256;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.error.CorruptionException;
-import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
+import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.KVMeta;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -34,17 +33,13 @@ final class LogFrame {
    *
    * @throws CorruptionException when the bytes are not what was written
    */
-  static byte[] read(ObjectStorage storage, KVMeta meta, CipherInfo cipher) {
+  static byte[] read(ObjectStorage storage, KVMeta meta, ApplyRequest keys) {
     byte[] stored = fetch(storage, meta);
-    byte[] iv = meta.getFileEncryptionInfo().getFileIv().toByteArray();
     byte[] sealed = meta.getFileEncryptionInfo().getChecksum().toByteArray();
     if (sealed.length > 0 && !Arrays.equals(sealed, Sha256.of(stored))) {
       throw damaged(meta, "the checksum of its encrypted bytes");
     }
-    byte[] opened =
-        iv.length == 0
-            ? stored
-            : FileCipher.of(cipher, iv).map(aes -> aes.update(stored)).orElse(stored);
+    byte[] opened = LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), keys);
     byte[] plain = decompressed(opened, meta);
     if (meta.getLength() != 0 && plain.length != meta.getLength()) {
       throw damaged(meta, "its length");
@@ -82,7 +77,8 @@ final class LogFrame {
     try (InputStream in = new ZstdInputStream(new ByteArrayInputStream(stored))) {
       return in.readAllBytes();
     } catch (IOException | ZstdException e) {
-      throw new CorruptionException(CODE, meta.getName() + " cannot be decompressed", e);
+      String hint = meta.hasFileEncryptionInfo() ? "; is it encrypted with another key?" : "";
+      throw new CorruptionException(CODE, meta.getName() + " cannot be decompressed" + hint, e);
     }
   }
 

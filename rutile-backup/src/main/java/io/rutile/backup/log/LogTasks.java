@@ -94,6 +94,19 @@ public record LogTasks(TaskBoard board) {
     return ByteBuffer.allocate(Long.BYTES).putLong(timestamp).array();
   }
 
+  /** The last failure of each store that had one, however long ago. */
+  public List<StreamBackupError> errors(String name) {
+    List<StreamBackupError> errors = new ArrayList<>();
+    for (byte[] value : board.get(key("last-error/" + name + "/")).values()) {
+      try {
+        errors.add(StreamBackupError.parseFrom(value));
+      } catch (InvalidProtocolBufferException e) {
+        throw new CorruptionException("KV:BackupStream:Task", "a task's error cannot be read", e);
+      }
+    }
+    return errors;
+  }
+
   /** What a store could not do; the last one stands there. */
   void setError(String name, long storeId, String message, long nowMillis) {
     board.put(

@@ -15,21 +15,28 @@ public final class FileCipher {
   private FileCipher() {}
 
   /**
+   * The length of that method's keys; 0 for no encryption.
+   *
+   * @throws StorageException when the method is not supported
+   */
+  public static int keyBytes(EncryptionMethod method) {
+    return switch (method) {
+      case UNKNOWN, PLAINTEXT -> 0;
+      case AES128_CTR -> 16;
+      case AES192_CTR -> 24;
+      case AES256_CTR -> 32;
+      case SM4_CTR, UNRECOGNIZED -> throw StorageException.unsupported("encryption by " + method);
+    };
+  }
+
+  /**
    * The cipher of one file, used by one thread; empty when the backup is not encrypted. In this
    * mode encrypting and decrypting are the same.
    *
    * @throws StorageException when the key does not fit its type
    */
   public static Optional<Cipher> of(CipherInfo info, byte[] iv) {
-    int keyBytes =
-        switch (info.getCipherType()) {
-          case UNKNOWN, PLAINTEXT -> 0;
-          case AES128_CTR -> 16;
-          case AES192_CTR -> 24;
-          case AES256_CTR -> 32;
-          case SM4_CTR, UNRECOGNIZED ->
-              throw StorageException.unsupported("encryption by " + info.getCipherType());
-        };
+    int keyBytes = keyBytes(info.getCipherType());
     if (keyBytes == 0) {
       return Optional.empty();
     }

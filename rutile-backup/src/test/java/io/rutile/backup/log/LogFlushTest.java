@@ -38,7 +38,7 @@ class LogFlushTest {
   private void flush(ObjectStorage storage, long flushTs) {
     RegionLog.Taken taken = region.take();
     try {
-      new LogFlush(storage, 1, flushTs).write(List.of(taken), taken.reached());
+      new LogFlush(storage, 1, flushTs, LogCipher.NONE).write(List.of(taken), taken.reached());
     } catch (RuntimeException e) {
       region.giveBack(taken.changes());
       throw e;

@@ -4,11 +4,13 @@ import io.rutile.backup.log.LogTasks;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
 import io.rutile.proto.metapb.Store;
 import io.rutile.server.node.PdTaskBoard;
@@ -64,7 +66,9 @@ public final class LogBackupCommand implements Runnable {
   void start(
       @Parameters(paramLabel = "STORAGE", description = "a place of its own, as for rutile backup")
           String place,
-      @Mixin Cluster.Flags flags) {
+      @Mixin Cluster.Flags flags,
+      @Mixin StorageFlags.OfLog crypter) {
+    CipherInfo cipher = crypter.cipher();
     StorageBackend backend = StorageUrl.parse(place, System.getenv());
     with(
         flags,
@@ -92,20 +96,27 @@ public final class LogBackupCommand implements Runnable {
                     .setStartVersion(now)
                     .build());
           }
-          tasks.start(
-              StreamBackupTaskInfo.newBuilder()
-                  .setName(TASK)
-                  .setStorage(backend)
-                  .setStartTs(now)
-                  .setEndTs(Long.MAX_VALUE)
-                  .addTableFilter("*.*")
-                  .setCompressionType(CompressionType.ZSTD)
-                  .build());
+          tasks.start(task(backend, now, cipher));
           print("changes since " + Moment.text(now) + " are logged");
         });
   }
 
-  @Command(description = "Says up to when the log is complete.")
+  private static StreamBackupTaskInfo task(StorageBackend backend, long from, CipherInfo cipher) {
+    StreamBackupTaskInfo.Builder task =
+        StreamBackupTaskInfo.newBuilder()
+            .setName(TASK)
+            .setStorage(backend)
+            .setStartTs(from)
+            .setEndTs(Long.MAX_VALUE)
+            .addTableFilter("*.*")
+            .setCompressionType(CompressionType.ZSTD);
+    if (!cipher.getCipherKey().isEmpty()) {
+      task.getSecurityConfigBuilder().setPlaintextDataKey(cipher);
+    }
+    return task.build();
+  }
+
+  @Command(description = "Says up to when the log is complete, and what has failed since.")
   void status(@Mixin Cluster.Flags flags) {
     with(
         flags,
@@ -122,6 +133,15 @@ public final class LogBackupCommand implements Runnable {
                     + (reached == 0
                         ? "nothing is complete yet"
                         : "complete up to " + Moment.text(reached)));
+            for (StreamBackupError error : tasks(cluster).errors(task.name())) {
+              if (error.getHappenAt() > TimeStamp.physicalMillis(reached)) {
+                print(
+                    "  store "
+                        + error.getStoreId()
+                        + " has failed since: "
+                        + error.getErrorMessage());
+              }
+            }
           }
         });
   }

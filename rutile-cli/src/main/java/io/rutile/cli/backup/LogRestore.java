@@ -5,6 +5,7 @@ import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.DataFileGroup;
 import io.rutile.proto.backup.DataFileInfo;
 import io.rutile.proto.backup.FileType;
@@ -30,8 +31,10 @@ final class LogRestore {
   private final Cluster cluster;
   private final StorageBackend backend;
   private final ObjectStorage storage;
+  private final CipherInfo cipher;
 
-  LogRestore(Cluster cluster, StorageBackend backend, ObjectStorage storage) {
+  LogRestore(Cluster cluster, StorageBackend backend, ObjectStorage storage, CipherInfo cipher) {
+    this.cipher = cipher;
     this.cluster = cluster;
     this.backend = backend;
     this.storage = storage;
@@ -129,27 +132,32 @@ final class LogRestore {
 
   private Error apply(Logged file, RegionInfo region, Peer leader, long startTs, long restoreTs) {
     DataFileInfo info = file.info();
+    KVMeta.Builder meta =
+        KVMeta.newBuilder()
+            .setName(file.object())
+            .setRangeOffset(info.getRangeOffset())
+            .setRangeLength(info.getRangeLength())
+            .setLength(info.getLength())
+            .setSha256(info.getSha256())
+            .setCompressionType(info.getCompressionType())
+            .setCf(info.getCf())
+            .setIsDelete(info.getType() == FileType.Delete)
+            .setStartTs(startTs)
+            .setRestoreTs(restoreTs)
+            .setStartKey(region.region().getStartKey())
+            .setEndKey(region.region().getEndKey());
+    if (info.hasFileEncryptionInfo()) {
+      meta.setFileEncryptionInfo(info.getFileEncryptionInfo());
+    }
     return cluster
         .stores()
         .apply(
             ApplyRequest.newBuilder()
                 .setContext(RegionCuts.context(region, leader))
                 .setStorageBackend(backend)
+                .setCipherInfo(cipher)
                 .addRewriteRules(RewriteRule.getDefaultInstance())
-                .addMetas(
-                    KVMeta.newBuilder()
-                        .setName(file.object())
-                        .setRangeOffset(info.getRangeOffset())
-                        .setRangeLength(info.getRangeLength())
-                        .setLength(info.getLength())
-                        .setSha256(info.getSha256())
-                        .setCompressionType(info.getCompressionType())
-                        .setCf(info.getCf())
-                        .setIsDelete(info.getType() == FileType.Delete)
-                        .setStartTs(startTs)
-                        .setRestoreTs(restoreTs)
-                        .setStartKey(region.region().getStartKey())
-                        .setEndKey(region.region().getEndKey()))
+                .addMetas(meta)
                 .build());
   }
 }

@@ -62,15 +62,18 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Mixin StorageFlags crypter = new StorageFlags();
 
+  @Mixin StorageFlags.OfLog logCrypter = new StorageFlags.OfLog();
+
   @Override
   public Integer call() {
+    CipherInfo cipher = crypter.cipher();
+    CipherInfo logCipher = logCrypter.cipher();
     try (Cluster cluster = new Cluster(flags)) {
       long last = 0;
       long keys = 0;
       for (String place : places) {
         StorageBackend backend = StorageUrl.parse(place, System.getenv());
         try (ObjectStorage storage = Storages.open(backend)) {
-          CipherInfo cipher = crypter.cipher();
           BackupFolder folder = new BackupFolder(storage, cipher);
           BackupMeta meta = folder.read();
           check(place, meta, last);
@@ -84,7 +87,7 @@ public final class RestoreCommand implements Callable<Integer> {
           new RestoreRun(cluster, backend, cipher, progress, concurrency).run(meta, Part.of(files));
         }
       }
-      String upTo = log.isEmpty() ? "" : ", up to " + Moment.text(follow(cluster, last));
+      String upTo = log.isEmpty() ? "" : ", up to " + Moment.text(follow(cluster, last, logCipher));
       places.forEach(place -> forget(cluster, place));
       if (spec != null) {
         PrintWriter out = spec.commandLine().getOut();
@@ -102,7 +105,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private long follow(Cluster cluster, long backupTs) {
+  private long follow(Cluster cluster, long backupTs, CipherInfo cipher) {
     StorageBackend backend = StorageUrl.parse(log, System.getenv());
     try (ObjectStorage storage = Storages.open(backend)) {
       BackupMeta begin = new BackupFolder(storage, CipherInfo.getDefaultInstance()).read();
@@ -110,7 +113,7 @@ public final class RestoreCommand implements Callable<Integer> {
         throw new ToolException(
             "the log begins at " + Moment.text(begin.getStartVersion()) + ", after the backup");
       }
-      return new LogRestore(cluster, backend, storage)
+      return new LogRestore(cluster, backend, storage, cipher)
           .run(backupTs, to.isEmpty() ? 0 : Moment.parse(to));
     }
   }

@@ -1,6 +1,7 @@
 package io.rutile.cli.backup;
 
 import com.google.protobuf.ByteString;
+import io.rutile.backup.storage.FileCipher;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.encryptionpb.EncryptionMethod;
 import java.util.HexFormat;
@@ -18,22 +19,54 @@ final class StorageFlags {
   @Option(names = "--crypter.key", defaultValue = "", paramLabel = "HEX", description = "its key")
   String key = "";
 
+  /** The same for the files of a log, under BR's names. */
+  static final class OfLog {
+    @Option(
+        names = "--log.crypter.method",
+        defaultValue = "plaintext",
+        paramLabel = "METHOD",
+        description =
+            "of the log: aes128-ctr, aes192-ctr or aes256-ctr (default: ${DEFAULT-VALUE})")
+    String method = "plaintext";
+
+    @Option(
+        names = "--log.crypter.key",
+        defaultValue = "",
+        paramLabel = "HEX",
+        description = "its key")
+    String key = "";
+
+    CipherInfo cipher() {
+      return parse("--log.crypter", method, key);
+    }
+  }
+
   CipherInfo cipher() {
+    return parse("--crypter", method, key);
+  }
+
+  private static CipherInfo parse(String flags, String method, String key) {
     EncryptionMethod chosen =
         switch (method) {
           case "plaintext" -> EncryptionMethod.PLAINTEXT;
           case "aes128-ctr" -> EncryptionMethod.AES128_CTR;
           case "aes192-ctr" -> EncryptionMethod.AES192_CTR;
           case "aes256-ctr" -> EncryptionMethod.AES256_CTR;
-          case String other -> throw new ToolException("unknown --crypter.method " + other);
+          case String other -> throw new ToolException("unknown " + flags + ".method " + other);
         };
+    ByteString bytes;
     try {
-      return CipherInfo.newBuilder()
-          .setCipherType(chosen)
-          .setCipherKey(ByteString.copyFrom(HexFormat.of().parseHex(key)))
-          .build();
+      bytes = ByteString.copyFrom(HexFormat.of().parseHex(key));
     } catch (IllegalArgumentException e) {
-      throw new ToolException("--crypter.key is a key in hexadecimal digits");
+      throw new ToolException(flags + ".key is a key in hexadecimal digits");
     }
+    int wanted = FileCipher.keyBytes(chosen);
+    if (wanted == 0 && !bytes.isEmpty()) {
+      throw new ToolException(flags + ".key encrypts nothing without " + flags + ".method");
+    }
+    if (bytes.size() != wanted) {
+      throw new ToolException(flags + ".key of " + method + " has " + 2 * wanted + " digits");
+    }
+    return CipherInfo.newBuilder().setCipherType(chosen).setCipherKey(bytes).build();
   }
 }

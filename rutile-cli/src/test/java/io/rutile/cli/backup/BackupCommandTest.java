@@ -221,7 +221,11 @@ class BackupCommandTest {
     String full = folder("before");
     TxnClient client = source.transactions();
     SplittableRandom random = new SplittableRandom(5);
-    run(source, "log-backup", "start", log);
+    String method = "--log.crypter.method=aes128-ctr";
+    String key = "--log.crypter.key=" + "5a".repeat(16);
+    assertThat(CommandRun.of("log-backup", "start", log, key, "--pd", source.endpoint()).err())
+        .contains("encrypts nothing without --log.crypter.method");
+    run(source, "log-backup", "start", log, method, key);
     assertThat(CommandRun.of("log-backup", "start", log, "--pd", source.endpoint()).err())
         .contains("a task runs already");
     for (int i = 0; i < 20; i++) {
@@ -246,7 +250,9 @@ class BackupCommandTest {
     assertThat(run(source, "log-backup", "status").out()).contains("no task runs");
     try (SmallCluster target = new SmallCluster(directory.resolve("moment"), Map.of())) {
       String to = Long.toUnsignedString(moment);
-      run(target, "restore", full, "--log", log, "--to", to);
+      assertThat(CommandRun.of("restore", full, "--log", log, "--pd", target.endpoint()).err())
+          .contains("the log is encrypted, and no key is given");
+      run(target, "restore", full, "--log", log, "--to", to, method, key);
       Map<String, Integer> restored = balances(target, last);
       assertThat(restored).isEqualTo(balances(source, moment)).isNotEqualTo(balances(source, last));
       moments.forEach((time, balances) -> {

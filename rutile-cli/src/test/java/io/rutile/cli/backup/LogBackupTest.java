@@ -173,6 +173,7 @@ class LogBackupTest {
     assertThat(refused.getErrorMessage()).contains("NotFound");
     assertThat(globalCheckpoint()).isLessThan(meanwhile);
     await().atMost(PATIENCE).until(() -> !kept(ROOT + "/last-error/rutile/").isEmpty());
+    assertThat(run("status").out()).contains("has failed since: ").contains("NotFound");
     Files.move(away, log);
     await().atMost(PATIENCE).until(() -> globalCheckpoint() >= meanwhile);
     assertThat(isDescribed("a", before)).isTrue();

@@ -21,8 +21,9 @@ import javax.crypto.spec.SecretKeySpec;
  * feed, as TiKV wants it. It encrypts only the keys of the data. Immutable.
  */
 public final class MasterKey {
+  public static final int NONCE_BYTES = 12;
+
   private static final int KEY_BYTES = 32;
-  private static final int NONCE_BYTES = 12;
   private static final int TAG_BITS = 128;
   private static final String MODE = "AES/GCM/NoPadding";
 
@@ -57,7 +58,8 @@ public final class MasterKey {
         file + ": a master key is 64 hexadecimal digits, as 'openssl rand -hex 32' prints them");
   }
 
-  byte[] seal(byte[] plain) {
+  /** A nonce, the encrypted bytes, and the tag that proves them. */
+  public byte[] seal(byte[] plain) {
     byte[] nonce = new byte[NONCE_BYTES];
     random.nextBytes(nonce);
     try {
@@ -71,7 +73,7 @@ public final class MasterKey {
   }
 
   /** What was sealed; empty when that was done with another key, or was changed since. */
-  Optional<byte[]> open(byte[] sealed) {
+  public Optional<byte[]> open(byte[] sealed) {
     if (sealed.length < NONCE_BYTES) {
       return Optional.empty();
     }

@@ -78,6 +78,11 @@ final class DataMovement implements AutoCloseable {
     if (config.logBackup().enable()) {
       startLog(with);
     }
+    with.metrics().readings(log.readings());
+    with.metrics()
+        .gauge("tikv_log_backup_enabled", "Whether this store takes part in log backups")
+        .labels()
+        .callback(() -> log.isEnabled() ? 1 : 0);
     openImports(with);
     openBackups(with);
   }
@@ -117,6 +122,10 @@ final class DataMovement implements AutoCloseable {
         .gauge("tikv_cdc_sink_memory_bytes", "Changes that wait for clients of change feeds")
         .labels()
         .callback(feeds::memoryBytes);
+    with.metrics()
+        .gauge("tikv_cdc_captured_region_total", "Regions that change feeds follow")
+        .labels()
+        .callback(feeds::regionCount);
     started.push(feeds);
   }
 

@@ -18,12 +18,15 @@ import java.util.concurrent.Executor;
 final class BackupService extends BackupGrpc.BackupImplBase {
   private final Backups backups;
   private final VolumeSnapshots volumes;
+  private final BackupMetrics metrics;
   private final Executor executor;
 
   /**
    * @param executor runs what blocks
    */
-  BackupService(Backups backups, VolumeSnapshots volumes, Executor executor) {
+  BackupService(
+      Backups backups, VolumeSnapshots volumes, BackupMetrics metrics, Executor executor) {
+    this.metrics = metrics;
     this.backups = backups;
     this.volumes = volumes;
     this.executor = executor;
@@ -46,7 +49,12 @@ final class BackupService extends BackupGrpc.BackupImplBase {
     ReadyStream<BackupResponse> call = new ReadyStream<>(observer);
     executor.execute(() -> {
       try {
-        backups.run(request, call::send);
+        backups.run(
+            request,
+            response -> {
+              metrics.count(response);
+              return call.send(response);
+            });
         call.complete();
       } catch (RuntimeException e) {
         call.fail(ChunkStream.status(e));

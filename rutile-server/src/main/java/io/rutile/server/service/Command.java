@@ -66,7 +66,7 @@ final class Command<Q extends Message, R> {
   }
 
   /** TiKV's name of a method in metrics, for example {@code kv_get}. */
-  private static String nameOf(MethodDescriptor<?, ?> method) {
+  static String nameOf(MethodDescriptor<?, ?> method) {
     String bare = Objects.requireNonNull(method.getBareMethodName());
     return bare.replaceAll(WORD_BOUNDARY, "_").toLowerCase(Locale.ROOT);
   }

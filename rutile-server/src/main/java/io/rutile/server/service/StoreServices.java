@@ -2,6 +2,7 @@ package io.rutile.server.service;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.rutile.backup.export.Backups;
 import io.rutile.backup.feed.ChangeFeeds;
 import io.rutile.backup.ingest.Importer;
@@ -95,8 +96,15 @@ public final class StoreServices implements AutoCloseable {
                 new SplitRpc(store, parts.apiVersion()),
                 new RaftRpcs(store, blocking, streams),
                 context),
-            new ImportSstService(parts.importer(), blocking),
-            new BackupService(parts.backups(), new VolumeSnapshots(store, streams), blocking),
+            () ->
+                ServerInterceptors.intercept(
+                    new ImportSstService(parts.importer(), blocking),
+                    new ImportMetrics(parts.metrics(), parts.clock())),
+            new BackupService(
+                parts.backups(),
+                new VolumeSnapshots(store, streams),
+                new BackupMetrics(parts.metrics()),
+                blocking),
             new ChangeDataService(parts.feeds(), blocking, streams).withFeatures(),
             new LogBackupService(parts.log(), streams),
             new DeadlockService(

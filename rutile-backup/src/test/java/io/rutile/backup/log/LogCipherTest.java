@@ -1,0 +1,134 @@
+package io.rutile.backup.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.backup.DataFileInfo;
+import io.rutile.proto.backup.MasterKeyConfig;
+import io.rutile.proto.backup.StreamBackupTaskSecurityConfig;
+import io.rutile.proto.encryptionpb.EncryptedContent;
+import io.rutile.proto.encryptionpb.EncryptionMethod;
+import io.rutile.proto.encryptionpb.FileEncryptionInfo;
+import io.rutile.proto.encryptionpb.MasterKey;
+import io.rutile.proto.encryptionpb.MasterKeyFile;
+import io.rutile.proto.encryptionpb.MasterKeyKms;
+import io.rutile.proto.importsstpb.ApplyRequest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LogCipherTest {
+  private static final byte[] FILE = "the changes of a region".getBytes(StandardCharsets.UTF_8);
+  private static final MasterKey IN_A_SERVICE =
+      MasterKey.newBuilder().setKms(MasterKeyKms.newBuilder().setVendor("aws")).build();
+
+  @TempDir Path directory;
+
+  private final DataFileInfo.Builder description = DataFileInfo.newBuilder();
+
+  @Test
+  void aTaskWithoutKeysIsLoggedAsItIs() {
+    LogCipher cipher = LogCipher.of(StreamBackupTaskSecurityConfig.getDefaultInstance());
+
+    assertThat(cipher.encrypt(FILE, description)).isEqualTo(FILE);
+    assertThat(description.hasFileEncryptionInfo()).isFalse();
+  }
+
+  @Test
+  void theKeyOfTheTaskEncryptsEachFileInAnotherWay() {
+    CipherInfo key =
+        CipherInfo.newBuilder()
+            .setCipherType(EncryptionMethod.AES192_CTR)
+            .setCipherKey(hex("07".repeat(24)))
+            .build();
+    LogCipher cipher =
+        LogCipher.of(StreamBackupTaskSecurityConfig.newBuilder().setPlaintextDataKey(key).build());
+
+    byte[] stored = cipher.encrypt(FILE, description);
+
+    FileEncryptionInfo how = description.getFileEncryptionInfo();
+    assertThat(stored).isNotEqualTo(FILE).isNotEqualTo(cipher.encrypt(FILE, description));
+    assertThat(how.hasPlainTextDataKey()).isTrue();
+    assertThat(how.getEncryptionMethod()).isEqualTo(EncryptionMethod.AES192_CTR);
+    assertThat(LogCipher.decrypt(stored, how, ApplyRequest.newBuilder().setCipherInfo(key).build()))
+        .isEqualTo(FILE);
+    assertThatThrownBy(() -> LogCipher.decrypt(stored, how, ApplyRequest.getDefaultInstance()))
+        .hasMessageContaining("no key is given");
+  }
+
+  @Test
+  void aMasterKeyOpensWhatItSealed() throws IOException {
+    MasterKey right = inAFile("11".repeat(32));
+    MasterKey wrong = inAFile("22".repeat(32));
+
+    byte[] stored = LogCipher.of(under(IN_A_SERVICE, right)).encrypt(FILE, description);
+
+    FileEncryptionInfo how = description.getFileEncryptionInfo();
+    assertThat(stored).isNotEqualTo(FILE);
+    assertThat(LogCipher.decrypt(stored, how, having(wrong, right))).isEqualTo(FILE);
+    assertThatThrownBy(() -> LogCipher.decrypt(stored, how, having(wrong)))
+        .hasMessageContaining("another master key");
+  }
+
+  @Test
+  void aTaskWhoseMasterKeyCannotBeHadIsRefused() {
+    assertThatThrownBy(() -> LogCipher.of(under(IN_A_SERVICE)))
+        .hasMessageContaining("key management service");
+    assertThatThrownBy(() -> LogCipher.of(under(at(directory.resolve("missing")))))
+        .hasMessageContaining("the master key cannot be read");
+  }
+
+  /** Key, nonce and texts are a vector of NIST's for AES-GCM; the names of the parts are TiKV's. */
+  @Test
+  void keysAreSealedInTheFormOfTikv() throws IOException {
+    MasterKey master = inAFile("c3d99825f2181f4808acd2068eac7441a65bd428f14d2aab43fefc0129091139");
+    EncryptedContent sealed =
+        EncryptedContent.newBuilder()
+            .putMetadata("iv", hex("cafabd9672ca6c79a2fbdc22"))
+            .putMetadata("aes_gcm_tag", hex("79651c875f7941793d42bbd0af1cce7c"))
+            .setContent(hex("84e5f23f95648fa247cb28eef53abec947dbf05ac953734618111583840bd980"))
+            .build();
+
+    ByteString dataKey = SealedKeys.open(List.of(sealed), List.of(master));
+
+    assertThat(dataKey)
+        .isEqualTo(hex("25431587e9ecffc7c37f8d6d52a9bc3310651d46fb0e3bad2726c8f2db653749"));
+    assertThat(SealedKeys.seal(dataKey, List.of(master)).getMetadataMap())
+        .containsOnlyKeys("method", "iv", "aes_gcm_tag")
+        .containsEntry("method", ByteString.copyFromUtf8("aes256-gcm"));
+  }
+
+  private static StreamBackupTaskSecurityConfig under(MasterKey... masters) {
+    return StreamBackupTaskSecurityConfig.newBuilder()
+        .setMasterKeyConfig(
+            MasterKeyConfig.newBuilder()
+                .setEncryptionType(EncryptionMethod.AES256_CTR)
+                .addAllMasterKeys(List.of(masters)))
+        .build();
+  }
+
+  private static ApplyRequest having(MasterKey... masters) {
+    return ApplyRequest.newBuilder().addAllMasterKeys(List.of(masters)).build();
+  }
+
+  private MasterKey inAFile(String digits) throws IOException {
+    return at(Files.writeString(Files.createTempFile(directory, "master", ""), digits + "\n"));
+  }
+
+  private static MasterKey at(Path file) {
+    return MasterKey.newBuilder()
+        .setFile(MasterKeyFile.newBuilder().setPath(file.toString()))
+        .build();
+  }
+
+  private static ByteString hex(String digits) {
+    return ByteString.copyFrom(HexFormat.of().parseHex(digits));
+  }
+}
