@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -13,12 +15,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The start-up caches of a distribution are a help, never a condition: one that Java cannot use is
  * passed over without a word.
  */
 class StartCacheTest {
+  private static final Instant BUILT = Instant.parse("2026-01-01T00:00:00Z");
+
   @TempDir Path directory;
   private Path home;
 
@@ -48,12 +53,44 @@ class StartCacheTest {
     Output without = run("", help);
     byte[] garbage = new byte[100_000];
     new Random(1).nextBytes(garbage);
-    Files.write(home.resolve("lib").resolve(cache), garbage);
+    train(cache, garbage);
 
     assertThat(run("", help)).isEqualTo(without);
     assertThat(without.text()).startsWith("Usage: rutile " + command);
     // Java was given the cache, and would have refused to start if it had been told to insist.
     assertThat(run("-XX:AOTMode=on", help).exitCode()).isNotZero();
+  }
+
+  /** Java would run the classes of such a cache in place of those in the jars. */
+  @ParameterizedTest
+  @ValueSource(ints = {60, -60})
+  void aCacheOfOtherJarsIsNotGivenToJava(int secondsLater) throws Exception {
+    train("tools.aot", new byte[1]);
+    assertThat(flagsOfJava()).contains("tools.aot");
+
+    Files.setLastModifiedTime(jars().getFirst(), FileTime.from(BUILT.plusSeconds(secondsLater)));
+
+    assertThat(flagsOfJava()).doesNotContain("tools.aot");
+  }
+
+  private String flagsOfJava() throws IOException, InterruptedException {
+    return run("-XX:+PrintCommandLineFlags", List.of("--version")).text();
+  }
+
+  /** Leaves a cache with the time of the newest jar, which is the first, as training does. */
+  private void train(String cache, byte[] content) throws IOException {
+    for (Path jar : jars()) {
+      Files.setLastModifiedTime(jar, FileTime.from(BUILT.minusSeconds(3600)));
+    }
+    Files.setLastModifiedTime(jars().getFirst(), FileTime.from(BUILT));
+    Path file = Files.write(home.resolve("lib").resolve(cache), content);
+    Files.setLastModifiedTime(file, FileTime.from(BUILT));
+  }
+
+  private List<Path> jars() throws IOException {
+    try (Stream<Path> files = Files.list(home.resolve("lib"))) {
+      return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
+    }
   }
 
   /** What a process wrote to both of its outputs. */
