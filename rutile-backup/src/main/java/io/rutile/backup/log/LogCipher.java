@@ -13,8 +13,6 @@ import io.rutile.proto.encryptionpb.FileEncryptionInfo;
 import io.rutile.proto.encryptionpb.MasterKeyBased;
 import io.rutile.proto.encryptionpb.PlainTextDataKey;
 import io.rutile.proto.importsstpb.ApplyRequest;
-import java.util.Optional;
-import javax.crypto.Cipher;
 
 /**
  * Encrypts the files of a log as its task asks: with the task's own key, or with a new one that
@@ -41,14 +39,20 @@ final class LogCipher {
   static LogCipher of(StreamBackupTaskSecurityConfig asked) {
     return switch (asked.getEncryptionCase()) {
       case ENCRYPTION_NOT_SET -> NONE;
-      case PLAINTEXT_DATA_KEY ->
-          new LogCipher(
-              asked.getPlaintextDataKey(),
-              FileEncryptionInfo.newBuilder()
-                  .setPlainTextDataKey(PlainTextDataKey.getDefaultInstance())
-                  .build());
+      case PLAINTEXT_DATA_KEY -> withKey(asked.getPlaintextDataKey());
       case MASTER_KEY_CONFIG -> withNewKey(asked.getMasterKeyConfig());
     };
+  }
+
+  private static LogCipher withKey(CipherInfo key) {
+    if (FileCipher.keyBytes(key.getCipherType()) == 0 && !key.getCipherKey().isEmpty()) {
+      throw StorageException.refused("the task has a key, but no method of encryption");
+    }
+    return new LogCipher(
+        key,
+        FileEncryptionInfo.newBuilder()
+            .setPlainTextDataKey(PlainTextDataKey.getDefaultInstance())
+            .build());
   }
 
   private static LogCipher withNewKey(MasterKeyConfig masters) {
@@ -76,12 +80,11 @@ final class LogCipher {
 
   /** The bytes to store; how they were encrypted goes into the file's description. */
   byte[] encrypt(byte[] file, DataFileInfo.Builder description) {
-    ByteString iv = random(FileCipher.IV_BYTES);
-    Optional<Cipher> aes = FileCipher.of(key, iv.toByteArray());
-    if (aes.isEmpty()) {
+    if (FileCipher.keyBytes(key.getCipherType()) == 0) {
       return file;
     }
-    byte[] stored = aes.get().update(file);
+    ByteString iv = random(FileCipher.IV_BYTES);
+    byte[] stored = FileCipher.of(key, iv.toByteArray()).orElseThrow().update(file);
     description.setFileEncryptionInfo(
         mode.toBuilder()
             .setEncryptionMethod(key.getCipherType())

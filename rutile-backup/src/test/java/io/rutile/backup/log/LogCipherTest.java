@@ -64,6 +64,16 @@ class LogCipherTest {
   }
 
   @Test
+  void aTaskWithAKeyButNoMethodIsRefused() {
+    StreamBackupTaskSecurityConfig task =
+        StreamBackupTaskSecurityConfig.newBuilder()
+            .setPlaintextDataKey(CipherInfo.newBuilder().setCipherKey(hex("07".repeat(16))))
+            .build();
+
+    assertThatThrownBy(() -> LogCipher.of(task)).hasMessageContaining("no method of encryption");
+  }
+
+  @Test
   void aMasterKeyOpensWhatItSealed() throws IOException {
     MasterKey right = inAFile("11".repeat(32));
     MasterKey wrong = inAFile("22".repeat(32));
