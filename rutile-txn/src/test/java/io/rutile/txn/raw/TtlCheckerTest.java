@@ -58,7 +58,8 @@ class TtlCheckerTest {
     settle(() -> stored() == 501);
     assertThat(get("key1")).isEqualTo("value");
     store.clock().advanceNanos(Duration.ofDays(3).toNanos());
-    settle(() -> stored() == 500);
+    // The first round may still be under way, and the next is due an interval after its end.
+    settle(INTERVAL, () -> stored() == 500);
   }
 
   @Test
@@ -121,10 +122,14 @@ class TtlCheckerTest {
     return count;
   }
 
-  /** Lets time pass in small steps until it is so. */
   private void settle(BooleanSupplier condition) {
+    settle(Duration.ofMillis(1), condition);
+  }
+
+  /** Lets time pass in such steps until it is so. */
+  private void settle(Duration step, BooleanSupplier condition) {
     for (int i = 0; i < 10_000 && !condition.getAsBoolean(); i++) {
-      store.clock().advanceNanos(Duration.ofMillis(1).toNanos());
+      store.clock().advanceNanos(step.toNanos());
       LockSupport.parkNanos(1_000_000);
     }
     assertThat(condition.getAsBoolean()).isTrue();
