@@ -25,6 +25,11 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
   /** Whether each write is a new version of its key, stamped with a causal timestamp. */
   boolean versioned();
 
+  /** Whether keys and values are stored as they came, so that a scan can take them as they lie. */
+  default boolean verbatim() {
+    return false;
+  }
+
   /** The column family that a request's {@code cf} means. */
   Cf family(String name);
 

@@ -20,6 +20,11 @@ final class RawFormatV1 implements RawFormat {
   }
 
   @Override
+  public boolean verbatim() {
+    return true;
+  }
+
+  @Override
   public Cf family(String name) {
     return RawFormat.familyV1(name);
   }

@@ -107,7 +107,7 @@ final class RawReader {
     try (InPlaceCursor cursor = snapshot.inPlace(cf, lower, upper, how)) {
       cursor.hold();
       for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
-        if (format instanceof RawFormatV1) { // stored as they came, so taken from where they lie
+        if (format.verbatim()) {
           int valueLength = keyOnly ? 0 : cursor.valueLength();
           long value = keyOnly ? 0 : cursor.valueAddress();
           sink.add(cursor.keyAddress(), cursor.keyLength(), value, valueLength);

@@ -8,6 +8,7 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.proto.kvrpcpb.KvPair;
 import java.util.ArrayList;
@@ -122,10 +123,6 @@ public final class PairEncoder implements PairSink {
 
   private void putHead(int number, int length) {
     chunk[end++] = (byte) (number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
-    int rest = length;
-    for (; rest >= 0x80; rest >>>= 7) {
-      chunk[end++] = (byte) (rest | 0x80);
-    }
-    chunk[end++] = (byte) rest;
+    end = Numbers.putVarint(chunk, end, length);
   }
 }
