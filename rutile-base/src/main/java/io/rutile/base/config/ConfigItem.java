@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param key dotted, for example {@code raftstore.raft-max-inflight-msgs}
  * @param about one sentence
  * @param allowed which values may be set
- * @param defaultValue in TOML, null when it is derived from the machine
+ * @param defaultValue in TOML, null when it is derived from the machine or other items
  * @param online whether it may change while running
  */
 public record ConfigItem(

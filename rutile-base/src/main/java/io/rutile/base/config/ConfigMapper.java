@@ -304,7 +304,7 @@ public final class ConfigMapper<T extends Record> {
     text.append(item.online() ? " May change while running.\n" : "\n");
     String value = item.defaultValue();
     if (value == null) {
-      text.append("## Derived from the machine when not set.\n");
+      text.append("## Derived from the machine or other items when not set.\n");
       value = Objects.requireNonNull(items.get(item.key())).type().example();
     }
     text.append("# ").append(item.name()).append(" = ").append(value).append('\n');

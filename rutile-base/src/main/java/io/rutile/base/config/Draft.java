@@ -24,10 +24,15 @@ public record Draft<T extends Record>(ConfigMapper<T> mapper, T config, Set<Stri
     return new Draft<>(mapper, mapper.with(config, values), left);
   }
 
-  /** The whole configuration, given values for those that are open; others of them are ignored. */
-  public T complete(Map<String, String> derived) {
+  /** Sets those of the items that are open. */
+  public Draft<T> withDerived(Map<String, String> derived) {
     Map<String, String> values = new HashMap<>(derived);
     values.keySet().retainAll(open);
-    return mapper.with(config, values);
+    return with(values);
+  }
+
+  /** The whole configuration, given values for those that are open; others of them are ignored. */
+  public T complete(Map<String, String> derived) {
+    return withDerived(derived).config;
   }
 }

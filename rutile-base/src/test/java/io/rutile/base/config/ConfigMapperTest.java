@@ -198,7 +198,7 @@ class ConfigMapperTest {
         .contains(
             "## The largest message.\n## A size such as \"8MB\" from 1KB to 1GB."
                 + " May change while running.\n# max-message = \"10MiB\"\n")
-        .contains("## Derived from the machine when not set.\n# threads = 4\n")
+        .contains("## Derived from the machine or other items when not set.\n# threads = 4\n")
         .doesNotContain("secret");
     String active = sample.replaceAll("(?m)^# ", "").replace("threads = 4", "");
     assertThat(mapper.parse("sample", active)).isEqualTo(SampleConfig.defaults());

@@ -150,6 +150,7 @@ public final class LiveConfig implements OnlineConfig {
 
   /** All follow, or none: what one refuses, the others take back. */
   private void publish(TikvConfig changed) {
+    changed.raftstore().split().requirePartsFit();
     TikvConfig before = current;
     current = changed;
     try {

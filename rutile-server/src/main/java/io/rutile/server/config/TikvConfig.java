@@ -155,7 +155,10 @@ public record TikvConfig(
       Draft<TikvConfig> file, Map<String, String> items, Machine machine) {
     Draft<TikvConfig> draft = file.with(items);
     draft.config().server.requireReachable();
-    return draft.complete(draft.config().derived(machine, draft.open()));
+    Draft<TikvConfig> sized =
+        draft.withDerived(draft.config().raftstore.split().derived(draft.open()));
+    sized.config().raftstore.split().requirePartsFit();
+    return sized.complete(sized.config().derived(machine, sized.open()));
   }
 
   /**

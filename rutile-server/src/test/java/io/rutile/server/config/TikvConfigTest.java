@@ -89,6 +89,39 @@ class TikvConfigTest {
   }
 
   @Test
+  void theLimitsOfARegionFollowFromTheSizeOfItsParts() {
+    RaftstoreConfig.Split split = load("coprocessor.region-split-size", "1GB").raftstore().split();
+
+    assertThat(split.regionMaxBytes()).isEqualTo(1536L << 20);
+    assertThat(split.regionSplitKeys()).isEqualTo(10_240_000);
+    assertThat(split.regionMaxKeys()).isEqualTo(15_360_000);
+    assertThat(TikvConfig.load(null, Map.of(), MACHINE).raftstore().split())
+        .isEqualTo(RaftstoreConfig.defaults().split());
+  }
+
+  @Test
+  void aLimitThatIsSetStands() {
+    assertThat(load("coprocessor.region-split-keys", "5000000").raftstore().split().regionMaxKeys())
+        .isEqualTo(7_500_000);
+    assertThat(load("coprocessor.region-max-keys", "1000").raftstore().split().regionSplitKeys())
+        .isEqualTo(1000);
+  }
+
+  @Test
+  void partsGreaterThanTheirRegionAreRefusedAtTheStartAndLater() {
+    assertThatThrownBy(() -> load("coprocessor.region-max-size", "100MB"))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("must not be below coprocessor.region-split-size");
+
+    TikvConfig started = load("coprocessor.region-split-size", "96MB");
+    LiveConfig live = new LiveConfig(started, null, level -> {});
+    assertThatThrownBy(() -> live.change(Map.of("coprocessor.region-max-keys", "10"), false))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("must not be below coprocessor.region-split-keys = 960000");
+    assertThat(live.current()).isEqualTo(started);
+  }
+
+  @Test
   void nobodyIsToldToConnectToEveryAddress() {
     assertThatThrownBy(() -> load("server.addr", "0.0.0.0:20160"))
         .isInstanceOf(ConfigException.class)
@@ -101,8 +134,8 @@ class TikvConfigTest {
     load("server.status-addr", "0.0.0.0:20180");
   }
 
-  private static void load(String item, String value) {
-    TikvConfig.load(null, Map.of(item, value), new Machine(2, 4L << 30, 1L << 30));
+  private static TikvConfig load(String item, String value) {
+    return TikvConfig.load(null, Map.of(item, value), new Machine(2, 4L << 30, 1L << 30));
   }
 
   @Test

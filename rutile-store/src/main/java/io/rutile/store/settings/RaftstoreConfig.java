@@ -1,5 +1,6 @@
 package io.rutile.store.settings;
 
+import io.rutile.base.config.ConfigException;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.config.ReadableDuration;
 import io.rutile.base.config.ReadableSize;
@@ -8,6 +9,7 @@ import io.rutile.base.config.Setting;
 import io.rutile.raft.core.LeaderLease;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Settings of the store, grouped by what they tune: section {@code [raftstore]}, and what sections
@@ -214,9 +216,10 @@ public record RaftstoreConfig(
               online = true)
           long checkDiffBytes,
       @Setting(
-              key = "coprocessor.region-max-size",
-              about = "Bytes above which a region splits.",
+              key = MAX_SIZE,
+              about = "Bytes above which a region splits; by default 1.5 times those of the parts.",
               byDefault = "384MB",
+              derived = true,
               min = "1KB",
               bytes = true,
               online = true)
@@ -230,16 +233,20 @@ public record RaftstoreConfig(
               online = true)
           long regionSplitBytes,
       @Setting(
-              key = "coprocessor.region-max-keys",
-              about = "Committed versions above which a region splits; raw keys do not count.",
+              key = MAX_KEYS,
+              about =
+                  "Committed versions above which a region splits, by default 1.5 times those of"
+                      + " the parts; raw keys do not count.",
               byDefault = "3840000",
+              derived = true,
               min = "1",
               online = true)
           long regionMaxKeys,
       @Setting(
-              key = "coprocessor.region-split-keys",
-              about = "Keys of the parts.",
+              key = SPLIT_KEYS,
+              about = "Keys of the parts; by default 10,000 for each MB of their size.",
               byDefault = "2560000",
+              derived = true,
               min = "1",
               online = true)
           long regionSplitKeys,
@@ -259,9 +266,41 @@ public record RaftstoreConfig(
       LoadSplit load,
       Buckets buckets) {
 
-    public Split {
+    private static final String MAX_SIZE = "coprocessor.region-max-size";
+    private static final String MAX_KEYS = "coprocessor.region-max-keys";
+    private static final String SPLIT_KEYS = "coprocessor.region-split-keys";
+    private static final double KEYS_A_BYTE = 10_000.0 / (1 << 20);
+
+    /**
+     * The limits that follow from the size of the parts, by key, as TiKV derives them.
+     *
+     * @param open items that nobody has set
+     */
+    public Map<String, String> derived(Set<String> open) {
+      long byBytes = Math.max(1, (long) (regionSplitBytes * KEYS_A_BYTE));
+      long fitting = open.contains(MAX_KEYS) ? byBytes : Math.min(byBytes, regionMaxKeys);
+      long splitKeys = open.contains(SPLIT_KEYS) ? fitting : regionSplitKeys;
+      return Map.of(
+          MAX_SIZE,
+          andAHalf(regionSplitBytes),
+          SPLIT_KEYS,
+          splitKeys + "",
+          MAX_KEYS,
+          andAHalf(splitKeys));
+    }
+
+    private static String andAHalf(long amount) {
+      return String.valueOf(amount + Math.min(amount / 2, Long.MAX_VALUE - amount));
+    }
+
+    /**
+     * Not the constructor's check, since the defaults stand in until the limits are derived.
+     *
+     * @throws ConfigException when a part would be greater than the region that splits
+     */
+    public void requirePartsFit() {
       if (regionMaxBytes < regionSplitBytes) {
-        throw new IllegalArgumentException(
+        throw new ConfigException(
             "coprocessor.region-max-size = \""
                 + ReadableSize.bytes(regionMaxBytes)
                 + "\" must not be below coprocessor.region-split-size = \""
@@ -269,7 +308,7 @@ public record RaftstoreConfig(
                 + "\"");
       }
       if (regionMaxKeys < regionSplitKeys) {
-        throw new IllegalArgumentException(
+        throw new ConfigException(
             "coprocessor.region-max-keys = "
                 + regionMaxKeys
                 + " must not be below coprocessor.region-split-keys = "
