@@ -25,7 +25,7 @@ import java.util.concurrent.Executor;
 /**
  * One connection: requests are handled one after the other in the order in which they came, and
  * reading pauses while one is being handled. Owned by the connection's event loop; only the router
- * runs elsewhere.
+ * and compression run elsewhere.
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
   private static final HttpResponse REFUSED =
@@ -91,8 +91,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     }
     busy = true;
     executor.execute(() -> {
-      HttpResponse response =
-          admitted || router.isOpen(exchange.request) ? router.handle(exchange.request) : REFUSED;
+      HttpResponse response = answer(exchange.request);
       ctx.executor()
           .execute(() -> {
             busy = false;
@@ -102,6 +101,12 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
             }
           });
     });
+  }
+
+  private HttpResponse answer(HttpRequest request) {
+    return admitted || router.isOpen(request)
+        ? GzipResponses.encode(request, router.handle(request))
+        : REFUSED;
   }
 
   private static void respond(

@@ -1,8 +1,6 @@
 package io.rutile.rpc.http;
 
 import io.netty.channel.ChannelHandler;
-import io.netty.handler.codec.compression.StandardCompressionOptions;
-import io.netty.handler.codec.http.HttpContentCompressor;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.timeout.IdleStateHandler;
@@ -12,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 
 /** What turns a connection's bytes into routed requests. Shared by all connections of a server. */
 public final class HttpPipeline {
-  private static final int COMPRESS_FROM_BYTES = 1024;
   private static final int IDLE_SECONDS = 300;
 
   private final Router router;
@@ -38,7 +35,6 @@ public final class HttpPipeline {
     return List.of(
         new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
         new HttpServerCodec(),
-        new HttpContentCompressor(COMPRESS_FROM_BYTES, StandardCompressionOptions.gzip()),
         new HttpObjectAggregator(maxBodyBytes),
         new HttpConnectionHandler(router, admitted, executor));
   }

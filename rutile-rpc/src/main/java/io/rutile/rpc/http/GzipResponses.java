@@ -1,0 +1,59 @@
+package io.rutile.rpc.http;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * Compresses long answers for clients that accept it, on the thread of their handler. Netty's
+ * compressor would hold up the event loop, which serves gRPC too: for each long answer, and for a
+ * good part of a second at the first connection, when it loads zstd. Stateless.
+ */
+final class GzipResponses {
+  private static final int FROM_BYTES = 1024;
+
+  /** An element of {@code Accept-Encoding}; a weight of zero refuses the coding. */
+  private static final Pattern CODING =
+      Pattern.compile(
+          "\\s*(?:(?<gzip>gzip)|\\*)\\s*(?:(?<refused>;\\s*q=0(?:\\.0*)?\\s*)|;.*)?",
+          Pattern.CASE_INSENSITIVE);
+
+  private GzipResponses() {}
+
+  /** The answer as it goes to that request. */
+  static HttpResponse encode(HttpRequest request, HttpResponse response) {
+    String accepted = request.header("accept-encoding");
+    if (response.body().length < FROM_BYTES || accepted == null || !acceptsGzip(accepted)) {
+      return response;
+    }
+    return new HttpResponse(response.status(), response.headers(), gzip(response.body()))
+        .withHeader("content-encoding", "gzip");
+  }
+
+  private static boolean acceptsGzip(String accepted) {
+    boolean any = false;
+    for (String element : accepted.split(",", -1)) {
+      Matcher coding = CODING.matcher(element);
+      if (coding.matches()) {
+        any = coding.group("refused") == null;
+        if (coding.group("gzip") != null) {
+          break;
+        }
+      }
+    }
+    return any;
+  }
+
+  private static byte[] gzip(byte[] body) {
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+    try (GZIPOutputStream out = new GZIPOutputStream(compressed)) {
+      out.write(body);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return compressed.toByteArray();
+  }
+}
