@@ -47,13 +47,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class SchedulingCoordinator implements Coordinator {
-  private static final int MIN_PATROL = 128;
-
   /** Regions waiting to be checked out of turn; more are left to the patrol. */
   private static final int MAX_URGENT = 4096;
-
-  /** A whole patrol takes about this many ticks at most. */
-  private static final int PATROL_TICKS = 1000;
 
   private static final double PREPARED_SHARE = 0.8;
   private static final long PREPARE_NANOS = 300_000_000_000L;
@@ -70,8 +65,7 @@ public final class SchedulingCoordinator implements Coordinator {
   private final Supplier<RuleSet> rules;
   private final Supplier<RegionLabels> labels;
   private long startNanos;
-  private byte[] patrolCursor = new byte[0];
-  private long patrolledNanos;
+  private final Patrol patrol;
   private final Set<Long> urgent = new LinkedHashSet<>();
   private boolean prepared;
   private boolean recovering;
@@ -95,7 +89,7 @@ public final class SchedulingCoordinator implements Coordinator {
     this.labels = labels;
     this.startNanos = startNanos;
     this.nowNanos = startNanos;
-    this.patrolledNanos = startNanos;
+    this.patrol = new Patrol(startNanos);
     this.mergeChecker = new MergeChecker(startNanos);
   }
 
@@ -270,7 +264,8 @@ public final class SchedulingCoordinator implements Coordinator {
     }
     Planning planning = planning(image);
     checkUrgent(planning);
-    patrol(planning);
+    long interval = planning.schedule().patrolRegionInterval().duration().toNanos();
+    patrol.onTick(nowNanos, interval, image.regions(), region -> check(planning, region));
     for (SchedulerRun run : runs.values()) {
       run.runWhenDue(planning);
     }
@@ -322,24 +317,10 @@ public final class SchedulingCoordinator implements Coordinator {
     urgent.clear();
   }
 
-  private void patrol(Planning planning) {
-    long interval = planning.schedule().patrolRegionInterval().duration().toNanos();
-    if (nowNanos - patrolledNanos < interval) {
-      return;
-    }
-    patrolledNanos = nowNanos;
-    int batch = Math.max(MIN_PATROL, planning.image().regions().size() / PATROL_TICKS);
-    List<RegionInfo> slice =
-        planning.image().regions().tree().scan(patrolCursor, new byte[0], batch);
-    for (RegionInfo region : slice) {
-      check(planning, region);
-    }
-    patrolCursor = slice.size() < batch ? new byte[0] : slice.getLast().endKey();
-  }
-
-  private void check(Planning planning, RegionInfo region) {
+  /** Whether a checker proposed something. */
+  private boolean check(Planning planning, RegionInfo region) {
     if (operators.operator(region.id()) != null || region.leader() == null) {
-      return;
+      return false;
     }
     for (CheckerKind checker : CheckerKind.values()) {
       Proposal proposal =
@@ -348,9 +329,10 @@ public final class SchedulingCoordinator implements Coordinator {
               : check(checker, planning, region);
       if (!proposal.isEmpty()) {
         start(planning.image(), proposal);
-        return;
+        return true;
       }
     }
+    return false;
   }
 
   private Proposal check(CheckerKind checker, Planning planning, RegionInfo region) {
