@@ -3,6 +3,7 @@ package io.rutile.bench.copr;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import com.google.protobuf.ByteString;
+import io.grpc.StatusException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.client.kv.KeyMode;
@@ -14,11 +15,6 @@ import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.coprocessor.KeyRange;
 import io.rutile.proto.coprocessor.Request;
-import io.rutile.proto.etcdserverpb.KVGrpc;
-import io.rutile.proto.etcdserverpb.PutRequest;
-import io.rutile.proto.etcdserverpb.RangeRequest;
-import io.rutile.proto.etcdserverpb.RequestOp;
-import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.Context;
@@ -32,6 +28,7 @@ import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -41,7 +38,7 @@ import picocli.CommandLine.Option;
  * that are thrown away.
  */
 @Command(name = "tidb-calls", hidden = true, description = "Makes the calls that TiDB makes.")
-public final class TidbCalls implements Runnable {
+public final class TidbCalls implements Callable<Integer> {
   private static final int ROUNDS = 60;
   private static final int ROWS_A_ROUND = 20;
   private static final int ROUNDS_A_SPLIT = 20;
@@ -56,7 +53,7 @@ public final class TidbCalls implements Runnable {
   private record Leader(TikvGrpc.TikvBlockingStub store, Context context) {}
 
   @Override
-  public void run() {
+  public Integer call() throws StatusException, InterruptedException {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
         PdClient pd =
             GrpcPdClient.connect(channels, endpoints, Clock.system(), Duration.ofSeconds(10))) {
@@ -66,7 +63,8 @@ public final class TidbCalls implements Runnable {
         Leader leader = leaderOfTable(channels, pd);
         query(leader, PdClient.await(pd.tso()));
         lookAtRow(leader, PdClient.await(pd.tso()));
-        announce(KVGrpc.newBlockingStub(channels.channel(pd.leaderAddress())));
+        TidbPdCalls.announce(channels.channel(pd.leaderAddress()));
+        TidbPdCalls.locate(channels.channel(pd.leaderAddress()), pd.clusterId());
         if (round % ROUNDS_A_SPLIT == 0) {
           ByteString beforeRows = unsafeWrap(SampleTable.key(round - ROUNDS));
           leader.store.splitRegion(
@@ -74,9 +72,11 @@ public final class TidbCalls implements Runnable {
                   .setContext(leader.context)
                   .addSplitKeys(beforeRows)
                   .build());
+          query(leader, PdClient.await(pd.tso())); // refused: the region has another epoch now
         }
       }
     }
+    return 0;
   }
 
   private static void insert(TxnClient client, int round) {
@@ -145,14 +145,5 @@ public final class TidbCalls implements Runnable {
             .addKeys(key)
             .setStartVersion(now)
             .build());
-  }
-
-  /** As TiDB tells its other servers of a new schema. */
-  private static void announce(KVGrpc.KVBlockingStub etcd) {
-    ByteString key = ByteString.copyFromUtf8("/rutile/rehearsal");
-    PutRequest put = PutRequest.newBuilder().setKey(key).setValue(key).build();
-    etcd.put(put);
-    etcd.txn(TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put)).build());
-    etcd.range(RangeRequest.newBuilder().setKey(key).build());
   }
 }

@@ -1,0 +1,73 @@
+package io.rutile.bench.copr;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
+import io.rutile.proto.etcdserverpb.KVGrpc;
+import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
+import io.rutile.proto.etcdserverpb.LeaseGrpc;
+import io.rutile.proto.etcdserverpb.LeaseKeepAliveRequest;
+import io.rutile.proto.etcdserverpb.LeaseRevokeRequest;
+import io.rutile.proto.etcdserverpb.PutRequest;
+import io.rutile.proto.etcdserverpb.RangeRequest;
+import io.rutile.proto.etcdserverpb.RequestOp;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.etcdserverpb.WatchCreateRequest;
+import io.rutile.proto.etcdserverpb.WatchGrpc;
+import io.rutile.proto.etcdserverpb.WatchRequest;
+import io.rutile.proto.etcdserverpb.WatchResponse;
+import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.pdpb.QueryRegionRequest;
+import io.rutile.proto.pdpb.RequestHeader;
+
+/** The part of {@link TidbCalls} that goes to PD, and that no other load of the training makes. */
+final class TidbPdCalls {
+  private static final ByteString KEY = ByteString.copyFromUtf8("/rutile/rehearsal");
+  private static final int LEASE_SECONDS = 60;
+
+  private TidbPdCalls() {}
+
+  /** As TiDB tells its other servers of a new schema, which watch for it, under a lease. */
+  static void announce(Channel pd) throws StatusException, InterruptedException {
+    KVGrpc.KVBlockingV2Stub etcd = KVGrpc.newBlockingV2Stub(pd);
+    LeaseGrpc.LeaseBlockingV2Stub leases = LeaseGrpc.newBlockingV2Stub(pd);
+    long lease =
+        leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(LEASE_SECONDS).build()).getID();
+    askOnce(leases.leaseKeepAlive(), LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+
+    BlockingClientCall<WatchRequest, WatchResponse> watch = WatchGrpc.newBlockingV2Stub(pd).watch();
+    watch.write(
+        WatchRequest.newBuilder()
+            .setCreateRequest(WatchCreateRequest.newBuilder().setKey(KEY))
+            .build());
+    watch.read();
+    PutRequest put = PutRequest.newBuilder().setKey(KEY).setValue(KEY).setLease(lease).build();
+    etcd.put(put);
+    watch.read();
+    watch.cancel("the key was seen", null);
+
+    etcd.txn(TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put)).build());
+    etcd.range(RangeRequest.newBuilder().setKey(KEY).build());
+    etcd.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).build());
+    leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+  }
+
+  /** As TiDB asks for the region of a key. */
+  static void locate(Channel pd, long clusterId) throws StatusException, InterruptedException {
+    askOnce(
+        PDGrpc.newBlockingV2Stub(pd).queryRegion(),
+        QueryRegionRequest.newBuilder()
+            .setHeader(RequestHeader.newBuilder().setClusterId(clusterId))
+            .addKeys(KEY)
+            .build());
+  }
+
+  private static <Q> void askOnce(BlockingClientCall<Q, ?> stream, Q request)
+      throws StatusException, InterruptedException {
+    stream.write(request);
+    stream.read();
+    stream.halfClose();
+  }
+}
