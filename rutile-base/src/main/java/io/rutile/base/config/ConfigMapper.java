@@ -305,7 +305,9 @@ public final class ConfigMapper<T extends Record> {
     String value = item.defaultValue();
     if (value == null) {
       text.append("## Derived from the machine or other items when not set.\n");
-      value = Objects.requireNonNull(items.get(item.key())).type().example();
+      Item declared = Objects.requireNonNull(items.get(item.key()));
+      Object usual = declared.initial();
+      value = usual == null ? declared.type().example() : ValueType.toml(usual);
     }
     text.append("# ").append(item.name()).append(" = ").append(value).append('\n');
   }

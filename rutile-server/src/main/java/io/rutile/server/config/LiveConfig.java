@@ -130,7 +130,7 @@ public final class LiveConfig implements OnlineConfig {
     if (file == null) {
       throw new ConfigException("the store was started without a configuration file");
     }
-    Draft<TikvConfig> read = mapper.read(file);
+    Draft<TikvConfig> read = TikvConfig.withRegionLimits(mapper.read(file));
     Set<String> online =
         mapper.items().stream()
             .filter(item -> item.online())

@@ -153,12 +153,15 @@ public record TikvConfig(
 
   private static TikvConfig complete(
       Draft<TikvConfig> file, Map<String, String> items, Machine machine) {
-    Draft<TikvConfig> draft = file.with(items);
+    Draft<TikvConfig> draft = withRegionLimits(file.with(items));
     draft.config().server.requireReachable();
-    Draft<TikvConfig> sized =
-        draft.withDerived(draft.config().raftstore.split().derived(draft.open()));
-    sized.config().raftstore.split().requirePartsFit();
-    return sized.complete(sized.config().derived(machine, sized.open()));
+    draft.config().raftstore.split().requirePartsFit();
+    return draft.complete(draft.config().derived(machine, draft.open()));
+  }
+
+  /** Derives the limits of a region that nobody has set; they do not depend on the machine. */
+  static Draft<TikvConfig> withRegionLimits(Draft<TikvConfig> draft) {
+    return draft.withDerived(draft.config().raftstore.split().derived(draft.open()));
   }
 
   /**

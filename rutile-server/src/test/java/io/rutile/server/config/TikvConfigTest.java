@@ -14,6 +14,7 @@ import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.txn.storage.StorageOptions;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,6 +98,30 @@ class TikvConfigTest {
     assertThat(split.regionMaxKeys()).isEqualTo(15_360_000);
     assertThat(TikvConfig.load(null, Map.of(), MACHINE).raftstore().split())
         .isEqualTo(RaftstoreConfig.defaults().split());
+  }
+
+  @Test
+  void aReloadDerivesTheLimitsOfARegionAsAStartDoes() throws IOException {
+    Path file = dir.resolve("tikv.toml");
+    Files.writeString(file, "[coprocessor]\nregion-split-size = \"96MB\"\n");
+    LiveConfig live = new LiveConfig(TikvConfig.load(file, Map.of(), MACHINE), file, level -> {});
+
+    Files.writeString(file, "[coprocessor]\nregion-split-size = \"200MB\"\n");
+    live.reload();
+
+    RaftstoreConfig.Split split = live.current().raftstore().split();
+    assertThat(split.regionMaxBytes()).isEqualTo(300L << 20);
+    assertThat(split.regionSplitKeys()).isEqualTo(2_000_000);
+    assertThat(split.regionMaxKeys()).isEqualTo(3_000_000);
+  }
+
+  @Test
+  void theSampleShowsTheUsualValuesOfDerivedLimits() {
+    assertThat(TikvConfig.mapper().sample())
+        .contains(
+            "# region-max-size = \"384MiB\"\n",
+            "# region-max-keys = 3840000\n",
+            "# region-split-keys = 2560000\n");
   }
 
   @Test
