@@ -15,24 +15,16 @@ import io.rutile.proto.kvrpcpb.RawBatchDeleteRequest;
 import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
 import io.rutile.proto.kvrpcpb.RawBatchPutRequest;
 import io.rutile.proto.kvrpcpb.RawBatchPutResponse;
-import io.rutile.proto.kvrpcpb.RawBatchScanRequest;
-import io.rutile.proto.kvrpcpb.RawCASRequest;
-import io.rutile.proto.kvrpcpb.RawCASResponse;
 import io.rutile.proto.kvrpcpb.RawChecksumRequest;
 import io.rutile.proto.kvrpcpb.RawChecksumResponse;
 import io.rutile.proto.kvrpcpb.RawDeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.RawDeleteRangeResponse;
-import io.rutile.proto.kvrpcpb.RawDeleteRequest;
-import io.rutile.proto.kvrpcpb.RawGetKeyTTLRequest;
-import io.rutile.proto.kvrpcpb.RawGetKeyTTLResponse;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
-import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
 import io.rutile.txn.raw.Crc64;
 import io.rutile.txn.raw.RawPut;
-import io.rutile.txn.testing.SingleEngineGate;
 import io.rutile.txn.testing.TestStorage;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,105 +33,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The acceptance cases of raw keys, through the facade, in every API version. */
-class RawKvTest {
-  private TestStorage store = new TestStorage(APIVersion.V1);
-  private APIVersion version = APIVersion.V1;
-
-  private void open(APIVersion newVersion) {
-    store.close();
-    version = newVersion;
-    store = new TestStorage(newVersion);
-  }
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
-
-  private RawKv raw() {
-    return store.storage().raw();
-  }
-
-  private Context context() {
-    return Context.newBuilder()
-        .setRegionId(SingleEngineGate.REGION_ID)
-        .setApiVersion(version == APIVersion.V2 ? APIVersion.V2 : APIVersion.V1)
-        .build();
-  }
-
-  /** The key as a client of the version sends it. */
-  private ByteString key(String name) {
-    return ByteString.copyFromUtf8(version == APIVersion.V2 ? "r\0\0\0" + name : name);
-  }
-
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
-  private RawPutResponse put(String key, String value, long ttl) {
-    return await(
-        raw()
-            .put(
-                RawPutRequest.newBuilder()
-                    .setContext(context())
-                    .setKey(key(key))
-                    .setValue(bytes(value))
-                    .setTtl(ttl)
-                    .build()));
-  }
-
-  private void put(String key, String value) {
-    assertThat(put(key, value, 0)).isEqualTo(RawPutResponse.getDefaultInstance());
-  }
-
-  private RawGetResponse get(String key) {
-    return await(
-        raw().get(RawGetRequest.newBuilder().setContext(context()).setKey(key(key)).build()));
-  }
-
-  private String value(String key) {
-    RawGetResponse response = get(key);
-    assertThat(response.getError()).isEmpty();
-    assertThat(response.hasRegionError()).isFalse();
-    return response.getNotFound() ? null : response.getValue().toStringUtf8();
-  }
-
-  private void delete(String key) {
-    await(
-        raw().delete(RawDeleteRequest.newBuilder().setContext(context()).setKey(key(key)).build()));
-  }
-
-  private RawScanRequest.Builder scanOf(String start, String end, int limit) {
-    return RawScanRequest.newBuilder()
-        .setContext(context())
-        .setStartKey(key(start))
-        .setEndKey(key(end))
-        .setLimit(limit);
-  }
-
-  private List<String> scan(RawScanRequest.Builder request) {
-    return shown(await(raw().scan(request.build())).getKvsList());
-  }
-
-  private List<String> shown(List<KvPair> pairs) {
-    List<String> shown = new ArrayList<>();
-    int skip = key("").size();
-    for (KvPair pair : pairs) {
-      assertThat(pair.hasError()).as(pair.getError().getAbort()).isFalse();
-      shown.add(
-          pair.getKey().substring(skip).toStringUtf8() + "=" + pair.getValue().toStringUtf8());
-    }
-    return shown;
-  }
-
+/** Reads, writes and checksums of raw keys, in every API version. */
+class RawKvTest extends RawKvCases {
   @ParameterizedTest
   @EnumSource(names = {"V1", "V1TTL", "V2"})
   void r1PutGetDelete(APIVersion apiVersion) {
@@ -261,89 +161,6 @@ class RawKvTest {
 
   @ParameterizedTest
   @EnumSource(names = {"V1", "V1TTL", "V2"})
-  void r4ScansInBothDirectionsWithLimits(APIVersion apiVersion) {
-    open(apiVersion);
-    for (String name : List.of("a", "b", "c", "d")) {
-      put(name, "old");
-      put(name, name);
-    }
-    put("bb", "gone");
-    delete("bb");
-    assertThat(scan(scanOf("a", "d", 2))).containsExactly("a=a", "b=b");
-    assertThat(scan(scanOf("b", "d", 9))).containsExactly("b=b", "c=c");
-    assertThat(scan(scanOf("d", "a", 2).setReverse(true))).containsExactly("c=c", "b=b");
-    assertThat(scan(scanOf("d", "b", 9).setReverse(true))).containsExactly("c=c", "b=b");
-    assertThat(scan(scanOf("a", "d", 0))).isEmpty();
-    assertThat(scan(scanOf("d", "a", 0).setReverse(true))).isEmpty();
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"V1", "V1TTL", "V2"})
-  void r5KeyOnlyScansHaveNoValues(APIVersion apiVersion) {
-    open(apiVersion);
-    put("a", "1");
-    put("b", "2");
-    assertThat(scan(scanOf("a", "z", 9).setKeyOnly(true))).containsExactly("a=", "b=");
-  }
-
-  @Test
-  void scansWithoutAnEndReachTheEndOfTheRegion() {
-    put("a", "1");
-    put("b", "2");
-    assertThat(scan(scanOf("", "", 9))).containsExactly("a=1", "b=2");
-    assertThat(scan(scanOf("", "", 9).setReverse(true))).containsExactly("b=2", "a=1");
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"V1", "V1TTL", "V2"})
-  void r6BatchScan(APIVersion apiVersion) {
-    open(apiVersion);
-    for (String name : List.of("a", "b", "c", "d")) {
-      put(name, name);
-    }
-    RawBatchScanRequest.Builder request =
-        RawBatchScanRequest.newBuilder()
-            .setContext(context())
-            .addRanges(KeyRange.newBuilder().setStartKey(key("a")))
-            .addRanges(KeyRange.newBuilder().setStartKey(key("c")).setEndKey(key("z")))
-            .setEachLimit(1);
-    assertThat(shown(await(raw().batchScan(request.build())).getKvsList()))
-        .containsExactly("a=a", "c=c");
-    request.setReverse(true);
-    List<KvPair> refused = await(raw().batchScan(request.build())).getKvsList();
-    assertThat(refused).hasSize(1);
-    assertThat(refused.getFirst().getError().getAbort()).contains("Invalid KeyRanges");
-  }
-
-  /** Clients that want everything twice, or that know an old end of the region, send such. */
-  @Test
-  void r6BatchScanOfRangesWithoutEnds() {
-    put("a", "1");
-    put("b", "2");
-    KeyRange everything = KeyRange.getDefaultInstance();
-    RawBatchScanRequest.Builder request =
-        RawBatchScanRequest.newBuilder()
-            .setContext(context())
-            .addRanges(everything)
-            .addRanges(everything)
-            .setEachLimit(9);
-    assertThat(shown(await(raw().batchScan(request.build())).getKvsList()))
-        .containsExactly("a=1", "b=2", "a=1", "b=2");
-  }
-
-  @Test
-  void r6BatchScanHearsOfItsRegionBeforeItsRanges() {
-    RawBatchScanRequest request =
-        RawBatchScanRequest.newBuilder()
-            .setContext(context().toBuilder().setRegionId(SingleEngineGate.REGION_ID + 1))
-            .addRanges(KeyRange.newBuilder().setStartKey(key("k")).setEndKey(key("k")))
-            .setEachLimit(9)
-            .build();
-    assertThat(await(raw().batchScan(request)).getRegionError().hasRegionNotFound()).isTrue();
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"V1", "V1TTL", "V2"})
   void r7DeleteRange(APIVersion apiVersion) {
     open(apiVersion);
     for (String name : List.of("a", "b", "c")) {
@@ -395,15 +212,6 @@ class RawKvTest {
     assertThat(put(longest + "k", "v", 0).getError()).contains("8193").contains("8192");
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"V1", "V2"})
-  void aLimitIsUnsigned(APIVersion apiVersion) {
-    open(apiVersion);
-    List.of("a", "b").forEach(name -> put(name, name));
-    assertThat(scan(scanOf("a", "z", -1))).containsExactly("a=a", "b=b");
-    assertThat(scan(scanOf("z", "a", -1).setReverse(true))).containsExactly("b=b", "a=a");
-  }
-
   @Test
   void plainWritesAreRefusedWhileTooManyAreUnderWay() {
     store.storage().setWriteLimits(0, 0);
@@ -418,13 +226,6 @@ class RawKvTest {
     for (int i = 0; i < 3; i++) {
       put("k" + i, "what is done does not count any more");
     }
-  }
-
-  private RawGetKeyTTLResponse ttl(String key) {
-    return await(
-        raw()
-            .getKeyTtl(
-                RawGetKeyTTLRequest.newBuilder().setContext(context()).setKey(key(key)).build()));
   }
 
   @ParameterizedTest
@@ -473,61 +274,6 @@ class RawKvTest {
     assertThat(ttl("a").getTtl()).isEqualTo(1);
     assertThat(ttl("b").getTtl()).isZero();
     assertThat(ttl("c").getTtl()).isEqualTo(3);
-  }
-
-  private RawCASRequest.Builder cas(String key, String value) {
-    return RawCASRequest.newBuilder().setContext(context()).setKey(key(key)).setValue(bytes(value));
-  }
-
-  private RawCASResponse run(RawCASRequest.Builder request) {
-    return await(raw().compareAndSwap(request.build()));
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"V1", "V1TTL", "V2"})
-  void r11AndR12CompareAndSwap(APIVersion apiVersion) {
-    open(apiVersion);
-    RawCASResponse created = run(cas("k", "1").setPreviousNotExist(true));
-    assertThat(created.getSucceed()).isTrue();
-    assertThat(created.getPreviousNotExist()).isTrue();
-    RawCASResponse refused = run(cas("k", "2").setPreviousNotExist(true));
-    assertThat(refused.getSucceed()).isFalse();
-    assertThat(refused.getPreviousNotExist()).isFalse();
-    assertThat(refused.getPreviousValue()).isEqualTo(bytes("1"));
-    RawCASRequest.Builder removal = cas("k", "").setPreviousValue(bytes("1")).setDelete(true);
-    assertThat(run(removal).getSucceed()).isTrue();
-    assertThat(value("k")).isNull();
-    RawCASResponse late = run(removal);
-    assertThat(late.getSucceed()).isFalse();
-    assertThat(late.getPreviousNotExist()).isTrue();
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"V1", "V2"})
-  void r13ConcurrentIncrementsLoseNothing(APIVersion apiVersion) throws InterruptedException {
-    open(apiVersion);
-    put("n", "0");
-    AtomicInteger successes = new AtomicInteger();
-    List<Thread> clients = new ArrayList<>();
-    for (int c = 0; c < 8; c++) {
-      clients.add(
-          Thread.ofPlatform()
-              .start(() -> {
-                for (int i = 0; i < 50; i++) {
-                  int seen = Integer.parseInt(value("n"));
-                  RawCASResponse response =
-                      run(cas("n", "" + (seen + 1)).setPreviousValue(bytes("" + seen)));
-                  if (response.getSucceed()) {
-                    successes.incrementAndGet();
-                  }
-                }
-              }));
-    }
-    for (Thread client : clients) {
-      client.join();
-    }
-    assertThat(Integer.parseInt(value("n"))).isEqualTo(successes.get());
-    assertThat(successes.get()).isPositive();
   }
 
   @ParameterizedTest
@@ -610,22 +356,6 @@ class RawKvTest {
     Context unknown = context().toBuilder().setRegionId(77).build();
     RawGetRequest request = RawGetRequest.newBuilder().setContext(unknown).setKey(key("c")).build();
     assertThat(await(raw().get(request)).getRegionError().hasRegionNotFound()).isTrue();
-  }
-
-  @Test
-  void compareAndSwapsOfOneKeyRunOneAfterTheOther() {
-    put("k", "1");
-    store.gate().holdProposals();
-    var first = raw().compareAndSwap(cas("k", "2").setPreviousValue(bytes("1")).build());
-    var second = raw().compareAndSwap(cas("k", "3").setPreviousValue(bytes("2")).build());
-    while (store.gate().heldProposals() == 0) {
-      Thread.onSpinWait();
-    }
-    assertThat(second.toCompletableFuture()).isNotDone();
-    store.gate().releaseProposals();
-    assertThat(await(first).getSucceed()).isTrue();
-    assertThat(await(second).getSucceed()).isTrue();
-    assertThat(value("k")).isEqualTo("3");
   }
 
   @Test
