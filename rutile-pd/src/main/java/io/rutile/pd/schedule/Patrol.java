@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * <p>Owned by: the cluster loop.
  */
 final class Patrol {
-  static final int QUIET_ROUND_INTERVALS = 10;
+  private static final int QUIET_ROUND_INTERVALS = 10;
 
   private static final int MIN_SLICE = 128;
 

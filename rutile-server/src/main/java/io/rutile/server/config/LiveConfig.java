@@ -7,6 +7,8 @@ import io.rutile.base.config.ConfigMapper;
 import io.rutile.base.config.Draft;
 import io.rutile.base.log.Redaction;
 import io.rutile.server.status.OnlineConfig;
+import io.rutile.store.settings.RaftstoreConfig.Split;
+import io.rutile.store.settings.RegionLimits;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,8 +90,9 @@ public final class LiveConfig implements OnlineConfig {
   }
 
   @Override
-  public synchronized void change(Map<String, String> items, boolean persist) {
+  public synchronized void change(Map<String, String> asked, boolean persist) {
     TikvConfig before = current;
+    Map<String, String> items = withMaxima(before, asked);
     TikvConfig changed = mapper.change(before, items);
     publish(changed);
     if (persist && file != null) {
@@ -106,6 +109,14 @@ public final class LiveConfig implements OnlineConfig {
       }
     }
     log(before, changed, persist);
+  }
+
+  /** Adds the limits of a region that have to grow with what is asked. */
+  private Map<String, String> withMaxima(TikvConfig before, Map<String, String> asked) {
+    Map<String, String> items = new LinkedHashMap<>(asked);
+    Split changed = mapper.change(before, asked).raftstore().split();
+    RegionLimits.grown(before.raftstore().split(), changed).forEach(items::putIfAbsent);
+    return items;
   }
 
   private void log(TikvConfig before, TikvConfig after, boolean persist) {
@@ -150,7 +161,7 @@ public final class LiveConfig implements OnlineConfig {
 
   /** All follow, or none: what one refuses, the others take back. */
   private void publish(TikvConfig changed) {
-    changed.raftstore().split().requirePartsFit();
+    RegionLimits.requirePartsFit(changed.raftstore().split());
     TikvConfig before = current;
     current = changed;
     try {

@@ -17,6 +17,7 @@ import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.rpc.server.GrpcServerConfig;
 import io.rutile.server.resolvedts.ResolvedTsSettings;
 import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.settings.RegionLimits;
 import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.scheduler.EngineFlowControl;
 import io.rutile.txn.storage.StorageOptions;
@@ -155,13 +156,13 @@ public record TikvConfig(
       Draft<TikvConfig> file, Map<String, String> items, Machine machine) {
     Draft<TikvConfig> draft = withRegionLimits(file.with(items));
     draft.config().server.requireReachable();
-    draft.config().raftstore.split().requirePartsFit();
+    RegionLimits.requirePartsFit(draft.config().raftstore.split());
     return draft.complete(draft.config().derived(machine, draft.open()));
   }
 
   /** Derives the limits of a region that nobody has set; they do not depend on the machine. */
   static Draft<TikvConfig> withRegionLimits(Draft<TikvConfig> draft) {
-    return draft.withDerived(draft.config().raftstore.split().derived(draft.open()));
+    return draft.withDerived(RegionLimits.derived(draft.config().raftstore.split(), draft.open()));
   }
 
   /**

@@ -116,6 +116,34 @@ class TikvConfigTest {
   }
 
   @Test
+  void derivedMaximaFollowPartsThatOutgrowThemInARunningStore() throws IOException {
+    Path file = dir.resolve("tikv.toml");
+    Files.writeString(file, "[coprocessor]\nregion-split-size = \"96MB\"\n");
+    LiveConfig live = new LiveConfig(TikvConfig.load(file, Map.of(), MACHINE), file, level -> {});
+
+    live.change(
+        Map.of(
+            "coprocessor.region-split-size", "200MB", "coprocessor.region-split-keys", "2000000"),
+        true);
+
+    RaftstoreConfig.Split split = live.current().raftstore().split();
+    assertThat(split.regionMaxBytes()).isEqualTo(300L << 20);
+    assertThat(split.regionMaxKeys()).isEqualTo(3_000_000);
+    RaftstoreConfig.Split restarted = TikvConfig.load(file, Map.of(), MACHINE).raftstore().split();
+    assertThat(restarted.regionMaxBytes()).isEqualTo(300L << 20);
+    assertThat(restarted.regionMaxKeys()).isEqualTo(3_000_000);
+  }
+
+  @Test
+  void aMaximumThatAnOperatorChoseDoesNotFollow() {
+    LiveConfig live =
+        new LiveConfig(load("coprocessor.region-max-size", "300MB"), null, level -> {});
+
+    assertThatThrownBy(() -> live.change(Map.of("coprocessor.region-split-size", "301MB"), false))
+        .hasMessageContaining("region-max-size = \"300MiB\" must not be below");
+  }
+
+  @Test
   void theSampleShowsTheUsualValuesOfDerivedLimits() {
     assertThat(TikvConfig.mapper().sample())
         .contains(

@@ -1,15 +1,12 @@
 package io.rutile.store.settings;
 
-import io.rutile.base.config.ConfigException;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.config.ReadableDuration;
-import io.rutile.base.config.ReadableSize;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import io.rutile.raft.core.LeaderLease;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Settings of the store, grouped by what they tune: section {@code [raftstore]}, and what sections
@@ -216,7 +213,7 @@ public record RaftstoreConfig(
               online = true)
           long checkDiffBytes,
       @Setting(
-              key = MAX_SIZE,
+              key = RegionLimits.MAX_SIZE,
               about = "Bytes above which a region splits; by default 1.5 times those of the parts.",
               byDefault = "384MB",
               derived = true,
@@ -233,7 +230,7 @@ public record RaftstoreConfig(
               online = true)
           long regionSplitBytes,
       @Setting(
-              key = MAX_KEYS,
+              key = RegionLimits.MAX_KEYS,
               about =
                   "Committed versions above which a region splits, by default 1.5 times those of"
                       + " the parts; raw keys do not count.",
@@ -243,7 +240,7 @@ public record RaftstoreConfig(
               online = true)
           long regionMaxKeys,
       @Setting(
-              key = SPLIT_KEYS,
+              key = RegionLimits.SPLIT_KEYS,
               about = "Keys of the parts; by default 10,000 for each MB of their size.",
               byDefault = "2560000",
               derived = true,
@@ -264,58 +261,7 @@ public record RaftstoreConfig(
               byDefault = "true")
           boolean rightDerive,
       LoadSplit load,
-      Buckets buckets) {
-
-    private static final String MAX_SIZE = "coprocessor.region-max-size";
-    private static final String MAX_KEYS = "coprocessor.region-max-keys";
-    private static final String SPLIT_KEYS = "coprocessor.region-split-keys";
-    private static final double KEYS_A_BYTE = 10_000.0 / (1 << 20);
-
-    /**
-     * The limits that follow from the size of the parts, by key, as TiKV derives them.
-     *
-     * @param open items that nobody has set
-     */
-    public Map<String, String> derived(Set<String> open) {
-      long byBytes = Math.max(1, (long) (regionSplitBytes * KEYS_A_BYTE));
-      long fitting = open.contains(MAX_KEYS) ? byBytes : Math.min(byBytes, regionMaxKeys);
-      long splitKeys = open.contains(SPLIT_KEYS) ? fitting : regionSplitKeys;
-      return Map.of(
-          MAX_SIZE,
-          andAHalf(regionSplitBytes),
-          SPLIT_KEYS,
-          splitKeys + "",
-          MAX_KEYS,
-          andAHalf(splitKeys));
-    }
-
-    private static String andAHalf(long amount) {
-      return String.valueOf(amount + Math.min(amount / 2, Long.MAX_VALUE - amount));
-    }
-
-    /**
-     * Not the constructor's check, since the defaults stand in until the limits are derived.
-     *
-     * @throws ConfigException when a part would be greater than the region that splits
-     */
-    public void requirePartsFit() {
-      if (regionMaxBytes < regionSplitBytes) {
-        throw new ConfigException(
-            "coprocessor.region-max-size = \""
-                + ReadableSize.bytes(regionMaxBytes)
-                + "\" must not be below coprocessor.region-split-size = \""
-                + ReadableSize.bytes(regionSplitBytes)
-                + "\"");
-      }
-      if (regionMaxKeys < regionSplitKeys) {
-        throw new ConfigException(
-            "coprocessor.region-max-keys = "
-                + regionMaxKeys
-                + " must not be below coprocessor.region-split-keys = "
-                + regionSplitKeys);
-      }
-    }
-  }
+      Buckets buckets) {}
 
   /** Parts into which regions are divided for those to whom a region is too coarse. */
   @Section("coprocessor")
