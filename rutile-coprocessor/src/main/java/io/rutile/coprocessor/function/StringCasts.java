@@ -53,7 +53,7 @@ public final class StringCasts {
         table,
         ScalarFuncSig.CastDecimalAsString,
         DECIMAL,
-        site -> (column, row) -> column.decimalAt(row).toString());
+        site -> (column, row) -> column.decimalAt(row).toPlainString());
     define(
         table,
         ScalarFuncSig.CastTimeAsString,
