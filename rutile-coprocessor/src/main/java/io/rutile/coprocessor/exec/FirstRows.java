@@ -61,9 +61,6 @@ final class FirstRows {
   /** Takes the row if it is one of the first. */
   void offer(Batch batch, int row) {
     if (count - done < limit) {
-      for (int i = 0; i < orders.length; i++) {
-        orders[i].check(offered[i], row);
-      }
       if (count == places.length) {
         places = Arrays.copyOf(places, count * 2);
       }

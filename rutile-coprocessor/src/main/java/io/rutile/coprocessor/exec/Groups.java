@@ -70,10 +70,11 @@ final class Groups {
       rowHashes = new int[rows];
     }
     Arrays.fill(rowHashes, 0, rows, 0);
+    // TiKV refuses malformed text only as the single key of a group.
+    for (int row = 0; values.length == 1 && row < rows; row++) {
+      orders[0].check(values[0], row);
+    }
     for (int i = 0; i < values.length; i++) {
-      for (int row = 0; row < rows; row++) {
-        orders[i].check(values[i], row);
-      }
       orders[i].hash(values[i], rows, rowHashes);
     }
     for (int row = 0; row < rows; row++) {

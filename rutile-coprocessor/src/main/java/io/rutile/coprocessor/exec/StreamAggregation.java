@@ -64,7 +64,6 @@ final class StreamAggregation extends Aggregation {
     for (int row = 0; row < rows; row++) {
       if (count == 0 || !isLast(values, row)) {
         for (int i = 0; i < values.length; i++) {
-          orders[i].check(values[i], row);
           current[i].appendFrom(values[i], row);
         }
         openGroup(count++);

@@ -1,0 +1,105 @@
+package io.rutile.coprocessor.exec;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.ByteWriter;
+import io.rutile.coprocessor.corpus.MemoryRows;
+import io.rutile.coprocessor.eval.MysqlType;
+import io.rutile.coprocessor.scan.KeyRange;
+import io.rutile.proto.tipb.Aggregation;
+import io.rutile.proto.tipb.ByItem;
+import io.rutile.proto.tipb.ColumnInfo;
+import io.rutile.proto.tipb.DAGRequest;
+import io.rutile.proto.tipb.ExecType;
+import io.rutile.proto.tipb.Executor;
+import io.rutile.proto.tipb.Expr;
+import io.rutile.proto.tipb.ExprType;
+import io.rutile.proto.tipb.FieldType;
+import io.rutile.proto.tipb.SelectResponse;
+import io.rutile.proto.tipb.TableScan;
+import io.rutile.proto.tipb.TopN;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Columns of UTF-8 hold other bytes, too, when TiDB was told not to check them. */
+class MalformedTextTest {
+  private static final int UTF8MB4_BIN = -46;
+  private static final List<String> TEXTS = List.of("b\377", "a", "c\303");
+  private static final Expr TEXT =
+      Expr.newBuilder()
+          .setTp(ExprType.ColumnRef)
+          .setFieldType(FieldType.newBuilder().setTp(MysqlType.VARCHAR).setCollate(UTF8MB4_BIN))
+          .setVal(ByteString.copyFrom(new ByteWriter().writeComparableLong(0).toByteArray()))
+          .build();
+
+  @Test
+  void itIsSorted() {
+    TopN.Builder first =
+        TopN.newBuilder().setLimit(2).addOrderBy(ByItem.newBuilder().setExpr(TEXT));
+    SelectResponse answer = run(Executor.newBuilder().setTp(ExecType.TypeTopN).setTopN(first));
+    assertThat(rows(answer)).containsSubsequence("a", "b\377").doesNotContain("c");
+  }
+
+  @Test
+  void itIsGroupedInOrder() {
+    assertThat(rows(group(ExecType.TypeStreamAgg, 1))).contains(TEXTS);
+  }
+
+  @Test
+  void itIsGroupedBesideAnotherKey() {
+    assertThat(rows(group(ExecType.TypeAggregation, 2))).contains(TEXTS);
+  }
+
+  @Test
+  void asTheSingleKeyOfAGroupItIsRefusedAsByTikv() {
+    assertThat(group(ExecType.TypeAggregation, 1).getError().getMsg()).contains("encoding failed");
+  }
+
+  private static String rows(SelectResponse answer) {
+    assertThat(answer.getError().getMsg()).isEmpty();
+    return answer.getChunks(0).getRowsData().toString(ISO_8859_1);
+  }
+
+  private static SelectResponse group(ExecType how, int keys) {
+    Aggregation.Builder by =
+        Aggregation.newBuilder().addAllGroupBy(Collections.nCopies(keys, TEXT));
+    return run(Executor.newBuilder().setTp(how).setAggregation(by));
+  }
+
+  private static SelectResponse run(Executor.Builder step) {
+    MemoryRows store = new MemoryRows();
+    for (int handle = 0; handle < TEXTS.size(); handle++) {
+      store.put(key(handle), row(TEXTS.get(handle)));
+    }
+    ColumnInfo.Builder column =
+        ColumnInfo.newBuilder().setColumnId(1).setTp(MysqlType.VARCHAR).setCollation(UTF8MB4_BIN);
+    DAGRequest.Builder request = DAGRequest.newBuilder().addOutputOffsets(0);
+    request
+        .addExecutorsBuilder()
+        .setTp(ExecType.TypeTableScan)
+        .setTblScan(TableScan.newBuilder().setTableId(1).addColumns(column));
+    List<KeyRange> all = List.of(new KeyRange(key(0), key(TEXTS.size())));
+    return new Query(request.addExecutors(step).build(), all, store, Query.Page.ALL, Clock.system())
+        .run(bytes -> {})
+        .response();
+  }
+
+  /** Row format 2: version, flags, one value, no NULL, the column's id, the value's end. */
+  private static byte[] row(String text) {
+    byte[] head = {(byte) 0x80, 0, 1, 0, 0, 0, 1, (byte) text.length(), 0};
+    return new ByteWriter().write(head).write(text.getBytes(ISO_8859_1)).toByteArray();
+  }
+
+  private static byte[] key(long handle) {
+    return new ByteWriter()
+        .writeByte('t')
+        .writeComparableLong(1)
+        .write("_r".getBytes(ISO_8859_1))
+        .writeComparableLong(handle)
+        .toByteArray();
+  }
+}
