@@ -26,8 +26,6 @@ import io.rutile.coprocessor.type.Reals;
 import io.rutile.coprocessor.type.Times;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
-import java.math.BigDecimal;
-import java.math.MathContext;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -130,22 +128,8 @@ public final class StringCasts {
 
   private static Text ofReal(CallSite site) {
     return site.arguments().getFirst().tp() == MysqlType.FLOAT
-        ? (column, row) -> ofFloat((float) column.doubleAt(row))
+        ? (column, row) -> Reals.toText((float) column.doubleAt(row))
         : (column, row) -> Reals.toText(column.doubleAt(row));
-  }
-
-  /** The shortest digits that tell it from other floats, without an exponent. */
-  private static String ofFloat(float value) {
-    if (value == 0) {
-      return 1 / value < 0 ? "-0" : "0";
-    }
-    if (Float.isInfinite(value)) {
-      return value < 0 ? "-inf" : "inf";
-    }
-    BigDecimal decimal = new BigDecimal(Float.toString(value)).stripTrailingZeros();
-    // Java prints two digits where one would do.
-    BigDecimal shorter = decimal.round(new MathContext(1));
-    return (shorter.floatValue() == value ? shorter : decimal).toPlainString();
   }
 
   private static Signature.RowFunction ofText(CallSite site) {

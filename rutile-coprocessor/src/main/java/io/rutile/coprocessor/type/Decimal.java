@@ -111,7 +111,7 @@ public final class Decimal implements Comparable<Decimal> {
    * double is no number.
    */
   public static @Nullable Decimal of(double value) {
-    return Double.isFinite(value) ? parse(Reals.toDecimal(value).toPlainString()) : null;
+    return Double.isFinite(value) ? parse(ShortestDecimal.of(value).toPlainString()) : null;
   }
 
   /** A short value: fewer than 19 digits, at most 18 of them in the fraction. */

@@ -169,7 +169,7 @@ final class JsonPrinter {
     if (value == 0) {
       return 1 / value < 0 ? "-0.0" : "0.0";
     }
-    BigDecimal shortest = ShortestDecimal.of(Math.abs(value));
+    BigDecimal shortest = ShortestDecimal.halfEven(Math.abs(value));
     String digits = shortest.unscaledValue().toString();
     int length = digits.length();
     int point = length - shortest.scale();

@@ -1,26 +1,8 @@
 package io.rutile.coprocessor.type;
 
-import java.math.BigDecimal;
-import java.math.MathContext;
-
 /** Doubles as text, and the roundings that MySQL's functions are made of. */
 public final class Reals {
-  /** Below this a double has so few bits that one digit may do where Java prints two. */
-  private static final double FEW_BITS = 1e-300;
-
-  private static final MathContext ONE_DIGIT = new MathContext(1);
-
   private Reals() {}
-
-  /** The shortest decimal that reads back as this double. It is finite. */
-  public static BigDecimal toDecimal(double value) {
-    BigDecimal decimal = new BigDecimal(Double.toString(value)).stripTrailingZeros();
-    if (decimal.precision() == 2 && Math.abs(value) < FEW_BITS) {
-      BigDecimal shorter = decimal.round(ONE_DIGIT);
-      return shorter.doubleValue() == value ? shorter : decimal;
-    }
-    return decimal;
-  }
 
   /** All digits of the shortest decimal, never with an exponent. */
   public static String toText(double value) {
@@ -28,7 +10,15 @@ public final class Reals {
       return "NaN";
     }
     String sign = Double.doubleToRawLongBits(value) < 0 ? "-" : "";
-    return sign + (Double.isInfinite(value) ? "inf" : toDecimal(Math.abs(value)).toPlainString());
+    return sign
+        + (Double.isInfinite(value) ? "inf" : ShortestDecimal.of(Math.abs(value)).toPlainString());
+  }
+
+  /** The same with the digits that tell it from other floats. */
+  public static String toText(float value) {
+    return value == 0 || !Float.isFinite(value)
+        ? toText((double) value)
+        : ShortestDecimal.of(value).toPlainString();
   }
 
   /** To the nearest integer; a half goes away from zero. */

@@ -70,13 +70,7 @@ public final class Vectors {
     int count = dimensions(bytes, start, end);
     StringBuilder text = new StringBuilder("[");
     for (int i = 0; i < count; i++) {
-      float value = at(bytes, start, i);
-      text.append(i == 0 ? "" : ",");
-      if (value == 0) {
-        text.append(1 / value < 0 ? "-0" : "0");
-      } else {
-        text.append(ShortestDecimal.of(value).toPlainString());
-      }
+      text.append(i == 0 ? "" : ",").append(Reals.toText(at(bytes, start, i)));
     }
     return text.append(']').toString().getBytes(StandardCharsets.US_ASCII);
   }
