@@ -191,10 +191,13 @@ final class Interval {
     return false;
   }
 
-  /** The number of these digits, after a plus at most; -1 if they are none or too many. */
+  /** The number of these ASCII digits, after a plus at most; -1 if they are none or too many. */
   private static long parse(String digits) {
+    if (digits.startsWith("-") || digits.chars().anyMatch(digit -> digit > '9')) {
+      return -1;
+    }
     try {
-      return digits.startsWith("-") ? -1 : Long.parseLong(digits);
+      return Long.parseLong(digits);
     } catch (NumberFormatException e) {
       return -1;
     }
