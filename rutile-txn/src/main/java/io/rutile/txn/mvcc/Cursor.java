@@ -13,11 +13,19 @@ final class Cursor implements AutoCloseable {
   /** Steps to try before a seek. */
   static final int SEEK_BOUND = 8;
 
+  /** Keys in a row that are sought without a try, at most. */
+  private static final int UNTRIED_MAX = 16;
+
   private final EngineIterator iterator;
   private final CfStatistics statistics;
   private boolean valid;
   private byte @Nullable [] key;
   private byte @Nullable [] value;
+
+  /** Further keys to seek without a try, and how many that will be after the next vain one. */
+  private int untried;
+
+  private int nextUntried;
 
   Cursor(EngineIterator iterator, CfStatistics statistics) {
     this.iterator = iterator;
@@ -59,12 +67,37 @@ final class Cursor implements AutoCloseable {
 
   /** The same for a version that is not newer than the one at the cursor, of the same key. */
   boolean nearSeekVersion(byte[] target) {
+    return stepTo(target, SEEK_BOUND) || (valid && seekVersion(target));
+  }
+
+  /**
+   * The same for a key that is not before the last one. The rows to which an index leads are often
+   * all far apart, so each vain try spares more of the following keys theirs.
+   */
+  boolean seekFurtherVersion(byte[] target) {
+    if (untried > 0) {
+      untried--;
+      return stepTo(target, 0) || seekVersion(target);
+    }
+    if (stepTo(target, SEEK_BOUND)) {
+      nextUntried = 0;
+      return true;
+    }
+    if (valid) {
+      untried = nextUntried;
+      nextUntried = Math.min(2 * nextUntried + 1, UNTRIED_MAX);
+    }
+    return seekVersion(target);
+  }
+
+  /** Whether so many steps lead to the target or beyond. */
+  private boolean stepTo(byte[] target, int steps) {
     for (int step = 0; valid; step++) {
       if (Bytes.compare(key(), target) >= 0) {
         return true;
       }
-      if (step == SEEK_BOUND) {
-        return seekVersion(target);
+      if (step == steps) {
+        return false;
       }
       next();
     }

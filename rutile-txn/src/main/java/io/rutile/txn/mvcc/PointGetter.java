@@ -102,9 +102,7 @@ public final class PointGetter implements AutoCloseable {
     byte[] target = Versions.seekKey(encodedKey, from);
     if (manyKeys) {
       Cursor writes = cursor == null ? forAllKeys() : cursor;
-      if (!writes.nearSeekVersion(target)) {
-        writes.seekVersion(target);
-      }
+      writes.seekFurtherVersion(target);
       return writes;
     }
     byte[] first = Versions.newestKey(encodedKey);

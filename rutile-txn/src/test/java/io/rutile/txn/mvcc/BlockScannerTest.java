@@ -21,6 +21,8 @@ import io.rutile.txn.testing.SingleEngineGate;
 import io.rutile.txn.testing.TestStorage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -101,6 +103,27 @@ class BlockScannerTest {
       keys.add(new String(block.key(row), UTF_8));
     }
     return keys;
+  }
+
+  @Test
+  void singleRowsAreSoughtWhileTheyAreFarApartAndSteppedToWhenTheyAreClose() {
+    List<String> all = IntStream.range(1000, 1700).mapToObj(String::valueOf).toList();
+    all.forEach(this::put);
+    List<String> far = IntStream.range(0, 50).mapToObj(i -> all.get(10 * i)).toList();
+    List<String> close = all.subList(500, 700);
+    ReadStatistics statistics = new ReadStatistics();
+    RowBlock block = new RowBlock();
+    try (RegionSnapshot snapshot =
+            await(store.gate().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
+        BlockScanner scanner =
+            new RowBlocks(snapshot, ReadSpec.at(store.tso()), false, false, statistics)) {
+      far.forEach(key -> scanner.get(key.getBytes(UTF_8), block));
+      assertThat(statistics.write().next).isLessThan(2L * far.size());
+
+      close.forEach(key -> scanner.get(key.getBytes(UTF_8), block));
+      assertThat(statistics.write().seek).isLessThan(far.size() + 20L);
+    }
+    assertThat(keys(block)).isEqualTo(Stream.concat(far.stream(), close.stream()).toList());
   }
 
   @Test
