@@ -71,8 +71,10 @@ final class Groups {
     }
     Arrays.fill(rowHashes, 0, rows, 0);
     // TiKV refuses malformed text only as the single key of a group.
-    for (int row = 0; values.length == 1 && row < rows; row++) {
-      orders[0].check(values[0], row);
+    if (values.length == 1) {
+      for (int row = 0; row < rows; row++) {
+        orders[0].check(values[0], row);
+      }
     }
     for (int i = 0; i < values.length; i++) {
       orders[i].hash(values[i], rows, rowHashes);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteWriter;
+import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.corpus.MemoryRows;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.scan.KeyRange;
@@ -95,11 +96,6 @@ class MalformedTextTest {
   }
 
   private static byte[] key(long handle) {
-    return new ByteWriter()
-        .writeByte('t')
-        .writeComparableLong(1)
-        .write("_r".getBytes(ISO_8859_1))
-        .writeComparableLong(handle)
-        .toByteArray();
+    return TableKeys.record(1, handle);
   }
 }

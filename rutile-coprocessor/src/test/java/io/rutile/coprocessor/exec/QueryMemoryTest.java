@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteWriter;
+import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.corpus.MemoryRows;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.scan.KeyRange;
@@ -17,7 +18,6 @@ import io.rutile.proto.tipb.Expr;
 import io.rutile.proto.tipb.ExprType;
 import io.rutile.proto.tipb.FieldType;
 import io.rutile.proto.tipb.TableScan;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -69,11 +69,6 @@ class QueryMemoryTest {
   }
 
   private static byte[] key(long handle) {
-    return new ByteWriter()
-        .writeByte('t')
-        .writeComparableLong(1)
-        .write("_r".getBytes(StandardCharsets.US_ASCII))
-        .writeComparableLong(handle)
-        .toByteArray();
+    return TableKeys.record(1, handle);
   }
 }

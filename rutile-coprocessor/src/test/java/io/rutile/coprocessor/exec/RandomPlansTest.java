@@ -9,6 +9,7 @@ import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.testing.Seeds;
 import io.rutile.coprocessor.codec.Datums;
+import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.corpus.MemoryRows;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
@@ -82,12 +83,7 @@ class RandomPlansTest {
   }
 
   private static byte[] key(long handle) {
-    return new ByteWriter()
-        .writeByte('t')
-        .writeComparableLong(TABLE)
-        .write("_r".getBytes(java.nio.charset.StandardCharsets.US_ASCII))
-        .writeComparableLong(handle)
-        .toByteArray();
+    return TableKeys.record(TABLE, handle);
   }
 
   private static byte[] stored(@Nullable Long[] row) {

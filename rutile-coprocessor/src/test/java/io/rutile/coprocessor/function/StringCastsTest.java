@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
+import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.expr.CallSite;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.type.Decimal;
@@ -19,9 +20,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Casts of values that only another function makes, so that no recorded call has them. */
 class StringCastsTest {
-  private static final int VARCHAR = 15;
-  private static final int DECIMAL = 246;
-
   @ParameterizedTest
   @CsvSource({"1, 3, 0.333333333", "2.50, 2.50, 1.000000000000000000"})
   void theTextOfAQuotientHasAllStoredDigitsAsInTikv(String dividend, String divisor, String text) {
@@ -34,7 +32,12 @@ class StringCastsTest {
 
     Objects.requireNonNull(table.find(ScalarFuncSig.CastDecimalAsString))
         .factory()
-        .prepare(new CallSite(type(VARCHAR), List.of(type(DECIMAL)), List.of(), new byte[0]))
+        .prepare(
+            new CallSite(
+                type(MysqlType.VARCHAR),
+                List.of(type(MysqlType.NEW_DECIMAL)),
+                List.of(),
+                new byte[0]))
         .evaluate(
             new EvalContext(0, 0, ZoneOffset.UTC, 4, 0, 64), new Column[] {quotient}, 1, result);
 
