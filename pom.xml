@@ -30,6 +30,8 @@
     <module>rutile-coprocessor</module>
     <module>rutile-store</module>
     <module>rutile-backup</module>
+    <module>rutile-import</module>
+    <module>rutile-cdc</module>
     <module>rutile-meta</module>
     <module>rutile-pd</module>
     <module>rutile-server</module>
@@ -196,6 +198,18 @@
       </dependency>
       <dependency>
         <groupId>io.rutile</groupId>
+        <artifactId>rutile-engine</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.rutile</groupId>
+        <artifactId>rutile-store</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.rutile</groupId>
         <artifactId>rutile-txn</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
@@ -209,6 +223,11 @@
       <dependency>
         <groupId>io.rutile</groupId>
         <artifactId>rutile-bench</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rutile</groupId>
+        <artifactId>rutile-cdc</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -229,6 +248,11 @@
       <dependency>
         <groupId>io.rutile</groupId>
         <artifactId>rutile-engine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rutile</groupId>
+        <artifactId>rutile-import</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

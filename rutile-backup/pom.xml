@@ -8,7 +8,7 @@
   </parent>
 
   <artifactId>rutile-backup</artifactId>
-  <name>Rutile: import, backup and change feeds</name>
+  <name>Rutile: backup, restore and log backup</name>
 
   <dependencies>
     <dependency>
@@ -21,11 +21,19 @@
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
+      <artifactId>rutile-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
       <artifactId>rutile-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-rpc</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>

@@ -42,7 +42,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Packages testing and mutant serve the tests of the other modules. -->
+        <!-- Manual clocks, seeds and mutants serve the tests of the other modules. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

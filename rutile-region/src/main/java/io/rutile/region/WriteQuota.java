@@ -2,9 +2,9 @@ package io.rutile.region;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.rate.RateLimiter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,17 +14,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteQuota implements RegionGate {
   private final RegionGate gate;
-  private final Clock clock;
+  private final RateLimiter limiter;
   private final Timers timers;
   private volatile long bytesPerSecond;
   private volatile long delayNanosMax;
 
-  /** When all that was let through so far is paid for. Guarded by {@code this}. */
-  private long freeNanos;
-
   public WriteQuota(RegionGate gate, Clock clock, Timers timers) {
     this.gate = gate;
-    this.clock = clock;
+    this.limiter = new RateLimiter(() -> bytesPerSecond, clock);
     this.timers = timers;
   }
 
@@ -32,10 +29,9 @@ public final class WriteQuota implements RegionGate {
    * @param bytes per second, 0 for no limit
    * @param maxDelayNanos of one write
    */
-  public synchronized void setLimit(long bytes, long maxDelayNanos) {
+  public void setLimit(long bytes, long maxDelayNanos) {
     bytesPerSecond = bytes;
     delayNanosMax = maxDelayNanos;
-    freeNanos = clock.monotonicNanos();
   }
 
   @Override
@@ -56,7 +52,7 @@ public final class WriteQuota implements RegionGate {
   @Override
   public CompletionStage<Applied> propose(
       RegionContext context, WriteBatchData data, Runnable onProposed) {
-    long delay = bytesPerSecond == 0 ? 0 : delayNanos(bytes(data));
+    long delay = bytesPerSecond == 0 ? 0 : limiter.reserveOnCredit(bytes(data), delayNanosMax);
     if (delay <= 0) {
       return gate.propose(context, data, onProposed);
     }
@@ -86,17 +82,5 @@ public final class WriteQuota implements RegionGate {
           };
     }
     return bytes;
-  }
-
-  /** A write pays after it was let through, so that a large one need not wait for itself. */
-  private synchronized long delayNanos(long bytes) {
-    long rate = bytesPerSecond;
-    if (rate == 0) {
-      return 0;
-    }
-    long now = clock.monotonicNanos();
-    long delay = Math.clamp(freeNanos - now, 0, delayNanosMax);
-    freeNanos = now + delay + bytes * TimeUnit.SECONDS.toNanos(1) / rate;
-    return delay;
   }
 }

@@ -1,7 +1,7 @@
 package io.rutile.backup.export;
 
 import io.rutile.backup.storage.ObjectStorage;
-import io.rutile.backup.storage.Pace;
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.SstCompression;
 import io.rutile.proto.backup.BackupRequest;
@@ -21,7 +21,7 @@ record BackupTask(
     ObjectStorage storage,
     SstCompression compression,
     Supplier<Path> drafts,
-    Pace pace,
+    RateLimiter pace,
     long fileBytesMax) {
   Path draft() {
     return drafts.get();

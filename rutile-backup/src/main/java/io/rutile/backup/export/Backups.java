@@ -1,11 +1,11 @@
 package io.rutile.backup.export;
 
 import io.rutile.backup.storage.ObjectStorage;
-import io.rutile.backup.storage.Pace;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.backup.storage.Storages;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.BackupResponse;
@@ -135,14 +135,13 @@ public final class Backups implements AutoCloseable {
   }
 
   private BackupTask task(BackupRequest request, ObjectStorage storage) {
-    long rate = request.getRateLimit() == 0 ? Long.MAX_VALUE : request.getRateLimit();
     return new BackupTask(
         request,
         parts.engine(),
         storage,
         BackupTask.compression(request),
         () -> parts.folder().resolve(nextDraft.getAndIncrement() + ".sst"),
-        new Pace(() -> rate, parts.clock()),
+        new RateLimiter(request::getRateLimit, parts.clock()),
         settings.fileBytesMax());
   }
 

@@ -102,7 +102,7 @@ final class TableFile implements AutoCloseable {
             copy == null ? OutputStream.nullOutputStream() : Files.newOutputStream(copy)) {
       byte[] buffer = new byte[BUFFER_BYTES];
       for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-        task.pace().take(read);
+        task.pace().acquire(read);
         if (cipher == null) {
           digest.update(buffer, 0, read);
           out.write(buffer, 0, read);

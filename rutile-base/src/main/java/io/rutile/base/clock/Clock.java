@@ -1,6 +1,9 @@
 package io.rutile.base.clock;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /** Time as a component sees it. Implementations are safe for use by any thread. */
 public interface Clock {
@@ -24,6 +27,14 @@ public interface Clock {
       }
     }
     return true;
+  }
+
+  /**
+   * Blocks until the stage completes, as {@link CompletableFuture#join} does. Code that a
+   * simulation runs waits here, so that virtual time can pass meanwhile.
+   */
+  default <T extends @Nullable Object> T join(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().join();
   }
 
   /** The clocks of this machine. */

@@ -17,6 +17,9 @@ public record ErrorCounts(String metric) implements Readings {
   private static final String PRODUCT = "io.rutile.";
   private static final String OTHERS = "library";
 
+  /** Modules that are counted under another's label, which existing alerts select. */
+  private static final Map<String, String> LABELS = Map.of("cdc", "backup", "importer", "backup");
+
   /** There from the start: an alert sees only what grows from a value that it knows. */
   private static final Map<String, LongAdder> COUNTS = new ConcurrentSkipListMap<>();
 
@@ -32,7 +35,9 @@ public record ErrorCounts(String metric) implements Readings {
       int end = logger.indexOf('.', PRODUCT.length());
       module = end < 0 ? OTHERS : logger.substring(PRODUCT.length(), end);
     }
-    COUNTS.computeIfAbsent(module, ignored -> new LongAdder()).increment();
+    COUNTS
+        .computeIfAbsent(LABELS.getOrDefault(module, module), ignored -> new LongAdder())
+        .increment();
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.rutile.bench.pd;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.clock.ManualClock;
+import io.rutile.base.clock.Clock;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.cluster.ClusterCommand;
@@ -46,7 +46,7 @@ public final class RegionScale {
   private static final long GIB = 1L << 30;
 
   private final int regions;
-  private final ManualClock clock = new ManualClock(1_700_000_000_000L);
+  private final SteppedClock clock = new SteppedClock();
   private final ClusterLoop loop;
   private final SchedulingCoordinator scheduling;
 
@@ -200,7 +200,7 @@ public final class RegionScale {
   private void decide(String when, int rounds) {
     long[] nanos = new long[rounds];
     for (int i = 0; i < rounds; i++) {
-      clock.advanceMillis(10);
+      clock.millis += 10;
       long start = System.nanoTime();
       loop.turn();
       nanos[i] = System.nanoTime() - start;
@@ -214,5 +214,20 @@ public final class RegionScale {
         nanos[rounds * 99 / 100] / 1e6,
         nanos[rounds - 1] / 1e6,
         scheduling.operators().all().size());
+  }
+
+  /** Time that passes only between two scheduling rounds, however long a round takes. */
+  private static final class SteppedClock implements Clock {
+    long millis = 1_700_000_000_000L;
+
+    @Override
+    public long wallMillis() {
+      return millis;
+    }
+
+    @Override
+    public long monotonicNanos() {
+      return millis * 1_000_000;
+    }
   }
 }

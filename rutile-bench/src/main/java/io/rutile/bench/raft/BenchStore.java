@@ -29,8 +29,6 @@ import io.rutile.store.Store;
 import io.rutile.store.StoreOptions;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.snapshot.SnapshotSink;
-import io.rutile.store.testing.SimDisk;
-import io.rutile.store.testing.SimPd;
 import io.rutile.store.transport.GrpcRaftTransport;
 import io.rutile.store.transport.RaftFrames;
 import java.io.IOException;
@@ -50,7 +48,7 @@ final class BenchStore implements AutoCloseable {
 
   BenchStore(
       Path directory,
-      SimPd pd,
+      BenchPd pd,
       ChannelPool channels,
       EventLoops loops,
       StateMachine machine,
@@ -93,7 +91,7 @@ final class BenchStore implements AutoCloseable {
                 APIVersion.V1,
                 directory.resolve("snap"),
                 server.port(),
-                new SimDisk(),
+                new AmpleDisk(),
                 TxnHooks.NONE,
                 List.of(),
                 new MetricRegistry(),

@@ -20,7 +20,6 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.store.Store;
 import io.rutile.store.settings.RaftstoreConfig;
-import io.rutile.store.testing.SimPd;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -47,7 +46,7 @@ final class RaftCluster implements AutoCloseable {
   private record Target(RegionContext context, Store store, byte[] keyPrefix) {}
 
   private final Clock clock = Clock.system();
-  private final SimPd pd = new SimPd(clock);
+  private final BenchPd pd = new BenchPd(clock);
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final EventLoops loops = EventLoops.create("bench-rpc", 2);
   private final List<BenchStore> stores = new ArrayList<>();

@@ -1,7 +1,6 @@
 package io.rutile.bench.raft;
 
 import io.rutile.engine.api.KvEngine;
-import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import java.nio.file.Path;
@@ -12,7 +11,7 @@ enum StateMachine {
   COUNTING {
     @Override
     KvEngine open(Path directory) {
-      return new CountingEngine(new MemoryKvEngine());
+      return new CountingEngine(ROCKSDB.open(directory));
     }
   },
 

@@ -1,6 +1,10 @@
 package io.rutile.cli.backup;
 
 import com.google.protobuf.ByteString;
+import io.rutile.backup.coordinator.BackupFolder;
+import io.rutile.backup.coordinator.BackupRun;
+import io.rutile.backup.coordinator.Moment;
+import io.rutile.backup.coordinator.ToolException;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;

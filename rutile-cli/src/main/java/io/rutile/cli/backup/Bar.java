@@ -1,12 +1,13 @@
 package io.rutile.cli.backup;
 
+import io.rutile.backup.coordinator.Progress;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
 /** How far a command is, on standard error if somebody looks at it. */
-final class Bar implements AutoCloseable {
+final class Bar implements Progress {
   private static final int UPDATE_MILLIS = 500;
 
   private final @Nullable ProgressBar bar;
@@ -26,7 +27,8 @@ final class Bar implements AutoCloseable {
                 .build();
   }
 
-  void step() {
+  @Override
+  public void step() {
     if (bar != null) {
       bar.step();
     }

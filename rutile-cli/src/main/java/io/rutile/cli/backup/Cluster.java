@@ -1,5 +1,6 @@
 package io.rutile.cli.backup;
 
+import io.rutile.backup.coordinator.ToolException;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.tls.AllowedNames;
@@ -20,11 +21,12 @@ import io.rutile.rpc.tls.TlsIdentity;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The cluster that a command works with, open as long as the command runs. */
-final class Cluster implements AutoCloseable {
+final class Cluster implements io.rutile.backup.coordinator.Cluster, AutoCloseable {
   /** Flags that say where it is. */
   static final class Flags {
     @Option(
@@ -78,7 +80,8 @@ final class Cluster implements AutoCloseable {
     this.stores = new BulkClient(channels, pd);
   }
 
-  PdClient pd() {
+  @Override
+  public PdClient pd() {
     return pd;
   }
 
@@ -86,12 +89,29 @@ final class Cluster implements AutoCloseable {
     return pages;
   }
 
-  BulkClient stores() {
+  @Override
+  public void postToPd(String path, Map<String, Object> json) {
+    pages.post(path, json);
+  }
+
+  @Override
+  public void deleteAtPd(String path) {
+    pages.delete(path);
+  }
+
+  @Override
+  public Bar progress(String phase, long total) {
+    return new Bar(phase, total);
+  }
+
+  @Override
+  public BulkClient stores() {
     return stores;
   }
 
   /** Stores that have data, but for those of TiFlash. */
-  List<Store> members() {
+  @Override
+  public List<Store> members() {
     return PdClient.await(pd.getAllStores(true)).stream()
         .filter(store -> store.getState() != StoreState.Tombstone)
         .filter(store ->
@@ -102,7 +122,8 @@ final class Cluster implements AutoCloseable {
   }
 
   /** Of any store that answers: all have the same. */
-  APIVersion apiVersion() {
+  @Override
+  public APIVersion apiVersion() {
     BulkException last = null;
     for (Store store : members()) {
       try {
@@ -115,7 +136,8 @@ final class Cluster implements AutoCloseable {
   }
 
   /** For keys as stores know them. */
-  TxnClient transactions(APIVersion version) {
+  @Override
+  public TxnClient transactions(APIVersion version) {
     return new TxnClient(channels, pd, new KeyMode(version, Bytes.EMPTY, true), Clock.system());
   }
 

@@ -1,6 +1,10 @@
 package io.rutile.cli.backup;
 
+import io.rutile.backup.coordinator.BackupFolder;
+import io.rutile.backup.coordinator.Moment;
+import io.rutile.backup.coordinator.ToolException;
 import io.rutile.backup.log.LogTasks;
+import io.rutile.backup.log.PdTaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
@@ -13,7 +17,6 @@ import io.rutile.proto.backup.StorageBackend;
 import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
 import io.rutile.proto.metapb.Store;
-import io.rutile.server.node.PdTaskBoard;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.function.Consumer;

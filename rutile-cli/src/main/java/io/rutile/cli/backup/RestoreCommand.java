@@ -1,5 +1,12 @@
 package io.rutile.cli.backup;
 
+import io.rutile.backup.coordinator.BackupFolder;
+import io.rutile.backup.coordinator.LogRestore;
+import io.rutile.backup.coordinator.Moment;
+import io.rutile.backup.coordinator.Part;
+import io.rutile.backup.coordinator.RestoreProgress;
+import io.rutile.backup.coordinator.RestoreRun;
+import io.rutile.backup.coordinator.ToolException;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;

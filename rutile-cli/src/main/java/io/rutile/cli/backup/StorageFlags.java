@@ -1,6 +1,7 @@
 package io.rutile.cli.backup;
 
 import com.google.protobuf.ByteString;
+import io.rutile.backup.coordinator.ToolException;
 import io.rutile.backup.storage.FileCipher;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.encryptionpb.EncryptionMethod;

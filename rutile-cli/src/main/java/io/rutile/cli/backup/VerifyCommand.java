@@ -1,5 +1,7 @@
 package io.rutile.cli.backup;
 
+import io.rutile.backup.coordinator.BackupFolder;
+import io.rutile.backup.coordinator.ToolException;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.Sha256;
 import io.rutile.backup.storage.StorageUrl;

@@ -4,6 +4,8 @@ import static io.rutile.cli.backup.SmallCluster.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rutile.backup.coordinator.Coverage;
+import io.rutile.backup.coordinator.Keys;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.cli.CommandRun;

@@ -4,6 +4,7 @@ import static io.rutile.cli.backup.SmallCluster.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rutile.backup.coordinator.Keys;
 import io.rutile.cli.CommandRun;
 import io.rutile.client.kv.Transaction;
 import io.rutile.client.kv.TxnClient;

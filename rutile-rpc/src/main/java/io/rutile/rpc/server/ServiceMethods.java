@@ -1,14 +1,25 @@
 package io.rutile.rpc.server;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
-/** Changes which of a service's methods are read, written or handled in another way. Stateless. */
+/** Names and replaces the methods of a gRPC service. Stateless. */
 public final class ServiceMethods {
+  private static final String WORD_BOUNDARY = "(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])";
+
   private ServiceMethods() {}
+
+  /** The method's name in TiKV's metrics and logs: {@code KvBatchGet} is {@code kv_batch_get}. */
+  public static String metricName(MethodDescriptor<?, ?> method) {
+    String bare = Objects.requireNonNull(method.getBareMethodName());
+    return bare.replaceAll(WORD_BOUNDARY, "_").toLowerCase(Locale.ROOT);
+  }
 
   /** The same service with these methods in place of those of their names. */
   public static ServerServiceDefinition replace(

@@ -1,8 +1,6 @@
 package io.rutile.server.config;
 
 import io.rutile.backup.export.BackupSettings;
-import io.rutile.backup.feed.FeedSettings;
-import io.rutile.backup.ingest.ImportSettings;
 import io.rutile.backup.log.LogSettings;
 import io.rutile.base.config.ConfigMapper;
 import io.rutile.base.config.Draft;
@@ -10,10 +8,12 @@ import io.rutile.base.config.OtherKeys;
 import io.rutile.base.config.ReadableSize;
 import io.rutile.base.config.Setting;
 import io.rutile.base.log.LogConfig;
+import io.rutile.cdc.FeedSettings;
 import io.rutile.coprocessor.request.Coprocessor;
 import io.rutile.engine.crypt.EncryptionSettings;
 import io.rutile.engine.raftlog.RaftLogConfig;
 import io.rutile.engine.rocks.RocksConfig;
+import io.rutile.importer.ImportSettings;
 import io.rutile.rpc.server.GrpcServerConfig;
 import io.rutile.server.resolvedts.ResolvedTsSettings;
 import io.rutile.store.settings.RaftstoreConfig;

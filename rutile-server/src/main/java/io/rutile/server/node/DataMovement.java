@@ -1,15 +1,16 @@
 package io.rutile.server.node;
 
 import io.rutile.backup.export.Backups;
-import io.rutile.backup.feed.ChangeFeeds;
-import io.rutile.backup.ingest.Importer;
-import io.rutile.backup.ingest.StoredFiles;
 import io.rutile.backup.log.LogBackup;
+import io.rutile.backup.log.PdTaskBoard;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.cdc.ChangeFeeds;
 import io.rutile.client.pd.PdClient;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.importer.Importer;
+import io.rutile.importer.StoredFiles;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.server.config.LiveConfig;

@@ -1,7 +1,7 @@
 package io.rutile.server.node;
 
-import io.rutile.backup.feed.ChangeFeeds;
 import io.rutile.backup.log.LogBackup;
+import io.rutile.cdc.ChangeFeeds;
 import io.rutile.proto.metapb.Region;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.resolvedts.Followers;

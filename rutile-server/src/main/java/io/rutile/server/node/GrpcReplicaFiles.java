@@ -3,7 +3,7 @@ package io.rutile.server.node;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
-import io.rutile.backup.ingest.ReplicaFiles;
+import io.rutile.importer.ReplicaFiles;
 import io.rutile.proto.importsstpb.ImportSSTGrpc;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.importsstpb.UploadRequest;

@@ -1,11 +1,11 @@
 package io.rutile.server.node;
 
-import io.rutile.backup.ingest.ImportSettings;
-import io.rutile.backup.ingest.Importer;
-import io.rutile.backup.ingest.StoredFiles;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.importer.ImportSettings;
+import io.rutile.importer.Importer;
+import io.rutile.importer.StoredFiles;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.store.Store;

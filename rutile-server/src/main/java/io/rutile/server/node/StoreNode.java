@@ -1,6 +1,5 @@
 package io.rutile.server.node;
 
-import io.rutile.backup.ingest.StoredFiles;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
@@ -20,6 +19,7 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.importer.StoredFiles;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.rpc.channel.ChannelOptions;

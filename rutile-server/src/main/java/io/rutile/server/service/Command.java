@@ -11,7 +11,7 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
-import java.util.Locale;
+import io.rutile.rpc.server.ServiceMethods;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * item of one. Both are served alike. Immutable; any thread may use it.
  */
 final class Command<Q extends Message, R> {
-  private static final String WORD_BOUNDARY = "(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])";
 
   private final MethodDescriptor<Q, R> method;
   private final String name;
@@ -52,7 +51,7 @@ final class Command<Q extends Message, R> {
       Function<Q, CompletionStage<R>> serve) {
     this.method = method.toBuilder(method.getRequestMarshaller(), form.marshaller()).build();
     this.form = form;
-    this.name = nameOf(method);
+    this.name = ServiceMethods.metricName(method);
     this.metrics = metrics.rpc(name);
     this.writes = writes;
     this.serve = serve;
@@ -63,12 +62,6 @@ final class Command<Q extends Message, R> {
     this.regionError = response.findFieldByName("region_error");
     this.requestItem = place(Request.getDescriptor(), request);
     this.responseItem = place(Response.getDescriptor(), response);
-  }
-
-  /** TiKV's name of a method in metrics, for example {@code kv_get}. */
-  static String nameOf(MethodDescriptor<?, ?> method) {
-    String bare = Objects.requireNonNull(method.getBareMethodName());
-    return bare.replaceAll(WORD_BOUNDARY, "_").toLowerCase(Locale.ROOT);
   }
 
   static <M extends Message> M prototype(MethodDescriptor.Marshaller<M> marshaller) {

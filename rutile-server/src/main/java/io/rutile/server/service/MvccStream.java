@@ -8,6 +8,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.proto.debugpb.ScanMvccRequest;
 import io.rutile.proto.debugpb.ScanMvccResponse;
+import io.rutile.rpc.server.ReadyStream;
 import io.rutile.txn.mvcc.MvccInfos;
 
 /**

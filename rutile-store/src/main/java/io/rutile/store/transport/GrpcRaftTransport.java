@@ -2,6 +2,7 @@ package io.rutile.store.transport;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.store.pd.PdGateway;
@@ -29,7 +30,8 @@ public final class GrpcRaftTransport implements RaftTransport {
   private final ExecutorService senders =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("snap-send-", 0).factory());
   private final Timers timers;
-  private final ByteRate snapshotRate;
+  private final RateLimiter snapshotRate;
+  private volatile long snapshotBytesPerSecond;
   private volatile int frameMessagesMax = 256;
 
   /**
@@ -49,13 +51,14 @@ public final class GrpcRaftTransport implements RaftTransport {
     this.channels = channels;
     this.pd = pd;
     this.timers = timers;
-    this.snapshotRate = new ByteRate(clock, snapshotBytesPerSecond);
+    this.snapshotBytesPerSecond = snapshotBytesPerSecond;
+    this.snapshotRate = new RateLimiter(() -> this.snapshotBytesPerSecond, clock);
     this.unreachable = unreachable;
   }
 
   /** Changes the limit for all snapshots that are sent together; 0 for none. */
   public void setSnapshotBytesPerSecond(long changed) {
-    snapshotRate.setBytesPerSecond(changed);
+    snapshotBytesPerSecond = changed;
   }
 
   /** Changes how many messages are sent to a store together. */

@@ -6,6 +6,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.base.release.StoreProgram;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.raftserverpb.Done;
@@ -34,13 +35,13 @@ final class SnapshotSend {
 
   private final ChannelPool channels;
   private final StoreLink link;
-  private final ByteRate rate;
+  private final RateLimiter rate;
   private final Timers timers;
 
   /**
    * @param rate shared by all snapshots that this store sends
    */
-  SnapshotSend(ChannelPool channels, StoreLink link, ByteRate rate, Timers timers) {
+  SnapshotSend(ChannelPool channels, StoreLink link, RateLimiter rate, Timers timers) {
     this.channels = channels;
     this.link = link;
     this.rate = rate;

@@ -34,7 +34,13 @@ class LayeringTest {
           Map.entry("txn", Set.of("proto", "base", "engine", "region")),
           Map.entry("coprocessor", Set.of("proto", "base", "engine", "region", "txn")),
           Map.entry("store", Set.of("proto", "base", "raft", "engine", "rpc", "region")),
-          Map.entry("backup", Set.of("proto", "base", "engine", "region", "txn", "store")),
+          Map.entry(
+              "backup",
+              Set.of("proto", "base", "engine", "rpc", "client", "region", "txn", "store")),
+          Map.entry(
+              "importer",
+              Set.of("proto", "base", "engine", "rpc", "region", "txn", "store", "backup")),
+          Map.entry("cdc", Set.of("proto", "base", "engine", "rpc", "region", "txn", "store")),
           Map.entry("meta", Set.of("proto", "base", "raft", "engine", "rpc")),
           Map.entry(
               "pd",
@@ -53,7 +59,9 @@ class LayeringTest {
                   "txn",
                   "coprocessor",
                   "store",
-                  "backup")),
+                  "backup",
+                  "importer",
+                  "cdc")),
           Map.entry("embedded", Set.of("base", "pd", "server")),
           Map.entry(
               "bench",
@@ -89,6 +97,9 @@ class LayeringTest {
               "io.rutile.proto",
               "io.rutile.rpc",
               "io.rutile.client",
+              "io.rutile.backup.service",
+              "io.rutile.importer.service",
+              "io.rutile.cdc.service",
               "io.rutile.server.service",
               "io.rutile.server.node",
               "io.rutile.pd.service",

@@ -28,8 +28,7 @@ class PackageOrderTest {
           Set.of(".apply"),
           Set.of(".peer"),
           Set.of(".loop"),
-          Set.of("", ".repair"),
-          Set.of(".testing"));
+          Set.of("", ".repair"));
 
   @Test
   void noPackagesUseEachOtherInACircle() {

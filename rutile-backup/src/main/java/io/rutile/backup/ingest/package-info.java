@@ -1,8 +1,0 @@
-/**
- * Files of sorted pairs that clients send or have fetched, and that a region then takes in as a
- * whole: what {@code ADD INDEX}, {@code IMPORT INTO}, Lightning and BR's restore do.
- */
-@NullMarked
-package io.rutile.backup.ingest;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,66 @@
+package io.rutile.backup.service;
+
+import io.grpc.stub.StreamObserver;
+import io.rutile.backup.export.Backups;
+import io.rutile.proto.backup.BackupGrpc;
+import io.rutile.proto.backup.BackupRequest;
+import io.rutile.proto.backup.BackupResponse;
+import io.rutile.proto.backup.CheckAdminRequest;
+import io.rutile.proto.backup.CheckAdminResponse;
+import io.rutile.proto.backup.PrepareSnapshotBackupRequest;
+import io.rutile.proto.backup.PrepareSnapshotBackupResponse;
+import io.rutile.rpc.server.ChunkStream;
+import io.rutile.rpc.server.ReadyStream;
+import java.util.concurrent.Executor;
+
+/**
+ * Backups of what this store leads, as BR asks for them. A response has its own error; only a
+ * request that makes no sense ends with a status.
+ */
+public final class BackupService extends BackupGrpc.BackupImplBase {
+  private final Backups backups;
+  private final VolumeSnapshots volumes;
+  private final BackupMetrics metrics;
+  private final Executor executor;
+
+  /**
+   * @param executor runs what blocks
+   */
+  public BackupService(
+      Backups backups, VolumeSnapshots volumes, BackupMetrics metrics, Executor executor) {
+    this.metrics = metrics;
+    this.backups = backups;
+    this.volumes = volumes;
+    this.executor = executor;
+  }
+
+  @Override
+  public StreamObserver<PrepareSnapshotBackupRequest> prepareSnapshotBackup(
+      StreamObserver<PrepareSnapshotBackupResponse> call) {
+    return volumes.prepare(call);
+  }
+
+  @Override
+  public void checkPendingAdminOp(
+      CheckAdminRequest request, StreamObserver<CheckAdminResponse> call) {
+    volumes.tellChanging(call);
+  }
+
+  @Override
+  public void backup(BackupRequest request, StreamObserver<BackupResponse> observer) {
+    ReadyStream<BackupResponse> call = new ReadyStream<>(observer);
+    executor.execute(() -> {
+      try {
+        backups.run(
+            request,
+            response -> {
+              metrics.count(response);
+              return call.send(response);
+            });
+        call.complete();
+      } catch (RuntimeException e) {
+        call.fail(ChunkStream.status(e));
+      }
+    });
+  }
+}

@@ -1,0 +1,199 @@
+package io.rutile.backup.service;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.rutile.proto.backup.CheckAdminResponse;
+import io.rutile.proto.backup.Error;
+import io.rutile.proto.backup.PrepareSnapshotBackupEventType;
+import io.rutile.proto.backup.PrepareSnapshotBackupRequest;
+import io.rutile.proto.backup.PrepareSnapshotBackupResponse;
+import io.rutile.proto.metapb.Region;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.rpc.server.OpenStreams;
+import io.rutile.store.RegionStatus;
+import io.rutile.store.Store;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prepares a store for a snapshot of its volume: its regions stay as they are for as long as the
+ * client asks, who waits meanwhile until leaders have applied what was under way. A stream that
+ * breaks leaves the rest of its time, so that the snapshot stays good. Safe for use by any thread.
+ */
+public final class VolumeSnapshots {
+  private static final Duration LEASE_MAX = Duration.ofHours(6);
+
+  private final Store store;
+  private final OpenStreams streams;
+  private final AtomicReference<@Nullable Preparation> latest = new AtomicReference<>();
+
+  public VolumeSnapshots(Store store, OpenStreams streams) {
+    this.store = store;
+    this.streams = streams;
+  }
+
+  /** Two who prepare would each take the other's end for their own: the later one stays. */
+  StreamObserver<PrepareSnapshotBackupRequest> prepare(
+      StreamObserver<PrepareSnapshotBackupResponse> call) {
+    Preparation preparation = new Preparation(call);
+    Preparation before = latest.getAndSet(preparation);
+    if (before != null) {
+      before.end(Status.CANCELLED.withDescription("another stream prepares a snapshot now"));
+    }
+    return preparation;
+  }
+
+  /** One client's stream. Guarded by its monitor, but for what the store does. */
+  private final class Preparation implements StreamObserver<PrepareSnapshotBackupRequest> {
+    private final ServerCallStreamObserver<PrepareSnapshotBackupResponse> call;
+    private final Runnable ended;
+    private boolean over;
+
+    Preparation(StreamObserver<PrepareSnapshotBackupResponse> call) {
+      this.call = (ServerCallStreamObserver<PrepareSnapshotBackupResponse>) call;
+      this.ended =
+          streams.add(() -> end(Status.UNAVAILABLE.withDescription("the server is closing")));
+      this.call.setOnCancelHandler(() -> end(null));
+    }
+
+    @Override
+    public void onNext(PrepareSnapshotBackupRequest request) {
+      switch (request.getTy()) {
+        case UpdateLease -> hold(request.getLeaseInSeconds());
+        case WaitApply -> request.getRegionsList().forEach(this::await);
+        case Finish -> {
+          send(result(store.standstill().end()));
+          end(Status.OK);
+        }
+        case UNRECOGNIZED ->
+            end(Status.INVALID_ARGUMENT.withDescription("unknown kind of request"));
+      }
+    }
+
+    private void hold(long seconds) {
+      if (Long.compareUnsigned(seconds, LEASE_MAX.toSeconds()) > 0) {
+        end(Status.INVALID_ARGUMENT.withDescription("a lease lasts six hours at most"));
+      } else {
+        send(result(store.standstill().hold(Duration.ofSeconds(seconds))));
+      }
+    }
+
+    private static PrepareSnapshotBackupResponse result(boolean wasValid) {
+      return PrepareSnapshotBackupResponse.newBuilder()
+          .setTy(PrepareSnapshotBackupEventType.UpdateLeaseResult)
+          .setLastLeaseIsValid(wasValid)
+          .build();
+    }
+
+    private void await(Region region) {
+      if (!store.standstill().holds()) {
+        end(
+            Status.FAILED_PRECONDITION.withDescription(
+                "the lease has expired: regions may change while they are waited for"));
+        return;
+      }
+      store
+          .awaitApplied(region)
+          .whenComplete((done, failure) -> {
+            PrepareSnapshotBackupResponse.Builder response =
+                PrepareSnapshotBackupResponse.newBuilder()
+                    .setTy(PrepareSnapshotBackupEventType.WaitApplyDone)
+                    .setRegion(region);
+            if (failure != null) {
+              response.setError(refusal(failure).error());
+            }
+            send(response.build());
+          });
+    }
+
+    private synchronized void send(PrepareSnapshotBackupResponse response) {
+      if (!over) {
+        call.onNext(response);
+      }
+    }
+
+    /**
+     * @param status null when the client is gone
+     */
+    private synchronized void end(@Nullable Status status) {
+      if (over) {
+        return;
+      }
+      over = true;
+      ended.run();
+      latest.compareAndSet(this, null);
+      if (status != null && status.isOk()) {
+        call.onCompleted();
+      } else if (status != null) {
+        call.onError(status.asRuntimeException());
+      }
+    }
+
+    @Override
+    public void onError(Throwable cancelled) {
+      end(null);
+    }
+
+    /** Answers that are still to come are not wanted any more. */
+    @Override
+    public void onCompleted() {
+      end(Status.OK);
+    }
+  }
+
+  private static RegionErrorException refusal(Throwable failure) {
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    return cause instanceof RegionErrorException refused
+        ? refused
+        : RegionErrors.serverIsBusy(String.valueOf(cause.getMessage()));
+  }
+
+  /** Tells of each region that this store leads whether it is about to change. */
+  void tellChanging(StreamObserver<CheckAdminResponse> observer) {
+    ServerCallStreamObserver<CheckAdminResponse> call =
+        (ServerCallStreamObserver<CheckAdminResponse>) observer;
+    List<CompletableFuture<CheckAdminResponse>> answers = new ArrayList<>();
+    for (RegionStatus region : store.regions()) {
+      if (region.isLeader()) {
+        answers.add(
+            store
+                .isChanging(region.region().getId())
+                .handle((changing, failure) -> answer(region.region(), changing, failure))
+                .toCompletableFuture());
+      }
+    }
+    CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+        .thenRun(() -> {
+          for (CompletableFuture<CheckAdminResponse> answer : answers) {
+            if (call.isCancelled()) {
+              return;
+            }
+            call.onNext(answer.join());
+          }
+          call.onCompleted();
+        });
+  }
+
+  private static CheckAdminResponse answer(
+      Region region, @Nullable Boolean changing, @Nullable Throwable failure) {
+    CheckAdminResponse.Builder answer = CheckAdminResponse.newBuilder().setRegion(region);
+    if (failure != null) {
+      RegionErrorException refused = refusal(failure);
+      answer.setError(
+          Error.newBuilder()
+              .setMsg(String.valueOf(refused.getMessage()))
+              .setRegionError(refused.error()));
+    }
+    return answer.setHasPendingAdmin(Boolean.TRUE.equals(changing)).build();
+  }
+}

@@ -1,0 +1,64 @@
+package io.rutile.base.rate;
+
+import io.rutile.base.clock.Clock;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the combined throughput of its callers to a number of bytes per second. Each reservation
+ * queues behind the earlier ones, and idle time is not saved up for a burst. A change of the rate
+ * forgives the backlog, so that raising a very low limit takes effect at once. Safe for use by any
+ * thread.
+ */
+public final class RateLimiter {
+  private static final double NANOS_PER_SECOND = 1e9;
+
+  private final LongSupplier bytesPerSecond;
+  private final Clock clock;
+  private long lastRate;
+
+  /** When everything reserved so far is paid for. */
+  private long freeNanos;
+
+  /**
+   * @param bytesPerSecond the current limit, read at each reservation; 0 for none
+   */
+  public RateLimiter(LongSupplier bytesPerSecond, Clock clock) {
+    this.bytesPerSecond = bytesPerSecond;
+    this.clock = clock;
+  }
+
+  /** Blocks until these bytes are paid for, or the thread is interrupted. */
+  public void acquire(long bytes) {
+    long nanos = reserve(bytes);
+    if (nanos > 0) {
+      clock.awaitMonotonic(clock.monotonicNanos() + nanos);
+    }
+  }
+
+  /** Returns the nanoseconds until these bytes, and all before them, are paid for. */
+  public synchronized long reserve(long bytes) {
+    return reserveOnCredit(bytes) + costNanos(bytes);
+  }
+
+  /**
+   * Returns the nanoseconds until all earlier bytes are paid for. The next caller pays for these,
+   * so a large write does not wait for itself.
+   */
+  public long reserveOnCredit(long bytes) {
+    return reserveOnCredit(bytes, Long.MAX_VALUE);
+  }
+
+  /** Like {@link #reserveOnCredit(long)}, but forgives any backlog beyond {@code maxDelayNanos}. */
+  public synchronized long reserveOnCredit(long bytes, long maxDelayNanos) {
+    long rate = bytesPerSecond.getAsLong();
+    long now = clock.monotonicNanos();
+    long delay = rate == lastRate && rate > 0 ? Math.clamp(freeNanos - now, 0, maxDelayNanos) : 0;
+    lastRate = rate;
+    freeNanos = now + delay + costNanos(bytes);
+    return delay;
+  }
+
+  private long costNanos(long bytes) {
+    return lastRate > 0 ? (long) (bytes * NANOS_PER_SECOND / lastRate) : 0;
+  }
+}

@@ -1,0 +1,107 @@
+package io.rutile.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.memory.MemoryKvEngine;
+import io.rutile.region.ValueBefore;
+import io.rutile.txn.record.LastChange;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+class OldValuesTest {
+  private static final int KEYS = 30;
+  private static final int TIMES = 40;
+
+  private static byte[] key(int number) {
+    return KeyCodec.encode(new byte[] {(byte) ('a' + number)});
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static void put(WriteBatch batch, Cf cf, int key, long time, byte[] value) {
+    batch.put(cf, KeyCodec.dataKey(KeyCodec.appendTimestamp(key(key), time)), value);
+  }
+
+  @Test
+  void whatTheWriterKnowsIsNotLookedFor() {
+    MemoryKvEngine engine = new MemoryKvEngine();
+    WriteBatch batch = engine.newWriteBatch();
+    put(batch, Cf.DEFAULT, 0, 3, bytes("long"));
+    put(batch, Cf.WRITE, 0, 5, new Write(WriteType.PUT, 3, null).encode());
+    put(batch, Cf.WRITE, 0, 7, new Write(WriteType.DELETE, 6, null).encode());
+    engine.write(batch, false);
+    KnownBefore known =
+        new KnownBefore(
+            List.of(
+                new ValueBefore.Known(key(1), bytes("known")),
+                new ValueBefore.Long(key(0), 3),
+                new ValueBefore.Version(key(2), 9),
+                new ValueBefore.Unknown(key(3))));
+    try (OldValues old = new OldValues(engine)) {
+      assertThat(old.at(key(0), 9, known.of(key(0)))).isEqualTo(bytes("long"));
+      assertThat(old.at(key(1), 9, known.of(key(1)))).isEqualTo(bytes("known"));
+      assertThat(old.at(key(0), 9, new ValueBefore.Version(key(0), 5))).isEqualTo(bytes("long"));
+      assertThat(old.at(key(0), 9, new ValueBefore.Version(key(0), 7))).isEmpty();
+      assertThat(old.at(key(2), 9, known.of(key(2)))).as("a record that is gone").isEmpty();
+      assertThat(old.at(key(0), 9, new ValueBefore.Unknown(key(0)))).isEmpty();
+    }
+    assertThat(known.of(key(4))).isInstanceOf(ValueBefore.Unknown.class);
+  }
+
+  /** The deletion is collected; the fence on the value tells of it. */
+  @Test
+  void aValueBehindAFenceIsGone() {
+    MemoryKvEngine engine = new MemoryKvEngine();
+    WriteBatch batch = engine.newWriteBatch();
+    Write fenced = new Write(WriteType.PUT, 3, bytes("v"), true, 8L, LastChange.UNKNOWN, 0);
+    put(batch, Cf.WRITE, 0, 5, fenced.encode());
+    engine.write(batch, false);
+    try (OldValues old = new OldValues(engine)) {
+      assertThat(old.at(key(0), 7)).isEqualTo(bytes("v"));
+      assertThat(old.at(key(0), 8)).isEmpty();
+      assertThat(old.at(key(0), 8, new ValueBefore.Version(key(0), 5))).isEmpty();
+    }
+  }
+
+  /** Whatever is looked for in between, the answer is that of a fresh look. */
+  @Test
+  void oneCursorSeesWhatManyWouldSee() {
+    SplittableRandom random = new SplittableRandom(3);
+    MemoryKvEngine engine = new MemoryKvEngine();
+    WriteBatch batch = engine.newWriteBatch();
+    for (int i = 0; i < KEYS * TIMES / 4; i++) {
+      int time = 1 + random.nextInt(TIMES);
+      byte[] value = ("v" + time).getBytes(StandardCharsets.UTF_8);
+      Write write =
+          switch (random.nextInt(4)) {
+            case 0 -> new Write(WriteType.DELETE, time, null);
+            case 1 -> new Write(WriteType.LOCK, time, null);
+            default -> new Write(WriteType.PUT, time, value);
+          };
+      batch.put(
+          Cf.WRITE,
+          KeyCodec.dataKey(KeyCodec.appendTimestamp(key(random.nextInt(KEYS)), time)),
+          write.encode());
+    }
+    engine.write(batch, false);
+    try (OldValues one = new OldValues(engine)) {
+      int number = 0;
+      for (int i = 0; i < 5_000; i++) {
+        number = random.nextInt(3) == 0 ? random.nextInt(KEYS) : (number + 1) % KEYS;
+        int time = random.nextInt(TIMES + 2);
+        try (OldValues fresh = new OldValues(engine)) {
+          assertThat(one.at(key(number), time)).isEqualTo(fresh.at(key(number), time));
+        }
+      }
+    }
+  }
+}

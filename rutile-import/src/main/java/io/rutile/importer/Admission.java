@@ -1,0 +1,111 @@
+package io.rutile.importer;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.clock.Clock;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.errorpb.ServerIsBusy;
+import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.importsstpb.SwitchMode;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether regions may take in files now. Somebody may have suspended that for a while; in normal
+ * mode the engine must not have too many files that wait to be compacted; and one file is taken in
+ * by one call at a time. Safe for use by any thread; guarded by its monitor.
+ */
+public final class Admission {
+  private static final Duration SUSPENSION_MAX = Duration.ofHours(6);
+
+  private final KvEngine engine;
+  private final Clock clock;
+  private final Set<ByteString> underWay = new HashSet<>();
+  private volatile ImportSettings settings;
+  private long importUntilNanos;
+  private boolean importing;
+  private long suspendedUntilNanos;
+  private boolean suspended;
+
+  Admission(KvEngine engine, Clock clock, ImportSettings settings) {
+    this.engine = engine;
+    this.clock = clock;
+    this.settings = settings;
+  }
+
+  void setSettings(ImportSettings changed) {
+    settings = changed;
+  }
+
+  /** Import mode lasts until its timeout; who wants it longer switches again. */
+  public synchronized void switchMode(SwitchMode mode) {
+    importing = mode == SwitchMode.Import;
+    importUntilNanos = clock.monotonicNanos() + settings.modeTimeout().toNanos();
+  }
+
+  public synchronized SwitchMode mode() {
+    importing &= clock.monotonicNanos() - importUntilNanos < 0;
+    return importing ? SwitchMode.Import : SwitchMode.Normal;
+  }
+
+  /**
+   * Has files refused for a while.
+   *
+   * @param seconds 0 to end it
+   * @return whether they were refused before
+   */
+  public synchronized boolean suspend(long seconds) {
+    if (Long.compareUnsigned(seconds, SUSPENSION_MAX.toSeconds()) > 0) {
+      throw ImportException.badFormat("imports can be suspended for six hours at most");
+    }
+    boolean before = suspendedNanos() > 0;
+    suspended = seconds > 0;
+    suspendedUntilNanos = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(seconds);
+    return before;
+  }
+
+  private long suspendedNanos() {
+    return suspended ? Math.max(0, suspendedUntilNanos - clock.monotonicNanos()) : 0;
+  }
+
+  /** Takes on the files until {@link #end}, or says why not. */
+  synchronized @Nullable Error begin(List<SSTMeta> files) {
+    long pause = suspendedNanos();
+    if (pause > 0) {
+      return busy("imports are suspended", TimeUnit.NANOSECONDS.toMillis(pause) + 1);
+    }
+    if (mode() == SwitchMode.Normal
+        && engine.statistics().level0Files() + underWay.size() >= settings.level0Files()) {
+      return busy("too many sst files are ingesting", 0);
+    }
+    Set<ByteString> keys = new HashSet<>();
+    for (SSTMeta file : files) {
+      keys.add(key(file));
+    }
+    if (keys.stream().anyMatch(underWay::contains)) {
+      return Error.newBuilder().setMessage("ingest file conflict").build();
+    }
+    underWay.addAll(keys);
+    return null;
+  }
+
+  synchronized void end(List<SSTMeta> files) {
+    files.forEach(file -> underWay.remove(key(file)));
+  }
+
+  /** A uuid names a file of each family. */
+  private static ByteString key(SSTMeta file) {
+    return file.getUuid().concat(file.getCfNameBytes());
+  }
+
+  private static Error busy(String reason, long backoffMillis) {
+    return Error.newBuilder()
+        .setMessage("server is busy: " + reason)
+        .setServerIsBusy(ServerIsBusy.newBuilder().setReason(reason).setBackoffMs(backoffMillis))
+        .build();
+  }
+}

@@ -1,0 +1,139 @@
+package io.rutile.importer;
+
+import io.rutile.backup.storage.FileCipher;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.Storages;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.SstReader;
+import io.rutile.proto.importsstpb.DownloadRequest;
+import io.rutile.proto.importsstpb.Range;
+import io.rutile.proto.importsstpb.SSTMeta;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.function.LongConsumer;
+import javax.crypto.CipherInputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches one file of a backup and makes it a file of one region. A file whose entries all stay as
+ * they are is taken as it is. Used once, by one thread, which it blocks.
+ */
+final class Download {
+  private static final int BUFFER_BYTES = 256 * 1024;
+
+  private final KvEngine engine;
+  private final ImportFolder folder;
+  private final DownloadRequest request;
+  private final SSTMeta meta;
+  private final LongConsumer pace;
+
+  /**
+   * @param pace told of each piece's bytes; waits as long as the store's limit wants
+   */
+  Download(KvEngine engine, ImportFolder folder, DownloadRequest request, LongConsumer pace) {
+    this.engine = engine;
+    this.folder = folder;
+    this.request = request;
+    this.meta = request.getSst();
+    this.pace = pace;
+  }
+
+  /** The first and the last key of the file as the store has it; null when nothing is left. */
+  @Nullable Range run() {
+    KeyRewrite rewrite = new KeyRewrite(meta, request.getRewriteRule(), request.getRequestType());
+    Path fetched = folder.unfinished();
+    try {
+      fetch(request.getName(), fetched);
+      Range whole;
+      try (SstReader reader = engine.openSst(fetched)) {
+        reader.verifyChecksum();
+        try (EngineIterator entries = reader.iterator()) {
+          whole = rewrite.isIdentity() ? whole(entries, rewrite) : null;
+          if (whole == null) {
+            return rewrite(entries, rewrite);
+          }
+        }
+      }
+      folder.publish(fetched, meta);
+      return whole;
+    } catch (EngineException e) {
+      throw e.kind() == EngineException.Kind.CORRUPTION ? ImportException.damaged(e) : e;
+    } finally {
+      ImportFolder.delete(fetched);
+    }
+  }
+
+  private void fetch(String name, Path target) {
+    try (ObjectStorage storage = Storages.open(request.getStorageBackend())) {
+      long size = storage.size(name);
+      if (meta.getLength() != 0 && size != meta.getLength()) {
+        throw ImportException.fileCorrupted(
+            "the size of " + name + " is " + size + ", not " + meta.getLength());
+      }
+      try (InputStream in = decrypted(storage.read(name, 0));
+          OutputStream out = engine.files().write(target)) {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+          out.write(buffer, 0, read);
+          pace.accept(read);
+        }
+      }
+    } catch (IOException e) {
+      throw ImportException.io(name + " cannot be read: " + e, e);
+    }
+  }
+
+  private InputStream decrypted(InputStream in) {
+    return FileCipher.of(request.getCipherInfo(), meta.getCipherIv().toByteArray())
+        .<InputStream>map(cipher -> new CipherInputStream(in, cipher))
+        .orElse(in);
+  }
+
+  /** The range of all entries if they lie in the wanted one, else null. */
+  private static @Nullable Range whole(EngineIterator entries, KeyRewrite rewrite) {
+    if (!entries.seekToFirst()) {
+      return null;
+    }
+    byte[] first = KeyCodec.originKey(entries.key());
+    entries.seekToLast();
+    byte[] last = KeyCodec.originKey(entries.key());
+    boolean inside = Bytes.compare(first, rewrite.start()) >= 0 && !rewrite.isBehind(last);
+    return inside ? range(first, last) : null;
+  }
+
+  private @Nullable Range rewrite(EngineIterator entries, KeyRewrite rewrite) {
+    byte[] first = null;
+    byte[] last = null;
+    try (FileBuilder file = new FileBuilder(engine, folder, meta)) {
+      for (boolean more = entries.seek(KeyCodec.dataKey(rewrite.start()));
+          more;
+          more = entries.next()) {
+        byte[] key = KeyCodec.originKey(entries.key());
+        if (rewrite.isBehind(key)) {
+          break;
+        }
+        byte[] renamed = rewrite.key(key);
+        if (renamed != null) {
+          file.put(KeyCodec.dataKey(renamed), rewrite.value(entries.value()));
+          first = first == null ? renamed : first;
+          last = renamed;
+        }
+      }
+      file.finish();
+    }
+    return first == null || last == null ? null : range(first, last);
+  }
+
+  private static Range range(byte[] first, byte[] last) {
+    return Range.newBuilder()
+        .setStart(com.google.protobuf.ByteString.copyFrom(first))
+        .setEnd(com.google.protobuf.ByteString.copyFrom(last))
+        .build();
+  }
+}

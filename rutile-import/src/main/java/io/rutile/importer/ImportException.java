@@ -1,0 +1,78 @@
+package io.rutile.importer;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+
+/**
+ * An import could not be done as asked. The message begins with the name that TiKV's error has:
+ * clients search the text for it.
+ */
+public final class ImportException extends RutileException {
+  private static final long serialVersionUID = 1;
+
+  private ImportException(String name, ErrorCategory category, String text) {
+    super("KV:SstImporter:" + name, category, name + "(\"" + text + "\")");
+  }
+
+  private ImportException(String name, String text, Throwable cause) {
+    super("KV:SstImporter:" + name, ErrorCategory.RETRY_LATER, name + "(\"" + text + "\")", cause);
+  }
+
+  /** The request knows a later region than this store: the same again later. */
+  static ImportException tooNew(String text) {
+    return new ImportException("RequestTooNew", ErrorCategory.RETRY_LATER, text);
+  }
+
+  /** The region has changed, or is not here: look it up again. */
+  static ImportException tooOld(String text) {
+    return new ImportException("RequestTooOld", ErrorCategory.RETRY_ELSEWHERE, text);
+  }
+
+  static ImportException diskFull() {
+    return new ImportException(
+        "DiskSpaceNotEnough", ErrorCategory.RETRY_LATER, "TiKV disk space is not enough.");
+  }
+
+  static ImportException badFormat(String text) {
+    return new ImportException("BadFormat", ErrorCategory.CALLER, text);
+  }
+
+  /** The chunks of a stream do not come in their order. */
+  public static ImportException invalidChunk() {
+    return new ImportException("InvalidChunk", ErrorCategory.CALLER, "the first chunk is the meta");
+  }
+
+  /** Not an error to whoever only wants the file to be there. */
+  static ImportException fileExists(String file) {
+    return new ImportException("FileExists", ErrorCategory.CALLER, file);
+  }
+
+  static ImportException fileCorrupted(String text) {
+    return new ImportException("FileCorrupted", ErrorCategory.CALLER, text);
+  }
+
+  static ImportException wrongKeyPrefix(String text) {
+    return new ImportException("WrongKeyPrefix", ErrorCategory.CALLER, text);
+  }
+
+  static ImportException ttlNotEnabled() {
+    return new ImportException("TtlNotEnabled", ErrorCategory.CALLER, "the store keeps no ttl");
+  }
+
+  static ImportException invalidKeyMode(String text) {
+    return new ImportException("InvalidKeyMode", ErrorCategory.CALLER, text);
+  }
+
+  static ImportException engine(String text) {
+    return new ImportException("Engine", ErrorCategory.CALLER, text);
+  }
+
+  /** BR looks for these words, and tries without a key then. */
+  static ImportException damaged(Throwable cause) {
+    return new ImportException("Engine", "Engine Engine: Corruption: " + cause.getMessage(), cause);
+  }
+
+  static ImportException io(String text, Throwable cause) {
+    return new ImportException("Io", text, cause);
+  }
+}

@@ -1,0 +1,166 @@
+package io.rutile.importer;
+
+import io.rutile.backup.storage.LocalFolder;
+import io.rutile.base.file.Directories;
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.metapb.RegionEpoch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the files of imports lie until their region has taken them in. A file's name says which
+ * region it is for, and of which epoch: {@code {uuid}_{region}_{conf_ver}_{version}_{cf}_2.sst}.
+ * Files that are being written, and links that the engine is given, are in folders of their own,
+ * which are emptied at the start. Safe for use by any thread.
+ */
+final class ImportFolder {
+  private static final int UUID_BYTES = 16;
+  private static final Pattern NAME =
+      Pattern.compile("[0-9a-f-]{36}_(\\d{1,19})_(\\d{1,19})_(\\d{1,19})_[a-z]+_2\\.sst");
+
+  /**
+   * A file that waits.
+   *
+   * @param regionId the region that it is for
+   * @param epoch of the region when the file was made
+   */
+  record Waiting(Path file, long regionId, RegionEpoch epoch) {}
+
+  private final Path directory;
+  private final Path unfinished;
+  private final Path links;
+  private final AtomicLong next = new AtomicLong();
+
+  /** Opens the folder, which is made if it is not there. */
+  ImportFolder(Path directory) {
+    this.directory = directory;
+    this.unfinished = directory.resolve(".temp");
+    this.links = directory.resolve(".clone");
+    try {
+      empty(unfinished);
+      empty(links);
+    } catch (IOException e) {
+      throw ImportException.io("the import folder " + directory + " cannot be used", e);
+    }
+  }
+
+  private static void empty(Path folder) throws IOException {
+    Files.createDirectories(folder);
+    try (Stream<Path> files = Files.list(folder)) {
+      for (Path file : files.toList()) {
+        Files.deleteIfExists(file);
+      }
+    }
+  }
+
+  /** Where the file of this description is once it is whole. */
+  Path file(SSTMeta meta) {
+    if (meta.getUuid().size() != UUID_BYTES) {
+      throw ImportException.badFormat("a uuid has 16 bytes, not " + meta.getUuid().size());
+    }
+    ByteBuffer uuid = meta.getUuid().asReadOnlyByteBuffer();
+    return directory.resolve(
+        new UUID(uuid.getLong(), uuid.getLong())
+            + "_"
+            + Long.toUnsignedString(meta.getRegionId())
+            + "_"
+            + Long.toUnsignedString(meta.getRegionEpoch().getConfVer())
+            + "_"
+            + Long.toUnsignedString(meta.getRegionEpoch().getVersion())
+            + "_"
+            + family(meta).wireName()
+            + "_2.sst");
+  }
+
+  /** The family that a file is for: default or write. */
+  static Cf family(SSTMeta meta) {
+    return Cf.ofWireName(meta.getCfName())
+        .filter(cf -> cf == Cf.DEFAULT || cf == Cf.WRITE)
+        .orElseThrow(() ->
+            ImportException.badFormat("no file is for the column family " + meta.getCfName()));
+  }
+
+  boolean has(SSTMeta meta) {
+    return Files.exists(file(meta));
+  }
+
+  /** A new name for a file that is being made. */
+  Path unfinished() {
+    return unfinished.resolve(next.getAndIncrement() + ".sst");
+  }
+
+  /** Gives a whole, synced file its name, durably. It takes the place of one that has the name. */
+  void publish(Path whole, SSTMeta meta) {
+    Path file = file(meta);
+    try {
+      Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+      Directories.sync(directory);
+    } catch (IOException e) {
+      throw ImportException.io("a file cannot be moved to " + file, e);
+    }
+  }
+
+  /**
+   * A name of its own for the file, which the engine may take away; null where the file system does
+   * not give one.
+   */
+  @Nullable Path link(SSTMeta meta) {
+    Path link = links.resolve(next.getAndIncrement() + ".sst");
+    try {
+      return Files.createLink(link, file(meta));
+    } catch (UnsupportedOperationException | IOException e) {
+      return null;
+    }
+  }
+
+  static void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      throw ImportException.io(file + " cannot be removed", e);
+    }
+  }
+
+  /** Removes a folder with copies of objects, or the objects whose names begin so. */
+  void clear(String prefix) {
+    Path copies = LocalFolder.inside(directory, prefix);
+    if (Files.exists(copies)) {
+      Directories.delete(copies);
+    }
+  }
+
+  /** All whole files. Others in the folder are nobody's business. */
+  List<Waiting> waiting() {
+    List<Waiting> found = new ArrayList<>();
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path file : files.toList()) {
+        Matcher name = NAME.matcher(file.getFileName().toString());
+        if (name.matches()) {
+          found.add(
+              new Waiting(
+                  file,
+                  Long.parseUnsignedLong(name.group(1)),
+                  RegionEpoch.newBuilder()
+                      .setConfVer(Long.parseUnsignedLong(name.group(2)))
+                      .setVersion(Long.parseUnsignedLong(name.group(3)))
+                      .build()));
+        }
+      }
+      return found;
+    } catch (IOException e) {
+      throw ImportException.io("the import folder cannot be read", e);
+    }
+  }
+}

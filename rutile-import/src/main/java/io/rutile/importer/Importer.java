@@ -1,0 +1,332 @@
+package io.rutile.importer;
+
+import io.rutile.backup.log.LogApply;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.importsstpb.ApplyRequest;
+import io.rutile.proto.importsstpb.DownloadRequest;
+import io.rutile.proto.importsstpb.Range;
+import io.rutile.proto.importsstpb.RawWriteBatch;
+import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.importsstpb.WriteBatch;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.store.RegionStatus;
+import io.rutile.store.Store;
+import io.rutile.store.disk.DiskSpace;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes files of what clients send, and has regions take them in.
+ *
+ * <p>An entry that names a file must find it on every replica, since a replica without it can only
+ * be repaired by a snapshot. So before the leader proposes one, it makes sure that each other
+ * replica's store has the files, and sends those that it lacks. Stores that cannot be reached are
+ * not waited for while a majority has the files: snapshots will be what they need anyway. A replica
+ * that joins later is kept out by the epoch, which has to be that of the files.
+ *
+ * <p>Safe for use by any thread; blocks on the disk, but for {@link #ingest}.
+ */
+public final class Importer {
+  private static final Logger LOG = LoggerFactory.getLogger(Importer.class);
+
+  private final Parts parts;
+  private final Admission admission;
+  private final SpeedLimits speedLimits;
+  private final Places downloads;
+
+  /**
+   * What an importer works with; all of it belongs to the caller.
+   *
+   * @param files the same as the store was opened with
+   */
+  public record Parts(
+      Store store,
+      KvEngine engine,
+      StoredFiles files,
+      ReplicaFiles replicas,
+      DiskSpace disk,
+      APIVersion apiVersion,
+      Clock clock) {}
+
+  public Importer(Parts parts, ImportSettings settings) {
+    this.parts = parts;
+    this.admission = new Admission(parts.engine(), parts.clock(), settings);
+    this.speedLimits = new SpeedLimits(parts.clock());
+    this.downloads = new Places(settings.downloadsMax());
+  }
+
+  public void setSettings(ImportSettings changed) {
+    admission.setSettings(changed);
+    downloads.resize(changed.downloadsMax());
+  }
+
+  /** So many at a time, those first who came first. */
+  private static final class Places extends Semaphore {
+    private static final long serialVersionUID = 1L;
+    private int places;
+
+    Places(int places) {
+      super(places, true);
+      this.places = places;
+    }
+
+    /** Whoever has a place keeps it. */
+    synchronized void resize(int wanted) {
+      if (wanted < places) {
+        reducePermits(places - wanted);
+      } else {
+        release(wanted - places);
+      }
+      places = wanted;
+    }
+  }
+
+  public Admission admission() {
+    return admission;
+  }
+
+  /** Begins the files of one region out of committed pairs. */
+  public PairWriter<WriteBatch> write(SSTMeta meta, Context context) {
+    checkWrite(meta);
+    return new TxnPairWriter(
+        parts.engine(), parts.files().folder(), meta, parts.apiVersion(), context.getTxnSource());
+  }
+
+  /** Begins the file of one region out of raw pairs. */
+  public PairWriter<RawWriteBatch> rawWrite(SSTMeta meta) {
+    checkWrite(meta);
+    return new RawPairWriter(
+        parts.engine(), parts.files().folder(), meta, parts.apiVersion(), parts.clock());
+  }
+
+  /** Begins to receive a file as it is. */
+  public Upload upload(SSTMeta meta) {
+    checkDisk();
+    return new Upload(parts.engine().files(), parts.files().folder(), meta);
+  }
+
+  public SpeedLimits speedLimits() {
+    return speedLimits;
+  }
+
+  /**
+   * Fetches a file of a backup for one region, with the keys that it has here.
+   *
+   * @return the first and last key, null when nothing is left of the file
+   */
+  public @Nullable Range download(DownloadRequest request) {
+    checkDisk();
+    long regionId = request.getSst().getRegionId();
+    if (region(regionId).isEmpty()) {
+      throw ImportException.engine(
+          "region " + regionId + " not found, maybe it's not a replica of this store");
+    }
+    downloads.acquireUninterruptibly();
+    try {
+      return new Download(parts.engine(), parts.files().folder(), request, speedLimits::pace).run();
+    } finally {
+      downloads.release();
+    }
+  }
+
+  /** Writes the changes of files of logs into a region that this store leads. */
+  public void apply(ApplyRequest request) {
+    checkDisk();
+    new LogApply(parts.store(), request).run();
+  }
+
+  /** Compacts the data in a range of keys as regions are bounded by. */
+  public void compact(Range range) {
+    byte[] start = KeyCodec.dataKey(range.getStart().toByteArray());
+    byte[] end = KeyCodec.dataEndKey(range.getEnd().toByteArray());
+    for (Cf cf : Cf.data()) {
+      parts.engine().compactRange(cf, start, end, false);
+    }
+  }
+
+  /** Fails for a range that is none. */
+  public static void checkPartition(Range range) {
+    if (Bytes.compare(range.getStart().toByteArray(), range.getEnd().toByteArray()) >= 0) {
+      throw ImportException.badFormat("the range to cut files at is empty");
+    }
+  }
+
+  /** Removes what was kept of files below a folder. */
+  public void clear(String prefix) {
+    parts.files().folder().clear(prefix);
+  }
+
+  private void checkDisk() {
+    if (parts.disk().usage() != DiskSpace.Usage.NORMAL) {
+      throw ImportException.diskFull();
+    }
+  }
+
+  private void checkWrite(SSTMeta meta) {
+    checkDisk();
+    Region region =
+        region(meta.getRegionId())
+            .orElseThrow(
+                () -> ImportException.tooOld("region " + meta.getRegionId() + " is not found"));
+    RegionEpoch local = region.getRegionEpoch();
+    RegionEpoch asked = meta.getRegionEpoch();
+    if (StoredFiles.isOlder(local, asked)) {
+      throw ImportException.tooNew(
+          "request region " + region.getId() + " is ahead of local region, please retry later");
+    }
+    if (StoredFiles.isOlder(asked, local)) {
+      throw ImportException.tooOld(
+          "request region " + region.getId() + " is staler than local region");
+    }
+  }
+
+  private Optional<Region> region(long id) {
+    return parts.store().region(id).map(RegionStatus::region);
+  }
+
+  /**
+   * Has the region take in files; its leader must be here. The stage completes with null when it
+   * has them, else with the reason, which is an ordinary answer.
+   */
+  public CompletionStage<@Nullable Error> ingest(Context context, List<SSTMeta> files) {
+    Error refusal = admission.begin(files);
+    if (refusal != null) {
+      return CompletableFuture.completedFuture(refusal);
+    }
+    RegionContext region = RegionContext.of(context);
+    return parts
+        .store()
+        .snapshot(region, ReadGuard.LEADER)
+        .thenCompose(snapshot -> takeIn(region, snapshot, files))
+        .handle((done, failure) -> {
+          admission.end(files);
+          return failure == null ? null : error(failure);
+        });
+  }
+
+  private CompletionStage<Void> takeIn(
+      RegionContext context, RegionSnapshot snapshot, List<SSTMeta> files) {
+    long term;
+    try (snapshot) {
+      term = snapshot.term();
+    }
+    RegionStatus region = parts.store().region(context.regionId()).orElse(null);
+    if (region == null) {
+      return CompletableFuture.failedFuture(RegionErrors.regionNotFound(context.regionId()));
+    }
+    if (files.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    for (SSTMeta file : files) {
+      if (!file.getRegionEpoch().equals(region.region().getRegionEpoch())) {
+        return CompletableFuture.failedFuture(
+            RegionErrors.epochNotMatch("the files are of another epoch", List.of(region.region())));
+      }
+      if (!parts.files().folder().has(file)) {
+        return CompletableFuture.failedFuture(missing());
+      }
+    }
+    return spread(region.region(), files)
+        .thenCompose(enough -> parts.store().ingest(context.withTerm(term), files))
+        .thenApply(applied -> null);
+  }
+
+  /** Completes when every replica that can be reached has the files, if those are a majority. */
+  private CompletableFuture<Void> spread(Region region, List<SSTMeta> files) {
+    Map<Peer, CompletableFuture<Boolean>> ready = new HashMap<>();
+    for (Peer peer : region.getPeersList()) {
+      if (peer.getStoreId() != parts.store().storeId()) {
+        ready.put(peer, has(peer, files));
+      }
+    }
+    return CompletableFuture.allOf(ready.values().toArray(CompletableFuture[]::new))
+        .thenAccept(all -> {
+          List<Long> without =
+              ready.entrySet().stream()
+                  .filter(peer -> peer.getKey().getRole() != PeerRole.Learner)
+                  .filter(peer -> !peer.getValue().join())
+                  .map(peer -> peer.getKey().getStoreId())
+                  .toList();
+          long voters =
+              region.getPeersList().stream()
+                  .filter(peer -> peer.getRole() != PeerRole.Learner)
+                  .count();
+          if (2 * (voters - without.size()) <= voters) {
+            throw RegionErrors.serverIsBusy("stores " + without + " may lack a file");
+          }
+        });
+  }
+
+  private CompletableFuture<Boolean> has(Peer peer, List<SSTMeta> files) {
+    CompletableFuture<?>[] each =
+        files.stream()
+            .map(file ->
+                parts
+                    .replicas()
+                    .ensure(peer.getStoreId(), file, parts.files().folder().file(file))
+                    .toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(each)
+        .handle((all, failure) -> {
+          if (failure != null) {
+            LOG.warn("store {} may lack files of an import", peer.getStoreId(), failure);
+          }
+          return failure == null;
+        });
+  }
+
+  /** The words and the variant that TiKV has for it. */
+  private static RegionErrorException missing() {
+    Error error =
+        RegionErrors.staleCommand().error().toBuilder()
+            .setMessage("The file which would be ingested doest not exist.")
+            .build();
+    return new RegionErrorException(
+        "KV:Raftstore:StaleCommand", ErrorCategory.RETRY_ELSEWHERE, error);
+  }
+
+  private static Error error(Throwable failure) {
+    Throwable cause = failure;
+    while (cause instanceof CompletionException && cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return cause instanceof RegionErrorException known
+        ? known.error()
+        : Error.newBuilder().setMessage("ingest failed: " + cause.getMessage()).build();
+  }
+
+  /** A leader's view of the region in which duplicates are looked for. */
+  public CompletionStage<RegionSnapshot> snapshot(Context context) {
+    return parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER);
+  }
+
+  /** Removes files that no region will take in any more. */
+  public void tidy() {
+    parts.files().tidy(this::region);
+  }
+}

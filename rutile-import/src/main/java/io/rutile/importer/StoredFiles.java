@@ -1,0 +1,123 @@
+package io.rutile.importer;
+
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.SstReader;
+import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.region.observe.ImportedFiles;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The files of imports on this store, as its regions ask for them. Made before the store opens,
+ * which may take in files at once. Safe for use by any thread.
+ */
+public final class StoredFiles implements ImportedFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(StoredFiles.class);
+
+  private final ImportFolder folder;
+
+  /** Opens the folder and removes what was left half done in it. */
+  public StoredFiles(Path directory) {
+    this.folder = new ImportFolder(directory);
+  }
+
+  ImportFolder folder() {
+    return folder;
+  }
+
+  /**
+   * Values come before the records that name them, so that nobody meets a record without its value.
+   * The engine gets links, or copies the files where there are none: they stay until {@link
+   * #release}, for the case that a crash makes the region ask once more.
+   */
+  @Override
+  public boolean ingest(KvEngine engine, List<SSTMeta> files) {
+    Map<Cf, List<Path>> byFamily = new EnumMap<>(Cf.class);
+    List<Path> links = new ArrayList<>();
+    try {
+      for (SSTMeta file : files) {
+        if (!isWhole(engine, file)) {
+          return false;
+        }
+        Path link = folder.link(file);
+        if (link != null) {
+          links.add(link);
+        }
+        byFamily
+            .computeIfAbsent(ImportFolder.family(file), cf -> new ArrayList<>())
+            .add(link == null ? folder.file(file) : link);
+      }
+      boolean move = links.size() == files.size();
+      byFamily.forEach((cf, ofFamily) -> engine.ingest(cf, ofFamily, move));
+      return true;
+    } catch (ImportException e) {
+      LOG.error("files of region {} cannot be taken in", files.getFirst().getRegionId(), e);
+      return false;
+    } finally {
+      links.forEach(StoredFiles::remove);
+    }
+  }
+
+  /** What cannot be removed now is at the next start, or at the next look for unwanted files. */
+  private static void remove(Path file) {
+    try {
+      ImportFolder.delete(file);
+    } catch (ImportException e) {
+      LOG.warn("a file of an import stays for now", e);
+    }
+  }
+
+  private boolean isWhole(KvEngine engine, SSTMeta file) {
+    Path path = folder.file(file);
+    if (!Files.exists(path)) {
+      return false;
+    }
+    try (SstReader reader = engine.openSst(path)) {
+      return reader.entryCount() > 0;
+    } catch (EngineException e) {
+      LOG.error("{} cannot be taken in", path, e);
+      return false;
+    }
+  }
+
+  @Override
+  public void release(List<SSTMeta> files) {
+    files.forEach(file -> remove(folder.file(file)));
+  }
+
+  /**
+   * Removes files that no region will take in any more: theirs has changed since, or is not here.
+   *
+   * @param regions finds a region of this store
+   */
+  void tidy(LongFunction<Optional<Region>> regions) {
+    for (ImportFolder.Waiting waiting : folder.waiting()) {
+      boolean wanted =
+          regions
+              .apply(waiting.regionId())
+              .filter(region -> !isOlder(waiting.epoch(), region.getRegionEpoch()))
+              .isPresent();
+      if (!wanted) {
+        LOG.info("{} is not wanted any more", waiting.file());
+        remove(waiting.file());
+      }
+    }
+  }
+
+  /** Whether a region that was at {@code epoch} has changed before it came to {@code other}. */
+  static boolean isOlder(RegionEpoch epoch, RegionEpoch other) {
+    return epoch.getVersion() < other.getVersion() || epoch.getConfVer() < other.getConfVer();
+  }
+}

@@ -1,0 +1,82 @@
+package io.rutile.importer;
+
+import com.google.protobuf.ByteString;
+import io.rutile.engine.api.DataFiles;
+import io.rutile.proto.importsstpb.SSTMeta;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.zip.CRC32;
+
+/**
+ * A file that is being received as it is. It has its name once its checksum is right; without that
+ * {@link #close} leaves nothing. Owned by one thread at a time.
+ */
+public final class Upload implements AutoCloseable {
+  private final ImportFolder folder;
+  private final SSTMeta meta;
+  private final Path path;
+  private final OutputStream out;
+  private final CRC32 crc = new CRC32();
+
+  /**
+   * @param files how the engine wants them written
+   */
+  Upload(DataFiles files, ImportFolder folder, SSTMeta meta) {
+    if (folder.has(meta)) {
+      throw ImportException.fileExists(folder.file(meta).getFileName().toString());
+    }
+    this.folder = folder;
+    this.meta = meta;
+    this.path = folder.unfinished();
+    try {
+      this.out = files.write(path);
+    } catch (IOException e) {
+      throw ImportException.io(path + " cannot be written", e);
+    }
+  }
+
+  public void write(ByteString chunk) {
+    if (chunk.isEmpty()) {
+      throw ImportException.invalidChunk();
+    }
+    for (ByteBuffer part : chunk.asReadOnlyByteBufferList()) {
+      crc.update(part);
+    }
+    try {
+      chunk.writeTo(out);
+    } catch (IOException e) {
+      throw ImportException.io(path + " cannot be written", e);
+    }
+  }
+
+  public void finish() {
+    if ((int) crc.getValue() != meta.getCrc32()) {
+      throw ImportException.fileCorrupted(
+          "crc32 " + Long.toString(crc.getValue()) + " is not that of the description");
+    }
+    try {
+      out.close();
+      try (FileChannel written = FileChannel.open(path, StandardOpenOption.WRITE)) {
+        written.force(true);
+      }
+    } catch (IOException e) {
+      throw ImportException.io(path + " cannot be synced", e);
+    }
+    folder.publish(path, meta);
+  }
+
+  @Override
+  public void close() {
+    try {
+      out.close();
+    } catch (IOException e) {
+      throw ImportException.io(path + " cannot be closed", e);
+    } finally {
+      ImportFolder.delete(path);
+    }
+  }
+}

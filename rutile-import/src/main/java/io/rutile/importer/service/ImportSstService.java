@@ -1,0 +1,406 @@
+package io.rutile.importer.service;
+
+import io.grpc.stub.StreamObserver;
+import io.rutile.importer.DuplicateScan;
+import io.rutile.importer.ImportException;
+import io.rutile.importer.Importer;
+import io.rutile.importer.PairWriter;
+import io.rutile.importer.Upload;
+import io.rutile.proto.importsstpb.AddPartitionRangeRequest;
+import io.rutile.proto.importsstpb.AddPartitionRangeResponse;
+import io.rutile.proto.importsstpb.ApplyRequest;
+import io.rutile.proto.importsstpb.ApplyResponse;
+import io.rutile.proto.importsstpb.ClearRequest;
+import io.rutile.proto.importsstpb.ClearResponse;
+import io.rutile.proto.importsstpb.CompactRequest;
+import io.rutile.proto.importsstpb.CompactResponse;
+import io.rutile.proto.importsstpb.DownloadRequest;
+import io.rutile.proto.importsstpb.DownloadResponse;
+import io.rutile.proto.importsstpb.DuplicateDetectRequest;
+import io.rutile.proto.importsstpb.DuplicateDetectResponse;
+import io.rutile.proto.importsstpb.Error;
+import io.rutile.proto.importsstpb.GetModeRequest;
+import io.rutile.proto.importsstpb.GetModeResponse;
+import io.rutile.proto.importsstpb.ImportSSTGrpc;
+import io.rutile.proto.importsstpb.IngestRequest;
+import io.rutile.proto.importsstpb.IngestResponse;
+import io.rutile.proto.importsstpb.KvPair;
+import io.rutile.proto.importsstpb.MultiIngestRequest;
+import io.rutile.proto.importsstpb.Range;
+import io.rutile.proto.importsstpb.RawWriteBatch;
+import io.rutile.proto.importsstpb.RawWriteRequest;
+import io.rutile.proto.importsstpb.RawWriteResponse;
+import io.rutile.proto.importsstpb.RemovePartitionRangeRequest;
+import io.rutile.proto.importsstpb.RemovePartitionRangeResponse;
+import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.importsstpb.SetDownloadSpeedLimitRequest;
+import io.rutile.proto.importsstpb.SetDownloadSpeedLimitResponse;
+import io.rutile.proto.importsstpb.SuspendImportRPCRequest;
+import io.rutile.proto.importsstpb.SuspendImportRPCResponse;
+import io.rutile.proto.importsstpb.SwitchModeRequest;
+import io.rutile.proto.importsstpb.SwitchModeResponse;
+import io.rutile.proto.importsstpb.UploadRequest;
+import io.rutile.proto.importsstpb.UploadResponse;
+import io.rutile.proto.importsstpb.WriteBatch;
+import io.rutile.proto.importsstpb.WriteRequest;
+import io.rutile.proto.importsstpb.WriteResponse;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.RegionErrorException;
+import io.rutile.rpc.server.ChunkStream;
+import io.rutile.rpc.server.ReadyStream;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Imports of whole files, for {@code ADD INDEX}, {@code IMPORT INTO}, Lightning, BR and
+ * client-java.
+ *
+ * <p>Errors travel in two ways, which clients tell apart: those of writing and uploading as gRPC
+ * status UNKNOWN with a text that is searched for names, those of ingesting in the response.
+ */
+public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
+  private final Importer importer;
+  private final Executor executor;
+
+  /**
+   * @param executor runs what blocks on the disk
+   */
+  public ImportSstService(Importer importer, Executor executor) {
+    this.importer = importer;
+    this.executor = executor;
+  }
+
+  @Override
+  public void switchMode(SwitchModeRequest request, StreamObserver<SwitchModeResponse> call) {
+    importer.admission().switchMode(request.getMode());
+    respond(call, SwitchModeResponse.getDefaultInstance());
+  }
+
+  @Override
+  public void getMode(GetModeRequest request, StreamObserver<GetModeResponse> call) {
+    respond(call, GetModeResponse.newBuilder().setMode(importer.admission().mode()).build());
+  }
+
+  @Override
+  public void suspendImportRPC(
+      SuspendImportRPCRequest request, StreamObserver<SuspendImportRPCResponse> call) {
+    answer(
+        call,
+        () -> {
+          long seconds = request.getShouldSuspendImports() ? request.getDurationInSecs() : 0;
+          return SuspendImportRPCResponse.newBuilder()
+              .setAlreadySuspended(importer.admission().suspend(seconds))
+              .build();
+        });
+  }
+
+  /** Makes files of a stream whose first message describes them, and whose others have pairs. */
+  private abstract static class Pairs<Q, B, R> implements ChunkStream.Taker<Q, R> {
+    private @Nullable PairWriter<B> writer;
+
+    abstract @Nullable PairWriter<B> begin(Q first);
+
+    abstract @Nullable B batch(Q chunk);
+
+    abstract R response(List<SSTMeta> files);
+
+    @Override
+    public void take(Q chunk) {
+      if (writer == null) {
+        writer = begin(chunk);
+        if (writer == null) {
+          throw ImportException.invalidChunk();
+        }
+        return;
+      }
+      B batch = batch(chunk);
+      if (batch == null) {
+        throw ImportException.invalidChunk();
+      }
+      writer.write(batch);
+    }
+
+    @Override
+    public R finish() {
+      if (writer == null) {
+        throw ImportException.invalidChunk();
+      }
+      return response(writer.finish());
+    }
+
+    @Override
+    public void close() {
+      if (writer != null) {
+        writer.close();
+      }
+    }
+  }
+
+  @Override
+  public StreamObserver<WriteRequest> write(StreamObserver<WriteResponse> call) {
+    return new ChunkStream<>(
+        new Pairs<WriteRequest, WriteBatch, WriteResponse>() {
+          @Override
+          @Nullable PairWriter<WriteBatch> begin(WriteRequest first) {
+            return first.hasMeta() ? importer.write(first.getMeta(), first.getContext()) : null;
+          }
+
+          @Override
+          @Nullable WriteBatch batch(WriteRequest chunk) {
+            return chunk.hasBatch() ? chunk.getBatch() : null;
+          }
+
+          @Override
+          WriteResponse response(List<SSTMeta> files) {
+            return WriteResponse.newBuilder().addAllMetas(files).build();
+          }
+        },
+        call,
+        executor);
+  }
+
+  @Override
+  public StreamObserver<RawWriteRequest> rawWrite(StreamObserver<RawWriteResponse> call) {
+    return new ChunkStream<>(
+        new Pairs<RawWriteRequest, RawWriteBatch, RawWriteResponse>() {
+          @Override
+          @Nullable PairWriter<RawWriteBatch> begin(RawWriteRequest first) {
+            return first.hasMeta() ? importer.rawWrite(first.getMeta()) : null;
+          }
+
+          @Override
+          @Nullable RawWriteBatch batch(RawWriteRequest chunk) {
+            return chunk.hasBatch() ? chunk.getBatch() : null;
+          }
+
+          @Override
+          RawWriteResponse response(List<SSTMeta> files) {
+            return RawWriteResponse.newBuilder().addAllMetas(files).build();
+          }
+        },
+        call,
+        executor);
+  }
+
+  @Override
+  public StreamObserver<UploadRequest> upload(StreamObserver<UploadResponse> call) {
+    return new ChunkStream<>(new Receiving(), call, executor);
+  }
+
+  private final class Receiving implements ChunkStream.Taker<UploadRequest, UploadResponse> {
+    private @Nullable Upload upload;
+
+    @Override
+    public void take(UploadRequest chunk) {
+      if (upload == null && chunk.hasMeta()) {
+        upload = importer.upload(chunk.getMeta());
+      } else if (upload != null && chunk.hasData()) {
+        upload.write(chunk.getData());
+      } else {
+        throw ImportException.invalidChunk();
+      }
+    }
+
+    @Override
+    public UploadResponse finish() {
+      if (upload == null) {
+        throw ImportException.invalidChunk();
+      }
+      upload.finish();
+      return UploadResponse.getDefaultInstance();
+    }
+
+    @Override
+    public void close() {
+      if (upload != null) {
+        upload.close();
+      }
+    }
+  }
+
+  @Override
+  public void download(DownloadRequest request, StreamObserver<DownloadResponse> call) {
+    answer(
+        call,
+        () -> {
+          DownloadResponse.Builder response = DownloadResponse.newBuilder();
+          try {
+            Range range = importer.download(request);
+            return range == null
+                ? response.setIsEmpty(true).build()
+                : response.setRange(range).build();
+          } catch (RuntimeException e) {
+            return response.setError(error(e)).build();
+          }
+        });
+  }
+
+  @Override
+  public void setDownloadSpeedLimit(
+      SetDownloadSpeedLimitRequest request, StreamObserver<SetDownloadSpeedLimitResponse> call) {
+    answer(
+        call,
+        () -> {
+          importer
+              .speedLimits()
+              .set(request.getTaskId(), request.getSpeedLimit(), request.getTtlSeconds());
+          return SetDownloadSpeedLimitResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void clearFiles(ClearRequest request, StreamObserver<ClearResponse> call) {
+    answer(
+        call,
+        () -> {
+          try {
+            importer.clear(request.getPrefix());
+            return ClearResponse.getDefaultInstance();
+          } catch (RuntimeException e) {
+            return ClearResponse.newBuilder().setError(error(e)).build();
+          }
+        });
+  }
+
+  @Override
+  public void compact(CompactRequest request, StreamObserver<CompactResponse> call) {
+    answer(
+        call,
+        () -> {
+          importer.compact(request.getRange());
+          return CompactResponse.getDefaultInstance();
+        });
+  }
+
+  /** The engine cuts its files where it likes: the range is only checked. */
+  @Override
+  public void addForcePartitionRange(
+      AddPartitionRangeRequest request, StreamObserver<AddPartitionRangeResponse> call) {
+    answer(
+        call,
+        () -> {
+          Importer.checkPartition(request.getRange());
+          return AddPartitionRangeResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void removeForcePartitionRange(
+      RemovePartitionRangeRequest request, StreamObserver<RemovePartitionRangeResponse> call) {
+    answer(
+        call,
+        () -> {
+          Importer.checkPartition(request.getRange());
+          return RemovePartitionRangeResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void apply(ApplyRequest request, StreamObserver<ApplyResponse> call) {
+    answer(
+        call,
+        () -> {
+          try {
+            importer.apply(request);
+            return ApplyResponse.getDefaultInstance();
+          } catch (RuntimeException e) {
+            return ApplyResponse.newBuilder().setError(error(e)).build();
+          }
+        });
+  }
+
+  private static Error error(RuntimeException failure) {
+    Error.Builder error = Error.newBuilder().setMessage(String.valueOf(failure.getMessage()));
+    return failure instanceof RegionErrorException region
+        ? error.setStoreError(region.error()).build()
+        : error.build();
+  }
+
+  @Override
+  public void ingest(IngestRequest request, StreamObserver<IngestResponse> call) {
+    ingest(request.getContext(), List.of(request.getSst()), call);
+  }
+
+  /** Clients ask with no files at all to learn whether the store knows this call. */
+  @Override
+  public void multiIngest(MultiIngestRequest request, StreamObserver<IngestResponse> call) {
+    ingest(request.getContext(), request.getSstsList(), call);
+  }
+
+  private void ingest(Context context, List<SSTMeta> files, StreamObserver<IngestResponse> call) {
+    executor.execute(() ->
+        importer
+            .ingest(context, files)
+            .whenComplete((error, failure) -> {
+              if (failure != null) {
+                call.onError(ChunkStream.status(failure));
+              } else {
+                IngestResponse.Builder response = IngestResponse.newBuilder();
+                if (error != null) {
+                  response.setError(error);
+                }
+                respond(call, response.build());
+              }
+            }));
+  }
+
+  @Override
+  public void duplicateDetect(
+      DuplicateDetectRequest request, StreamObserver<DuplicateDetectResponse> observer) {
+    ReadyStream<DuplicateDetectResponse> call = new ReadyStream<>(observer);
+    importer
+        .snapshot(request.getContext())
+        .whenCompleteAsync(
+            (snapshot, failure) -> {
+              if (snapshot == null) {
+                refuse(call, failure);
+                return;
+              }
+              try (DuplicateScan scan = new DuplicateScan(snapshot, request)) {
+                for (List<KvPair> pairs = scan.next(); !pairs.isEmpty(); pairs = scan.next()) {
+                  if (!call.send(DuplicateDetectResponse.newBuilder().addAllPairs(pairs).build())) {
+                    return;
+                  }
+                }
+              } catch (RuntimeException e) {
+                call.send(DuplicateDetectResponse.newBuilder().setKeyError(error(e)).build());
+              }
+              call.complete();
+            },
+            executor);
+  }
+
+  private static void refuse(ReadyStream<DuplicateDetectResponse> call, Throwable failure) {
+    Throwable cause =
+        failure instanceof CompletionException wrapped && wrapped.getCause() != null
+            ? wrapped.getCause()
+            : failure;
+    if (cause instanceof RegionErrorException region) {
+      call.send(DuplicateDetectResponse.newBuilder().setRegionError(region.error()).build());
+      call.complete();
+    } else {
+      call.fail(ChunkStream.status(cause));
+    }
+  }
+
+  private <R> void answer(StreamObserver<R> call, Supplier<R> serve) {
+    executor.execute(() -> {
+      R response;
+      try {
+        response = serve.get();
+      } catch (RuntimeException e) {
+        call.onError(ChunkStream.status(e));
+        return;
+      }
+      respond(call, response);
+    });
+  }
+
+  private static <R> void respond(StreamObserver<R> call, R response) {
+    call.onNext(response);
+    call.onCompleted();
+  }
+}

@@ -1,0 +1,148 @@
+package io.rutile.importer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.DataFiles;
+import io.rutile.engine.api.SstWriter;
+import io.rutile.engine.memory.MemoryKvEngine;
+import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.zip.CRC32;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class StoredFilesTest {
+  @TempDir Path directory;
+
+  private final MemoryKvEngine engine = new MemoryKvEngine();
+
+  private static RegionEpoch epoch(long version) {
+    return RegionEpoch.newBuilder().setConfVer(2).setVersion(version).build();
+  }
+
+  private static SSTMeta meta(int id, String cf, long version) {
+    return SSTMeta.newBuilder()
+        .setUuid(
+            ByteString.copyFrom(new byte[15]).concat(ByteString.copyFrom(new byte[] {(byte) id})))
+        .setRegionId(7)
+        .setRegionEpoch(epoch(version))
+        .setCfName(cf)
+        .build();
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private SSTMeta stored(StoredFiles files, SSTMeta meta, String key) {
+    try (FileBuilder builder = new FileBuilder(engine, files.folder(), meta)) {
+      builder.put(bytes(key), bytes("1"));
+      SSTMeta whole = builder.finish();
+      assertThat(whole).isNotNull();
+      return whole;
+    }
+  }
+
+  @Test
+  void filesStayUntilTheyAreReleased() {
+    StoredFiles files = new StoredFiles(directory);
+    SSTMeta value = stored(files, meta(1, "default", 3), "za");
+    SSTMeta record = stored(files, meta(1, "write", 3), "zb");
+    assertThat(files.ingest(engine, List.of(record, meta(2, "write", 3)))).isFalse();
+    assertThat(engine.get(Cf.WRITE, bytes("zb"))).isNull();
+    for (int time = 0; time < 2; time++) {
+      assertThat(files.ingest(engine, List.of(record, value))).isTrue();
+      assertThat(engine.get(Cf.DEFAULT, bytes("za"))).isEqualTo(bytes("1"));
+      assertThat(engine.get(Cf.WRITE, bytes("zb"))).isEqualTo(bytes("1"));
+    }
+    files.release(List.of(record, value));
+    assertThat(files.ingest(engine, List.of(record, value))).isFalse();
+  }
+
+  /** An archive has no links. */
+  @Test
+  void filesAreCopiedWhereNoLinkCanBeMade() throws Exception {
+    try (FileSystem archive =
+        FileSystems.newFileSystem(directory.resolve("a.zip"), Map.of("create", "true"))) {
+      StoredFiles files = new StoredFiles(archive.getPath("/import"));
+      SSTMeta meta = meta(1, "write", 3);
+      try (SstWriter writer = engine.newSstWriter(Cf.WRITE, files.folder().file(meta))) {
+        writer.put(bytes("za"), bytes("1"));
+        long unused = writer.finish();
+      }
+      for (int time = 0; time < 2; time++) {
+        assertThat(files.ingest(engine, List.of(meta))).isTrue();
+        assertThat(engine.get(Cf.WRITE, bytes("za"))).isEqualTo(bytes("1"));
+      }
+    }
+  }
+
+  @Test
+  void filesThatNoRegionWillTakeInGo() throws Exception {
+    StoredFiles files = new StoredFiles(directory);
+    SSTMeta old = stored(files, meta(1, "write", 3), "za");
+    SSTMeta present = stored(files, meta(2, "write", 4), "za");
+    SSTMeta ahead = stored(files, meta(3, "write", 5), "za");
+    Files.writeString(directory.resolve("stranger"), "");
+    Region region = Region.newBuilder().setId(7).setRegionEpoch(epoch(4)).build();
+    files.tidy(id -> id == 7 ? Optional.of(region) : Optional.empty());
+    assertThat(files.folder().has(old)).isFalse();
+    assertThat(files.folder().has(present)).isTrue();
+    assertThat(files.folder().has(ahead)).isTrue();
+    files.tidy(id -> Optional.empty());
+    assertThat(files.folder().has(present)).isFalse();
+    assertThat(directory.resolve("stranger")).exists();
+  }
+
+  @Test
+  void whatWasHalfDoneGoesAtTheStart() throws Exception {
+    StoredFiles files = new StoredFiles(directory);
+    Files.writeString(files.folder().unfinished(), "half");
+    SSTMeta whole = stored(files, meta(1, "write", 3), "za");
+    StoredFiles again = new StoredFiles(directory);
+    assertThat(again.folder().has(whole)).isTrue();
+    assertThat(directory.resolve(".temp")).isEmptyDirectory();
+  }
+
+  @Test
+  void anUploadHasToBeWhole() {
+    StoredFiles files = new StoredFiles(directory);
+    CRC32 crc = new CRC32();
+    crc.update(bytes("data"));
+    SSTMeta meta = meta(1, "write", 3).toBuilder().setCrc32((int) crc.getValue()).build();
+    try (Upload half = new Upload(DataFiles.PLAIN, files.folder(), meta)) {
+      half.write(ByteString.copyFromUtf8("da"));
+      assertThatThrownBy(half::finish).hasMessageContaining("FileCorrupted");
+    }
+    assertThat(files.folder().has(meta)).isFalse();
+    try (Upload whole = new Upload(DataFiles.PLAIN, files.folder(), meta)) {
+      whole.write(ByteString.copyFromUtf8("da"));
+      whole.write(ByteString.copyFromUtf8("ta"));
+      whole.finish();
+    }
+    assertThat(files.folder().has(meta)).isTrue();
+    assertThatThrownBy(() -> new Upload(DataFiles.PLAIN, files.folder(), meta))
+        .hasMessageContaining("FileExists");
+  }
+
+  @Test
+  void nothingOutsideOfTheFolderIsCleared() {
+    StoredFiles files = new StoredFiles(directory.resolve("import"));
+    for (String prefix : List.of("", "..", "a/../../b", "/tmp")) {
+      assertThatThrownBy(() -> files.folder().clear(prefix)).hasMessageContaining("InvalidSSTPath");
+    }
+    files.folder().clear("v1/backup");
+  }
+}

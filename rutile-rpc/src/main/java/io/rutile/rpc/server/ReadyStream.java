@@ -1,0 +1,46 @@
+package io.rutile.rpc.server;
+
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.Semaphore;
+
+/**
+ * A response stream that goes no faster than the client reads. Made on the transport's thread;
+ * sending blocks the sender's.
+ *
+ * @param <R> the responses
+ */
+public final class ReadyStream<R> {
+  private final ServerCallStreamObserver<R> call;
+  private final Semaphore signals = new Semaphore(0);
+
+  public ReadyStream(StreamObserver<R> call) {
+    this.call = (ServerCallStreamObserver<R>) call;
+    this.call.setOnReadyHandler(signals::release);
+    this.call.setOnCancelHandler(signals::release);
+  }
+
+  /** Returns false when the client is gone. */
+  public boolean send(R response) {
+    while (!call.isReady() && !call.isCancelled()) {
+      signals.acquireUninterruptibly();
+    }
+    if (!call.isCancelled()) {
+      call.onNext(response);
+    }
+    return !call.isCancelled();
+  }
+
+  public void complete() {
+    if (!call.isCancelled()) {
+      call.onCompleted();
+    }
+  }
+
+  public void fail(StatusRuntimeException status) {
+    if (!call.isCancelled()) {
+      call.onError(status);
+    }
+  }
+}
