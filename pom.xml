@@ -597,8 +597,6 @@
           <excludedGroups>${test.excludedGroups}</excludedGroups>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${test.forks}</forkCount>
-          <!-- Tests of whole clusters share two cores: one that fails once and then passes is listed as a flake. -->
-          <rerunFailingTestsCount>1</rerunFailingTestsCount>
           <systemPropertyVariables>
             <logback.configurationFile>${maven.multiModuleProjectDirectory}/rutile-verify/src/test/resources/logback-test.xml</logback.configurationFile>
             <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /**
- * A process of its own for each side of {@link MicroRaftComparisonTest}. Arguments: {@code rutile}
- * or {@code microraft}, and the number of regions. For every line with a number it loads its
- * cluster for so many seconds and answers with the writes of a second; it ends with its input.
+ * A process of its own for each side of {@link MicroRaftComparison}. Arguments: {@code rutile} or
+ * {@code microraft}, and the number of regions. For every line with a number it loads its cluster
+ * for so many seconds and answers with the writes of a second; it ends with its input.
  */
 final class ReplicationProcess {
   private ReplicationProcess() {}

@@ -3,20 +3,15 @@ package io.rutile.coprocessor.collation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.coprocessor.corpus.CorpusFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Sort keys that TiKV gives to some strings, one column a collation. {@code -Drutile.corpus=FOLDER}
- * checks a larger collection of the same form instead.
- */
+/** Sort keys recorded from TiKV, one column per collation. */
 class SortKeyTest {
   private record Text(byte[] bytes, List<String> keys) {}
 
@@ -92,13 +87,9 @@ class SortKeyTest {
   }
 
   private static List<String> lines() throws IOException {
-    String corpus = System.getProperty("rutile.corpus");
-    if (corpus != null) {
-      return Files.readAllLines(Path.of(corpus, "collations/sortkeys.tsv"));
-    }
-    try (InputStream sample = SortKeyTest.class.getResourceAsStream("/collation/sortkeys.tsv")) {
-      return new String(sample.readAllBytes(), UTF_8).lines().toList();
-    }
+    return CorpusFiles.read(CorpusFiles.ROOT.resolve("collations/sortkeys.tsv.gz"))
+        .lines()
+        .toList();
   }
 
   /** Text in quotes, with {@code \\} and {@code \xHH}. */

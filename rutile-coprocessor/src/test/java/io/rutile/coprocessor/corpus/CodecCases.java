@@ -14,8 +14,6 @@ import io.rutile.proto.tipb.IndexScan;
 import io.rutile.proto.tipb.TableScan;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
@@ -33,7 +31,7 @@ final class CodecCases {
 
   static CorpusReport replay(Path file) throws IOException {
     CorpusReport report = new CorpusReport();
-    for (String line : Files.readString(file, StandardCharsets.UTF_8).split("\n")) {
+    for (String line : CorpusFiles.read(file).split("\n")) {
       if (line.startsWith("#")) {
         continue;
       }

@@ -10,7 +10,6 @@ import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,7 +31,7 @@ final class FunctionCases {
 
   static CorpusReport replay(Path file) throws IOException {
     CorpusReport report = new CorpusReport();
-    for (String line : Files.readString(file, StandardCharsets.UTF_8).split("\n")) {
+    for (String line : CorpusFiles.read(file).split("\n")) {
       String[] cells = line.split("\t", -1);
       if (!line.startsWith("#") && (SIGNATURES.contains("") || SIGNATURES.contains(cells[0]))) {
         replay(line, cells, report);

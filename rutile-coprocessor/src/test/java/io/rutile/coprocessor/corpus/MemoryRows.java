@@ -5,8 +5,6 @@ import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.txn.mvcc.BlockScanner;
 import io.rutile.txn.mvcc.RowSink;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -23,7 +21,7 @@ public final class MemoryRows implements RowStore {
   /** Lines of a key and a value in hex, and a note. */
   static MemoryRows read(Path file) throws IOException {
     MemoryRows store = new MemoryRows();
-    for (String line : Files.readString(file, StandardCharsets.UTF_8).split("\n")) {
+    for (String line : CorpusFiles.read(file).split("\n")) {
       String[] cells = line.split("\t");
       if (!line.startsWith("#") && cells.length > 1) {
         store.put(HexFormat.of().parseHex(cells[0]), HexFormat.of().parseHex(cells[1]));

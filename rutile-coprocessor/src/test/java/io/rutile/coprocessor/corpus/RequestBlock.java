@@ -2,8 +2,6 @@ package io.rutile.coprocessor.corpus;
 
 import io.rutile.coprocessor.scan.KeyRange;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -17,7 +15,7 @@ record RequestBlock(Map<String, List<String>> lines) {
   /** The blocks of a file, which empty lines part. */
   static List<RequestBlock> read(Path file) throws IOException {
     List<RequestBlock> blocks = new ArrayList<>();
-    for (String text : Files.readString(file, StandardCharsets.UTF_8).split("\n\n")) {
+    for (String text : CorpusFiles.read(file).split("\n\n")) {
       Map<String, List<String>> lines = new LinkedHashMap<>();
       for (String line : text.strip().split("\n")) {
         int colon = line.indexOf(':');
