@@ -40,12 +40,6 @@ public interface RegionSnapshot extends EngineReader, AutoCloseable {
   boolean maxTsSynced();
 
   /**
-   * Transaction state that lives with the region's leader: in-memory pessimistic locks and the
-   * like.
-   */
-  RegionTxnState txnState();
-
-  /**
    * What a read found out about the newest state of a row in this snapshot, for others that ask
    * {@link RegionGate#hotRows}; see {@link HotRows} for the keys. Neither array may change any
    * more.

@@ -12,7 +12,6 @@ import io.rutile.region.ReadGuard;
 import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.region.RegionTxnState;
 import io.rutile.region.observe.RecordReader;
 import io.rutile.region.observe.TxnHooks;
 import io.rutile.store.settings.RaftstoreConfig;
@@ -48,10 +47,6 @@ class FollowerReadTest {
 
   /** One key bears a lock in memory. */
   private final class Hooks implements TxnHooks {
-    @Override
-    public RegionTxnState newTxnState(long regionId, long term) {
-      return RegionTxnState.NONE;
-    }
 
     @Override
     public void raiseMaxTs(long timestamp) {

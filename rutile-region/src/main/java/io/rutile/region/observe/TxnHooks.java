@@ -2,15 +2,12 @@ package io.rutile.region.observe;
 
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.region.ReadGuard.KeyRange;
-import io.rutile.region.RegionTxnState;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /** What replication asks of transactions. Called on the store loop; must not block. */
 public interface TxnHooks {
-  /** State for a new leadership of the region. */
-  RegionTxnState newTxnState(long regionId, long term);
 
   /**
    * Makes sure that every later commit timestamp is above {@code timestamp}, which is a real one.
@@ -56,10 +53,6 @@ public interface TxnHooks {
   /** Hooks of a store without transactions. */
   TxnHooks NONE =
       new TxnHooks() {
-        @Override
-        public RegionTxnState newTxnState(long regionId, long term) {
-          return RegionTxnState.NONE;
-        }
 
         @Override
         public void raiseMaxTs(long timestamp) {}

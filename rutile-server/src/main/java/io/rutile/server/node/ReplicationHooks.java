@@ -4,7 +4,6 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionTxnState;
 import io.rutile.region.observe.RecordReader;
 import io.rutile.region.observe.TxnHooks;
 import io.rutile.txn.concurrency.ConcurrencyManager;
@@ -88,11 +87,6 @@ public final class ReplicationHooks implements TxnHooks {
   @Override
   public void onForeignData() {
     collection.onForeignData();
-  }
-
-  @Override
-  public RegionTxnState newTxnState(long regionId, long term) {
-    return RegionTxnState.NONE;
   }
 
   @Override

@@ -13,7 +13,6 @@ import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.raft.core.LeaderLease;
-import io.rutile.region.RegionTxnState;
 import io.rutile.store.read.ReadProgress;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
@@ -113,17 +112,7 @@ class AdvanceRoundTest {
     }
     handle.publish(
         new ReadView(
-            image,
-            true,
-            rangeChanging,
-            TERM,
-            1,
-            TERM,
-            true,
-            0,
-            new LeaderLease(0, 1),
-            RegionTxnState.NONE,
-            safeTs));
+            image, true, rangeChanging, TERM, 1, TERM, true, 0, new LeaderLease(0, 1), safeTs));
     directory.add(handle);
     LedRegion led = new LedRegion(region, TERM, new RegionResolver(startTs -> startTs));
     long number = led.resolver().begin();

@@ -6,7 +6,6 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.region.RegionTxnState;
 import org.jspecify.annotations.Nullable;
 
 /** The view of a region in which nothing was ever written. */
@@ -49,11 +48,6 @@ record EmptyRegion(EngineSnapshot engine) implements RegionSnapshot {
   @Override
   public boolean maxTsSynced() {
     return true;
-  }
-
-  @Override
-  public RegionTxnState txnState() {
-    return RegionTxnState.NONE;
   }
 
   @Override

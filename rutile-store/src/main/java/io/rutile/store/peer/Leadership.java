@@ -2,16 +2,14 @@ package io.rutile.store.peer;
 
 import io.rutile.raft.core.LeaderLease;
 import io.rutile.raft.core.RaftNode;
-import io.rutile.region.RegionTxnState;
 
 /**
- * What a peer holds only while it leads: its lease, the state of transactions, whether max_ts is in
- * step with the oracle. Owned by: store loop.
+ * What a peer holds only while it leads: its lease, and whether max_ts is in step with the oracle.
+ * Owned by: store loop.
  */
 final class Leadership {
   private final StoreContext store;
   private LeaderLease lease;
-  private RegionTxnState txnState = RegionTxnState.NONE;
   private boolean leading;
   private boolean maxTsSynced;
   private long maxTsRound;
@@ -35,27 +33,21 @@ final class Leadership {
     return lease;
   }
 
-  RegionTxnState txnState() {
-    return txnState;
-  }
-
   boolean maxTsSynced() {
     return maxTsSynced;
   }
 
-  void begin(long regionId, long newTerm) {
+  void begin(long newTerm) {
     leading = true;
     term = newTerm;
     lease.revoke();
     lease = newLease(newTerm);
-    txnState = store.hooks().newTxnState(regionId, newTerm);
     maxTsBehind();
   }
 
   void end() {
     leading = false;
     lease.revoke();
-    txnState = RegionTxnState.NONE;
     maxTsSynced = false;
   }
 

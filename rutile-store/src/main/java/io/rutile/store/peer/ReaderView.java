@@ -55,7 +55,6 @@ final class ReaderView {
                 leadership.maxTsSynced(),
                 image.region().getIsInFlashback() ? image.region().getFlashbackStartTs() : 0,
                 leadership.lease(),
-                leadership.txnState(),
                 replica.safeTs()));
   }
 }

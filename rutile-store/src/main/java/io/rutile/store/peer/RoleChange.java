@@ -45,7 +45,7 @@ final class RoleChange {
       tellObservers(false);
     }
     if (node.isLeader() && !leadership.leading()) {
-      leadership.begin(replica.regionId(), node.term());
+      leadership.begin(node.term());
       log("leads");
       maxTs.ask();
       tellObservers(true);

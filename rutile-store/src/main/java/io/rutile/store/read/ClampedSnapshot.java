@@ -11,7 +11,6 @@ import io.rutile.region.Buckets;
 import io.rutile.region.HotRow;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.region.RegionTxnState;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
@@ -39,7 +38,6 @@ public final class ClampedSnapshot implements RegionSnapshot {
   private final long term;
   private final long dataVersion;
   private final boolean maxTsSynced;
-  private final RegionTxnState txnState;
   private final long flashbackStartTs;
   private final AtomicBoolean closed = new AtomicBoolean();
   private long readKeys;
@@ -57,7 +55,6 @@ public final class ClampedSnapshot implements RegionSnapshot {
     this.term = view.term();
     this.dataVersion = dataVersion;
     this.maxTsSynced = view.maxTsSynced();
-    this.txnState = view.txnState();
     this.flashbackStartTs = view.flashbackStartTs();
   }
 
@@ -191,11 +188,6 @@ public final class ClampedSnapshot implements RegionSnapshot {
   @Override
   public boolean maxTsSynced() {
     return maxTsSynced;
-  }
-
-  @Override
-  public RegionTxnState txnState() {
-    return txnState;
   }
 
   @Override

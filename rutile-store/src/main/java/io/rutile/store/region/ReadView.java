@@ -1,7 +1,6 @@
 package io.rutile.store.region;
 
 import io.rutile.raft.core.LeaderLease;
-import io.rutile.region.RegionTxnState;
 
 /**
  * A peer as readers see it, published by its store loop whenever one of these facts changes.
@@ -16,7 +15,6 @@ import io.rutile.region.RegionTxnState;
  * @param maxTsSynced whether max_ts was brought up to the oracle since the peer began to lead
  * @param flashbackStartTs start_ts of a running flashback, which alone may read; 0 when there is
  *     none
- * @param txnState transaction state of this leadership
  * @param safeTs what stale reads may count on
  */
 public record ReadView(
@@ -29,7 +27,6 @@ public record ReadView(
     boolean maxTsSynced,
     long flashbackStartTs,
     LeaderLease lease,
-    RegionTxnState txnState,
     SafeTs safeTs) {
 
   /**

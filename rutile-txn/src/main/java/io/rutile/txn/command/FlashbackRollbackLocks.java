@@ -64,7 +64,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     check();
     List<KeyLock> locks =
-        LockScanner.all(env.snapshot(), from, end, this::isOthers, BATCH_LOCKS, env.statistics());
+        LockScanner.scan(env.snapshot(), from, end, this::isOthers, BATCH_LOCKS, env.statistics());
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       for (KeyLock lock : locks) {

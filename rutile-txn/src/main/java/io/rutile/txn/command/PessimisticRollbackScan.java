@@ -38,7 +38,7 @@ public final class PessimisticRollbackScan extends Command<PessimisticRollbackRe
   public WriteResult<PessimisticRollbackResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getStartVersion());
     List<KeyLock> found =
-        LockScanner.all(
+        LockScanner.scan(
             env.snapshot(), fromKey, Bytes.EMPTY, this::matches, BATCH_LOCKS, env.statistics());
     WriteResult.Builder<PessimisticRollbackResponse> result = WriteResult.builder();
     if (!found.isEmpty()) {

@@ -66,7 +66,7 @@ public final class ResolveLockScan extends Command<ResolveLockResponse> {
       }
     });
     List<KeyLock> locks =
-        LockScanner.stored(
+        LockScanner.scan(
             env.snapshot(), fromKey, Bytes.EMPTY, this::isKnown, BATCH_LOCKS, env.statistics());
     ResolveLockResponse done = ResolveLockResponse.getDefaultInstance();
     if (locks.isEmpty()) {

@@ -85,7 +85,7 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
     int limit = request.getLimit() == 0 ? Integer.MAX_VALUE : request.getLimit() & ~(1 << 31);
     ScanLockResponse.Builder response = ScanLockResponse.newBuilder();
     List<KeyLock> found =
-        LockScanner.all(env.snapshot(), start, end, this::hasOld, limit, env.statistics());
+        LockScanner.scan(env.snapshot(), start, end, this::hasOld, limit, env.statistics());
     int left = limit;
     for (KeyLock keyLock : found) {
       if (left == 0) {

@@ -20,9 +20,8 @@ import org.jspecify.annotations.Nullable;
  * became of a transaction on it. One cursor over the write family serves all questions, and asking
  * for an older record of a key goes on from where the last question about it ended.
  *
- * <p>Locks that a region's leader holds in memory only are found first. The look at a key's lock
- * also refuses a key outside the region, so it comes before questions about its records. Owned by
- * one thread; closed before its snapshot.
+ * <p>The look at a key's lock also refuses a key outside the region, so it comes before questions
+ * about its records. Owned by one thread; closed before its snapshot.
  */
 public final class MvccReader implements AutoCloseable {
   private final RegionSnapshot snapshot;
@@ -41,14 +40,8 @@ public final class MvccReader implements AutoCloseable {
     this.versions = new Versions(snapshot, statistics);
   }
 
-  /** The lock on a key, from memory or the lock family, or null. */
+  /** The lock on a key, or null. */
   public @Nullable LockRecord loadLock(byte[] encodedKey) {
-    if (snapshot.txnState() instanceof PessimisticLockTable table) {
-      LockRecord inMemory = table.lock(encodedKey);
-      if (inMemory != null) {
-        return inMemory;
-      }
-    }
     byte[] record = snapshot.get(Cf.LOCK, encodedKey);
     statistics.lock().get++;
     return record == null ? null : LockCodec.decode(record);

@@ -5,7 +5,6 @@ import io.rutile.engine.api.ForwardingReader;
 import io.rutile.region.Buckets;
 import io.rutile.region.HotRow;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.region.RegionTxnState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,11 +57,6 @@ abstract class ForwardingSnapshot extends ForwardingReader implements RegionSnap
   @Override
   public boolean maxTsSynced() {
     return snapshot.maxTsSynced();
-  }
-
-  @Override
-  public RegionTxnState txnState() {
-    return snapshot.txnState();
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.HotRow;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.region.RegionTxnState;
 import org.jspecify.annotations.Nullable;
 
 /** A region's view of an engine snapshot: keys without the data prefix, cut to the region. */
@@ -33,11 +32,6 @@ record EngineRegionSnapshot(
   @Override
   public void keep(Cf cf, byte[] encodedKey, HotRow row) {
     keeper.keep(cf, encodedKey, row);
-  }
-
-  @Override
-  public RegionTxnState txnState() {
-    return RegionTxnState.NONE;
   }
 
   @Override
