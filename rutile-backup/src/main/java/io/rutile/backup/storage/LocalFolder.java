@@ -5,9 +5,11 @@ import io.rutile.base.file.Directories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -16,10 +18,14 @@ import java.nio.file.Path;
 import java.nio.file.ReadOnlyFileSystemException;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A folder that every store sees at the same place. It has to be there: a store that lacks it must
@@ -28,30 +34,55 @@ import java.util.stream.Stream;
  */
 public final class LocalFolder implements ObjectStorage {
   private static final int MARK_BYTES = 8;
+  private static final Pattern DRAFT = Pattern.compile("\\.tmp[0-9a-f]{16}$");
 
   private final Path root;
 
   LocalFolder(Path root) {
     this.root = root.toAbsolutePath().normalize();
-    if (!Files.isDirectory(this.root)) {
-      throw StorageException.notFound(
-          this.root + " is no folder here", new NoSuchFileException(this.root.toString()));
+    requireRoot();
+  }
+
+  /** An unmounted or moved root must not look like an empty storage, nor be created again. */
+  private void requireRoot() {
+    if (!Files.isDirectory(root)) {
+      throw noDirectory(root);
     }
   }
 
-  /** Makes the folder, in another one that has to be there. */
+  private static StorageException noDirectory(Path path) {
+    return StorageException.notFound(
+        "directory " + path + " does not exist", new NoSuchFileException(path.toString()));
+  }
+
+  /** Creates the directory, whose parent must exist. */
   static void create(Path folder) {
     Path root = folder.toAbsolutePath().normalize();
-    if (Files.isDirectory(root)) {
-      return;
-    }
     try {
-      Files.createDirectory(root);
+      createDirectory(root);
     } catch (NoSuchFileException e) {
-      throw StorageException.notFound(root.getParent() + " is no folder here", e);
+      throw noDirectory(parent(root));
     } catch (IOException e) {
       throw translated(root.toString(), e);
     }
+  }
+
+  private static void createDirectory(Path directory) throws IOException {
+    if (Files.isDirectory(directory)) {
+      return;
+    }
+    try {
+      Files.createDirectory(directory);
+    } catch (FileAlreadyExistsException e) {
+      if (!Files.isDirectory(directory)) { // otherwise another writer was faster
+        throw new FileSystemException(directory.toString(), null, "Not a directory");
+      }
+    }
+    Directories.sync(parent(directory));
+  }
+
+  private static Path parent(Path path) {
+    return Objects.requireNonNull(path.getParent());
   }
 
   /** A path below a folder. */
@@ -75,6 +106,7 @@ public final class LocalFolder implements ObjectStorage {
   }
 
   private <T> T with(String name, Work<T> work) {
+    requireRoot();
     try {
       return work.run(inside(root, name));
     } catch (IOException | UncheckedIOException | ReadOnlyFileSystemException e) {
@@ -86,11 +118,12 @@ public final class LocalFolder implements ObjectStorage {
     Throwable cause =
         e instanceof UncheckedIOException wrapped ? Objects.requireNonNull(wrapped.getCause()) : e;
     return switch (cause) {
-      case NoSuchFileException _ -> StorageException.notFound(name + " is not there", cause);
-      case AccessDeniedException _ -> StorageException.denied(name, cause);
-      case ReadOnlyFileSystemException _ -> StorageException.denied(name, cause);
+      case NoSuchFileException _ -> StorageException.notFound(name + " does not exist", cause);
+      case AccessDeniedException _ -> StorageException.denied(name + ": permission denied", cause);
+      case ReadOnlyFileSystemException _ ->
+          StorageException.denied(name + ": read-only file system", cause);
       case FileSystemException f when "Read-only file system".equals(f.getReason()) ->
-          StorageException.denied(name, cause);
+          StorageException.denied(name + ": read-only file system", cause);
       default -> StorageException.failed(name + ": " + cause.getMessage(), cause);
     };
   }
@@ -129,8 +162,15 @@ public final class LocalFolder implements ObjectStorage {
         });
   }
 
-  private static Path draft(Path object) throws IOException {
-    Files.createDirectories(object.getParent());
+  private void createBelowRoot(Path directory) throws IOException {
+    if (directory.getNameCount() > root.getNameCount() && !Files.isDirectory(directory)) {
+      createBelowRoot(parent(directory));
+      createDirectory(directory);
+    }
+  }
+
+  private Path draft(Path object) throws IOException {
+    createBelowRoot(parent(object));
     byte[] mark = new byte[MARK_BYTES];
     Randoms.secure().nextBytes(mark);
     return object.resolveSibling(object.getFileName() + ".tmp" + HexFormat.of().formatHex(mark));
@@ -141,19 +181,14 @@ public final class LocalFolder implements ObjectStorage {
       channel.force(true);
     }
     Files.move(draft, object, StandardCopyOption.ATOMIC_MOVE);
-    Directories.sync(Objects.requireNonNull(object.getParent()));
+    Directories.sync(parent(object));
     return object;
   }
 
   @Override
   public InputStream read(String name, long offset) {
     return with(
-        name,
-        object -> {
-          InputStream in = Files.newInputStream(object);
-          in.skipNBytes(offset);
-          return in;
-        });
+        name, object -> Channels.newInputStream(Files.newByteChannel(object).position(offset)));
   }
 
   @Override
@@ -168,28 +203,49 @@ public final class LocalFolder implements ObjectStorage {
 
   @Override
   public boolean exists(String name) {
-    return Files.exists(inside(root, name));
+    return with(name, object -> attributes(object) != null);
+  }
+
+  /** Null if there is no such file. Unlike {@link Files#exists}, this does not hide I/O errors. */
+  private static @Nullable BasicFileAttributes attributes(Path file) throws IOException {
+    try {
+      return Files.readAttributes(file, BasicFileAttributes.class);
+    } catch (NoSuchFileException e) {
+      return null;
+    }
   }
 
   @Override
   public List<String> list(String prefix) {
     int slash = prefix.lastIndexOf('/');
-    Path folder = slash < 0 ? root : inside(root, prefix.substring(0, slash));
-    if (!Files.isDirectory(folder)) {
+    List<String> names = with(slash < 0 ? "." : prefix.substring(0, slash), this::namesBelow);
+    return names.stream()
+        .filter(name -> name.startsWith(prefix) && !DRAFT.matcher(name).find())
+        .sorted()
+        .toList();
+  }
+
+  /** Follows symbolic links, and skips files that vanish during the walk, as drafts do. */
+  private List<String> namesBelow(Path path) throws IOException {
+    BasicFileAttributes attributes = attributes(path);
+    if (attributes == null) {
       return List.of();
     }
-    return with(
-        ".",
-        ignored -> {
-          try (Stream<Path> files = Files.walk(folder)) {
-            return files
-                .filter(Files::isRegularFile)
-                .map(file -> root.relativize(file).toString())
-                .filter(name -> name.startsWith(prefix) && !name.contains(".tmp"))
-                .sorted()
-                .toList();
-          }
-        });
+    if (!attributes.isDirectory()) {
+      return List.of(root.relativize(path).toString());
+    }
+    List<String> names = new ArrayList<>();
+    try (Stream<Path> children = Files.list(path)) {
+      for (Path child : children.toList()) {
+        names.addAll(namesBelow(child));
+      }
+    }
+    return names;
+  }
+
+  @Override
+  public void delete(String name) {
+    boolean unused = with(name, Files::deleteIfExists);
   }
 
   @Override

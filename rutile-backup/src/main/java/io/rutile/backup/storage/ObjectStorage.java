@@ -17,6 +17,11 @@ public interface ObjectStorage extends AutoCloseable {
   /** The object from {@code offset} on. The caller closes the stream. */
   InputStream read(String name, long offset);
 
+  /** At most {@code length} bytes from {@code offset} on. The caller closes the stream. */
+  default InputStream read(String name, long offset, long length) {
+    return new LimitedInputStream(read(name, offset), length);
+  }
+
   /** A whole object, for small ones. */
   byte[] read(String name);
 
@@ -27,6 +32,9 @@ public interface ObjectStorage extends AutoCloseable {
 
   /** The names of all objects that begin so, in order. */
   List<String> list(String prefix);
+
+  /** Removes an object, if it exists. */
+  void delete(String name);
 
   @Override
   void close();

@@ -23,14 +23,17 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
 final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private static final String SESSION = "rutile";
 
+  private final S3 place;
   private final AwsCredentialsProvider own;
   private final AwsCredentialsProvider acting;
   private final @Nullable StsClient tokens;
+  private volatile @Nullable AwsCredentials lastResolved;
 
   /**
    * @param tokenService asked only for a role
    */
   S3Credentials(S3 place, Supplier<StsClientBuilder> tokenService) {
+    this.place = place;
     own = own(place);
     if (place.getRoleArn().isEmpty()) {
       tokens = null;
@@ -50,7 +53,7 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   }
 
   private static AwsCredentialsProvider own(S3 place) {
-    if (!place.getAccessKey().isEmpty()) {
+    if (!place.getAccessKey().isEmpty() && !place.getSecretAccessKey().isEmpty()) {
       return StaticCredentialsProvider.create(
           place.getSessionToken().isEmpty()
               ? AwsBasicCredentials.create(place.getAccessKey(), place.getSecretAccessKey())
@@ -64,7 +67,41 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
 
   @Override
   public AwsCredentials resolveCredentials() {
-    return acting.resolveCredentials();
+    AwsCredentials resolved = acting.resolveCredentials();
+    lastResolved = resolved;
+    return resolved;
+  }
+
+  /** Masks the configured credentials, and those that requests were last signed with. */
+  String redact(String message) {
+    String redacted = redact(message, place);
+    AwsCredentials used = lastResolved;
+    if (used == null) {
+      return redacted;
+    }
+    String token = used instanceof AwsSessionCredentials session ? session.sessionToken() : "";
+    return mask(redacted, token, used.secretAccessKey(), used.accessKeyId());
+  }
+
+  /** Masks the configured credentials. */
+  static String redact(String message, S3 place) {
+    return mask(
+        message,
+        place.getSessionToken(),
+        place.getSecretAccessKey(),
+        place.getAccessKey(),
+        place.getExternalId(),
+        place.getSseKmsKeyId());
+  }
+
+  private static String mask(String message, String... secrets) {
+    String masked = message;
+    for (String secret : secrets) {
+      if (!secret.isBlank()) {
+        masked = masked.replace(secret.strip(), "xxxxxx");
+      }
+    }
+    return masked;
   }
 
   @Override

@@ -11,7 +11,10 @@ import java.util.Locale;
 public final class StorageException extends RutileException {
   private static final long serialVersionUID = 1;
 
+  private static final String NOT_FOUND = "Io(Custom { kind: NotFound, error: \"%s\" })";
+
   private final String what;
+  private final boolean notFound;
 
   /**
    * @param form how BR expects it to be said
@@ -19,11 +22,13 @@ public final class StorageException extends RutileException {
   private StorageException(ErrorCategory category, String form, String what, Throwable cause) {
     super("KV:Io:Io", category, String.format(Locale.ROOT, form, what), cause);
     this.what = what;
+    this.notFound = form.equals(NOT_FOUND);
   }
 
   private StorageException(String message) {
     super("KV:Io:Io", ErrorCategory.CALLER, message);
     this.what = message;
+    this.notFound = false;
   }
 
   /** What went wrong, in words for people. */
@@ -31,9 +36,13 @@ public final class StorageException extends RutileException {
     return what;
   }
 
-  static StorageException notFound(String what, Throwable cause) {
-    return new StorageException(
-        ErrorCategory.CALLER, "Io(Custom { kind: NotFound, error: \"%s\" })", what, cause);
+  /** Whether the object, or the whole storage, does not exist. */
+  public boolean isNotFound() {
+    return notFound;
+  }
+
+  public static StorageException notFound(String what, Throwable cause) {
+    return new StorageException(ErrorCategory.CALLER, NOT_FOUND, what, cause);
   }
 
   static StorageException denied(String what, Throwable cause) {
@@ -47,7 +56,7 @@ public final class StorageException extends RutileException {
   }
 
   /** Another try may succeed. */
-  static StorageException disturbed(String what, Throwable cause) {
+  public static StorageException disturbed(String what, Throwable cause) {
     return new StorageException(
         ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", what, cause);
   }

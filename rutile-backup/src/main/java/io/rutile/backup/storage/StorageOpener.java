@@ -6,7 +6,23 @@ import io.rutile.proto.backup.StorageBackend;
 @FunctionalInterface
 public interface StorageOpener {
   /** Local folders and S3 buckets. */
-  StorageOpener REAL = Storages::open;
+  StorageOpener REAL =
+      new StorageOpener() {
+        @Override
+        public ObjectStorage open(StorageBackend backend) {
+          return Storages.open(backend);
+        }
+
+        @Override
+        public ObjectStorage create(StorageBackend backend) {
+          return Storages.create(backend);
+        }
+      };
 
   ObjectStorage open(StorageBackend backend);
+
+  /** Opens the destination of a new backup, creating its directory if necessary. */
+  default ObjectStorage create(StorageBackend backend) {
+    return open(backend);
+  }
 }

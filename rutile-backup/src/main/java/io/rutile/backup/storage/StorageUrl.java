@@ -2,128 +2,132 @@ package io.rutile.backup.storage;
 
 import io.rutile.proto.backup.Local;
 import io.rutile.proto.backup.Noop;
-import io.rutile.proto.backup.S3;
 import io.rutile.proto.backup.StorageBackend;
-import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * Names of storages as users write them, in BR's form: a path, {@code s3://bucket/prefix?...} or
- * {@code noop://}. Keys that are not in the address are taken from the environment. Stateless.
+ * Storage URLs in BR's syntax: a path, {@code local:///path}, {@code s3://bucket/prefix?options}
+ * (also {@code ks3} and {@code oss}) or {@code noop://}. Stateless.
+ *
+ * <p>BR parses them with Go's {@code url.Parse}, which accepts much that {@link java.net.URI}
+ * rejects, such as spaces in the path and underscores in the host. A URL may hold credentials
+ * anywhere, so no error repeats it: use {@link #describe} to name a storage in a message.
  */
 public final class StorageUrl {
-  private static final Set<String> S3_KEYS =
-      Set.of(
-          "access-key",
-          "acl",
-          "endpoint",
-          "external-id",
-          "force-path-style",
-          "object-lock-enabled",
-          "profile",
-          "provider",
-          "region",
-          "role-arn",
-          "secret-access-key",
-          "session-token",
-          "sse",
-          "sse-kms-key-id",
-          "storage-class");
+  /** The generic syntax of RFC 3986, appendix B, with a mandatory scheme. */
+  private static final Pattern URL =
+      Pattern.compile(
+          "(?<scheme>[a-zA-Z][a-zA-Z0-9.+-]*):(?://(?<authority>[^/?#]*))?(?<path>[^?#]*)"
+              + "(?:\\?(?<query>[^#]*))?(?:#.*)?",
+          Pattern.DOTALL);
+
+  private static final Pattern CREDENTIALS =
+      Pattern.compile("(?i)(access.key|session.token)=|//[^/]*:[^/]*@");
+  private static final Pattern BUCKET = Pattern.compile("[^\\s%:\\\\^`{|}]+(:\\d*)?");
+  private static final Set<String> SCHEMES = Set.of("local", "file", "noop", "s3", "ks3", "oss");
 
   private StorageUrl() {}
 
   /**
-   * @param environment the process's variables
-   * @throws StorageException when it names no storage that is supported
+   * @param environment supplies the region and credentials that the URL leaves out
+   * @throws StorageException when the URL is malformed or names an unsupported storage
    */
   public static StorageBackend parse(String text, Map<String, String> environment) {
-    if (!text.contains("://")) {
-      return local(text);
+    if (text.chars().anyMatch(Character::isISOControl)) {
+      throw invalid("it contains a control character");
     }
-    URI url;
-    try {
-      url = URI.create(text);
-    } catch (IllegalArgumentException e) {
-      throw StorageException.refused("not the address of a storage: " + e.getMessage());
+    Matcher url = URL.matcher(text);
+    String scheme = url.matches() ? url.group("scheme").toLowerCase(Locale.ROOT) : "";
+    // A relative path may contain a colon, as in "daily-12:00".
+    if (scheme.isEmpty() || (url.group("authority") == null && !SCHEMES.contains(scheme))) {
+      return plainPath(text);
     }
-    return switch (url.getScheme()) {
-      case "local", "file" -> local(url.getPath());
+    String path = unescape(url.group("path"), "the path");
+    return switch (scheme) {
+      case "local", "file" -> local(path);
       case "noop" -> StorageBackend.newBuilder().setNoop(Noop.getDefaultInstance()).build();
-      case "s3", "ks3" -> StorageBackend.newBuilder().setS3(s3(url, environment)).build();
-      case String other ->
+      case "s3", "ks3", "oss" -> {
+        String bucket = bucket(Objects.requireNonNullElse(url.group("authority"), ""));
+        S3Options options = new S3Options(Objects.requireNonNullElse(url.group("query"), ""));
+        yield StorageBackend.newBuilder()
+            .setS3(options.toS3(scheme, environment).setBucket(bucket).setPrefix(trimSlashes(path)))
+            .build();
+      }
+      default ->
           throw StorageException.refused(
-              other + "://: backups go to folders and to S3 and what speaks its protocol");
+              "storage "
+                  + scheme
+                  + ":// is not supported; use a directory or S3-compatible storage");
     };
   }
 
+  /** Names a storage for messages and logs, without options or credentials. */
+  public static String describe(StorageBackend backend) {
+    return switch (backend.getBackendCase()) {
+      case LOCAL -> backend.getLocal().getPath();
+      case S3 -> "s3://" + backend.getS3().getBucket() + "/" + backend.getS3().getPrefix();
+      case NOOP, GCS, AZURE_BLOB_STORAGE, HDFS, CLOUD_DYNAMIC, BACKEND_NOT_SET ->
+          backend.getBackendCase().name().toLowerCase(Locale.ROOT) + "://";
+    };
+  }
+
+  /** A mistyped URL must not become a directory that has the credentials in its name. */
+  private static StorageBackend plainPath(String text) {
+    if (CREDENTIALS.matcher(text).find()) {
+      throw invalid("it has credentials but no scheme; expected s3://BUCKET/PREFIX?OPTIONS");
+    }
+    return local(text);
+  }
+
   private static StorageBackend local(String path) {
-    return StorageBackend.newBuilder()
-        .setLocal(Local.newBuilder().setPath(Path.of(path).toAbsolutePath().toString()))
-        .build();
+    if (path.isEmpty()) {
+      throw invalid("the path is empty; expected /PATH or local:///PATH");
+    }
+    try {
+      return StorageBackend.newBuilder()
+          .setLocal(Local.newBuilder().setPath(Path.of(path).toAbsolutePath().toString()))
+          .build();
+    } catch (InvalidPathException e) {
+      throw invalid(e.getReason());
+    }
   }
 
-  private static S3 s3(URI url, Map<String, String> environment) {
-    if (url.getHost() == null) {
-      throw StorageException.refused("the address names no bucket");
+  /** User info is dropped, as BR drops it. */
+  private static String bucket(String authority) {
+    String host = authority.substring(authority.lastIndexOf('@') + 1);
+    if (host.isEmpty()) {
+      throw invalid("please specify the bucket, as in s3://BUCKET/PREFIX");
     }
-    Map<String, String> given = query(url);
-    String access = given.getOrDefault("access-key", "");
-    boolean named = !access.isEmpty() || given.containsKey("profile");
-    return S3.newBuilder()
-        .setBucket(url.getHost())
-        .setPrefix(url.getPath().replaceAll("^/+|/+$", ""))
-        .setEndpoint(given.getOrDefault("endpoint", ""))
-        .setRegion(given.getOrDefault("region", environment.getOrDefault("AWS_REGION", "")))
-        .setStorageClass(given.getOrDefault("storage-class", ""))
-        .setSse(given.getOrDefault("sse", ""))
-        .setSseKmsKeyId(given.getOrDefault("sse-kms-key-id", ""))
-        .setAcl(given.getOrDefault("acl", ""))
-        .setProfile(given.getOrDefault("profile", ""))
-        .setRoleArn(given.getOrDefault("role-arn", ""))
-        .setExternalId(given.getOrDefault("external-id", ""))
-        .setAccessKey(named ? access : environment.getOrDefault("AWS_ACCESS_KEY_ID", ""))
-        .setSecretAccessKey(
-            named
-                ? given.getOrDefault("secret-access-key", "")
-                : environment.getOrDefault("AWS_SECRET_ACCESS_KEY", ""))
-        .setSessionToken(
-            named
-                ? given.getOrDefault("session-token", "")
-                : environment.getOrDefault("AWS_SESSION_TOKEN", ""))
-        .setForcePathStyle(
-            Boolean.parseBoolean(
-                given.getOrDefault("force-path-style", String.valueOf(isElsewhere(given)))))
-        .setObjectLockEnabled(
-            Boolean.parseBoolean(given.getOrDefault("object-lock-enabled", "false")))
-        .build();
+    if (!BUCKET.matcher(host).matches()) {
+      throw invalid("the bucket name contains an invalid character");
+    }
+    return host;
   }
 
-  /** A server that is not Amazon's, nor of a cloud that has buckets in host names as it does. */
-  private static boolean isElsewhere(Map<String, String> given) {
-    return given.containsKey("endpoint") && !given.containsKey("provider");
+  static String trimSlashes(String path) {
+    return path.replaceAll("^/+|/+$", "");
   }
 
-  private static Map<String, String> query(URI url) {
-    Map<String, String> given = new HashMap<>();
-    if (url.getRawQuery() == null) {
-      return given;
+  /** Decodes percent escapes. A plus stays a plus: many secret keys contain one. */
+  static String unescape(String text, String where) {
+    try {
+      return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      // Not chained: its message quotes the text.
+      throw invalid(where + " has a malformed escape; write % as %25");
     }
-    for (String pair : url.getRawQuery().split("&")) {
-      String[] parts = pair.split("=", 2);
-      String key = parts[0].toLowerCase(Locale.ROOT).replace('_', '-');
-      if (!S3_KEYS.contains(key)) {
-        throw StorageException.refused("unknown parameter " + key + " of an S3 address");
-      }
-      // A plus is part of many keys, not a space.
-      String value = parts.length < 2 ? "" : parts[1].replace("+", "%2B");
-      given.put(key, URLDecoder.decode(value, StandardCharsets.UTF_8));
-    }
-    return given;
+  }
+
+  static StorageException invalid(String reason) {
+    return StorageException.refused("invalid storage URL: " + reason);
   }
 }

@@ -32,12 +32,15 @@ public final class Storages {
     return switch (backend.getBackendCase()) {
       case LOCAL -> new LocalFolder(Path.of(backend.getLocal().getPath()));
       case S3 -> new S3Bucket(backend.getS3(), partBytes);
-      case NOOP -> new Nowhere();
-      case GCS -> throw StorageException.unsupported("GCS; its S3-compatible interface works");
-      case AZURE_BLOB_STORAGE -> throw StorageException.unsupported("Azure");
-      case HDFS -> throw StorageException.unsupported("HDFS; a mounted folder works");
-      case CLOUD_DYNAMIC -> throw StorageException.unsupported("cloud_dynamic");
-      case BACKEND_NOT_SET -> throw StorageException.unsupported("none is named");
+      case NOOP -> new NoopStorage();
+      case GCS ->
+          throw StorageException.unsupported("GCS is not supported; use its S3-compatible API");
+      case AZURE_BLOB_STORAGE ->
+          throw StorageException.unsupported("Azure Blob Storage is not supported");
+      case HDFS ->
+          throw StorageException.unsupported("HDFS is not supported; use a mounted directory");
+      case CLOUD_DYNAMIC -> throw StorageException.unsupported("cloud_dynamic is not supported");
+      case BACKEND_NOT_SET -> throw StorageException.unsupported("the request names no storage");
     };
   }
 }

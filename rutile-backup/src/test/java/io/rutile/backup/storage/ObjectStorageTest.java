@@ -2,10 +2,12 @@ package io.rutile.backup.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.robothy.s3.rest.LocalS3;
 import com.robothy.s3.rest.bootstrap.LocalS3Mode;
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.rutile.proto.backup.HDFS;
 import io.rutile.proto.backup.Local;
@@ -13,6 +15,8 @@ import io.rutile.proto.backup.S3;
 import io.rutile.proto.backup.StorageBackend;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -22,6 +26,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -83,6 +88,12 @@ class ObjectStorageTest {
     try (InputStream in = storage.read("1/large.sst", large.length - 5)) {
       assertThat(in.readNBytes(5)).endsWith(large[large.length - 1]);
     }
+    try (InputStream in = storage.read("1/large.sst", 3, 4)) {
+      assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(large, 3, 7));
+    }
+    storage.write("gone", new byte[0]);
+    storage.delete("gone");
+    storage.delete("gone");
     assertThat(storage.list("")).containsExactly("1/large.sst", "meta");
     assertThat(storage.list("1/l")).isEqualTo(List.of("1/large.sst"));
     assertThat(storage.exists("meta")).isTrue();
@@ -100,6 +111,27 @@ class ObjectStorageTest {
       try (Stream<Path> files = Files.walk(directory.resolve("folder"))) {
         assertThat(files.filter(Files::isRegularFile)).hasSize(2);
       }
+    }
+  }
+
+  @Test
+  void listingFollowsSymbolicLinks() throws Exception {
+    try (ObjectStorage storage = Storages.open(folder())) {
+      Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
+      Files.createSymbolicLink(directory.resolve("folder/meta"), elsewhere);
+      storage.write("meta/one", new byte[1]);
+      assertThat(storage.list("meta/")).containsExactly("meta/one");
+    }
+  }
+
+  @Test
+  void aVanishedRootIsNeitherEmptyNorCreatedAgain() throws Exception {
+    try (ObjectStorage storage = Storages.open(folder())) {
+      Files.delete(directory.resolve("folder"));
+      assertThatThrownBy(() -> storage.write("a/b", new byte[1])).hasMessageContaining("NotFound");
+      assertThatThrownBy(() -> storage.exists("a")).hasMessageContaining("NotFound");
+      assertThatThrownBy(() -> storage.list("a/")).hasMessageContaining("NotFound");
+      assertThat(directory.resolve("folder")).doesNotExist();
     }
   }
 
@@ -127,18 +159,12 @@ class ObjectStorageTest {
 
   /** Answers with the given status for so many times, then well. */
   private static HttpServer troubled(int status, int times, AtomicInteger calls) throws Exception {
-    HttpServer server =
-        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext(
-        "/",
-        exchange -> {
-          exchange.getRequestBody().readAllBytes();
-          int answer = calls.getAndIncrement() < times ? status : 200;
-          exchange.sendResponseHeaders(answer, -1);
-          exchange.close();
-        });
-    server.start();
-    return server;
+    return serve(exchange -> {
+      exchange.getRequestBody().readAllBytes();
+      int answer = calls.getAndIncrement() < times ? status : 200;
+      exchange.sendResponseHeaders(answer, -1);
+      exchange.close();
+    });
   }
 
   @Test
@@ -168,13 +194,68 @@ class ObjectStorageTest {
     }
   }
 
+  private static HttpServer serve(HttpHandler handler) throws IOException {
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext("/", handler);
+    server.start();
+    return server;
+  }
+
+  @Test
+  void theRegionOfABucketIsLookedUpOnce() throws Exception {
+    AtomicInteger redirects = new AtomicInteger();
+    HttpServer server =
+        serve(exchange -> {
+          exchange.getRequestBody().readAllBytes();
+          String signature = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
+          boolean right = signature.contains("/eu-west-3/s3/");
+          if (!right && exchange.getRequestMethod().equals("HEAD")) {
+            redirects.incrementAndGet();
+            exchange.getResponseHeaders().add("x-amz-bucket-region", "eu-west-3");
+          }
+          exchange.sendResponseHeaders(right ? 200 : 301, -1);
+          exchange.close();
+        });
+    try (ObjectStorage storage = Storages.open(bucket(server.getAddress().getPort()))) {
+      storage.write("one", new byte[1]);
+      assertThat(storage.exists("one")).isTrue();
+      assertThat(redirects).hasValue(1);
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  @Test
+  void errorsNeverQuoteCredentials() throws Exception {
+    HttpServer server =
+        serve(exchange -> {
+          String token = exchange.getRequestHeaders().getFirst("X-Amz-Security-Token");
+          String error = "<Error><Code>Denied</Code><Message>bad " + token + "</Message></Error>";
+          exchange.sendResponseHeaders(403, 0);
+          exchange.getResponseBody().write(error.getBytes(StandardCharsets.UTF_8));
+          exchange.close();
+        });
+    try {
+      for (String token : List.of("TOPSECRET", "TOPSECRET\nmore")) {
+        StorageBackend.Builder backend = bucket(server.getAddress().getPort()).toBuilder();
+        backend.getS3Builder().setSessionToken(token);
+        try (ObjectStorage storage = Storages.open(backend.build())) {
+          StringWriter trace = new StringWriter();
+          catchThrowableOfType(StorageException.class, () -> storage.read("meta"))
+              .printStackTrace(new PrintWriter(trace));
+          assertThat(trace.toString()).contains("xxxxxx").doesNotContain("TOPSECRET");
+        }
+      }
+    } finally {
+      server.stop(0);
+    }
+  }
+
   @Test
   void aRoleIsAssumedOnceAndTheBucketIsAskedWithItsKeys() throws Exception {
     List<String> asked = new CopyOnWriteArrayList<>();
-    HttpServer server =
-        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/", exchange -> answerAsTokenServiceAndBucket(exchange, asked));
-    server.start();
+    HttpServer server = serve(exchange -> answerAsTokenServiceAndBucket(exchange, asked));
     String here = "http://127.0.0.1:" + server.getAddress().getPort();
     String place =
         "s3://backups/daily?access-key=own&secret-access-key=secret&external-id=ticket"

@@ -143,7 +143,7 @@ class BackupCommandTest {
   @Test
   void aFolderWithoutAPlaceIsNamed() {
     CommandRun run = CommandRun.of("backup", folder("no/where"), "--pd", source.endpoint());
-    assertThat(run.err()).isEqualTo("rutile: " + folder("no") + " is no folder here\n");
+    assertThat(run.err()).isEqualTo("rutile: directory " + folder("no") + " does not exist\n");
   }
 
   private static long timestampOf(CommandRun backup) {

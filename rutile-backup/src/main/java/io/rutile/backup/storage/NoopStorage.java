@@ -5,8 +5,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Takes everything and has nothing: what users name to measure how fast a backup can be. */
-final class Nowhere implements ObjectStorage {
+/** {@code noop://}: discards what is written, to measure how fast a backup can be. */
+final class NoopStorage implements ObjectStorage {
   @Override
   public void write(String name, Path file) {}
 
@@ -41,6 +41,9 @@ final class Nowhere implements ObjectStorage {
   public List<String> list(String prefix) {
     return List.of();
   }
+
+  @Override
+  public void delete(String name) {}
 
   @Override
   public void close() {}

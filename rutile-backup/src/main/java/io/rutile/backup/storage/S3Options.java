@@ -1,0 +1,137 @@
+package io.rutile.backup.storage;
+
+import io.rutile.base.config.Nearest;
+import io.rutile.proto.backup.S3;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The query of an S3 URL, read by BR's rules: names ignore case and may use underscores, the first
+ * value of a name counts, and unknown names and unparsable booleans are ignored. The exception is a
+ * name that is a typo of a known one, which is rejected: ignoring {@code endpont} would send the
+ * backup to Amazon. Immutable.
+ */
+final class S3Options {
+  /** The providers that BR puts into requests for {@code oss://} and {@code ks3://}. */
+  static final String OSS_PROVIDER = "oss-sdk";
+
+  static final String KS3_PROVIDER = "ks3-sdk";
+
+  private static final List<String> NAMES =
+      List.of(
+          "access-key",
+          "acl",
+          "endpoint",
+          "external-id",
+          "force-path-style",
+          "object-lock-enabled",
+          "profile",
+          "provider",
+          "region",
+          "role-arn",
+          "secret-access-key",
+          "session-token",
+          "sse",
+          "sse-kms-key-id",
+          "storage-class",
+          "use-accelerate-endpoint");
+
+  /** Any shorter word is within two edits of {@code acl} or {@code sse}. */
+  private static final int TYPO_LENGTH_MIN = 5;
+
+  private static final Set<String> VIRTUAL_HOST_PROVIDERS = Set.of("alibaba", "netease", "tencent");
+
+  private final Map<String, String> given = new HashMap<>();
+
+  S3Options(String query) {
+    for (String pair : query.split("&", -1)) {
+      String[] parts = pair.split("=", 2);
+      String name =
+          StorageUrl.unescape(parts[0], "an option").toLowerCase(Locale.ROOT).replace('_', '-');
+      if (NAMES.contains(name)) {
+        given.putIfAbsent(name, parts.length < 2 ? "" : StorageUrl.unescape(parts[1], name));
+      } else if (name.length() >= TYPO_LENGTH_MIN
+          && Nearest.to(name, NAMES) instanceof String meant) {
+        throw StorageUrl.invalid("unknown option " + name + "; did you mean " + meant + "?");
+      }
+    }
+  }
+
+  /** Everything but bucket and prefix. */
+  S3.Builder toS3(String scheme, Map<String, String> environment) {
+    S3.Builder s3 =
+        S3.newBuilder()
+            .setEndpoint(text("endpoint").replaceFirst("/$", ""))
+            .setRegion(text("region"))
+            .setStorageClass(text("storage-class"))
+            .setSse(text("sse"))
+            .setSseKmsKeyId(text("sse-kms-key-id"))
+            .setAcl(text("acl"))
+            .setProfile(text("profile"))
+            .setRoleArn(text("role-arn"))
+            .setExternalId(text("external-id"))
+            .setProvider(
+                switch (scheme) {
+                  case "oss" -> OSS_PROVIDER;
+                  case "ks3" -> KS3_PROVIDER;
+                  default -> text("provider");
+                })
+            .setForcePathStyle(usesPathStyle())
+            .setObjectLockEnabled(flag("object-lock-enabled", false));
+    if (s3.getRegion().isEmpty()) {
+      s3.setRegion(environment.getOrDefault("AWS_REGION", ""));
+    }
+    setCredentials(s3, environment);
+    S3Endpoint.validate(s3);
+    return s3;
+  }
+
+  private void setCredentials(S3.Builder s3, Map<String, String> environment) {
+    String access = text("access-key");
+    String secret = text("secret-access-key");
+    boolean profile = !text("profile").isEmpty();
+    if (!profile && access.isEmpty() != secret.isEmpty()) {
+      throw StorageUrl.invalid(
+          (access.isEmpty() ? "access-key" : "secret-access-key") + " is missing");
+    }
+    if (profile || !access.isEmpty()) {
+      s3.setAccessKey(access).setSecretAccessKey(secret).setSessionToken(text("session-token"));
+    } else {
+      s3.setAccessKey(environment.getOrDefault("AWS_ACCESS_KEY_ID", ""))
+          .setSecretAccessKey(environment.getOrDefault("AWS_SECRET_ACCESS_KEY", ""))
+          .setSessionToken(environment.getOrDefault("AWS_SESSION_TOKEN", ""));
+    }
+  }
+
+  /** The bucket goes into the path, except on clouds that want it in the host name. */
+  private boolean usesPathStyle() {
+    if (VIRTUAL_HOST_PROVIDERS.contains(text("provider"))
+        || flag("use-accelerate-endpoint", false)) {
+      return false;
+    }
+    if (given.containsKey("force-path-style")) {
+      return flag("force-path-style", true);
+    }
+    boolean amazon =
+        text("provider").equals("aws")
+            || text("endpoint").contains("amazonaws.com")
+            || !text("role-arn").isEmpty();
+    return !amazon;
+  }
+
+  private String text(String name) {
+    return given.getOrDefault(name, "");
+  }
+
+  /** The spellings of Go's {@code strconv.ParseBool}. */
+  private boolean flag(String name, boolean byDefault) {
+    return switch (text(name).toLowerCase(Locale.ROOT)) {
+      case "1", "t", "true" -> true;
+      case "0", "f", "false" -> false;
+      default -> byDefault;
+    };
+  }
+}

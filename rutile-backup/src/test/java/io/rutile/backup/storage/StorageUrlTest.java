@@ -1,0 +1,134 @@
+package io.rutile.backup.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.proto.backup.S3;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Storage URLs mean what they mean to BR. Nothing here opens a storage. */
+class StorageUrlTest {
+  private static S3 s3(String url) {
+    return StorageUrl.parse(url, Map.of()).getS3();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3://my_bucket/p, my_bucket, p",
+    "S3://b//with space/é/, b, with space/é",
+    "s3://b/a+b%20c%2Fd#fragment, b, a+b c/d",
+    "s3://user:password@b, b, ''",
+    "s3://1.b-2?region=r, 1.b-2, ''",
+    "s3://b/{x}[y]|z, b, {x}[y]|z",
+  })
+  void splitsBucketAndPrefix(String url, String bucket, String prefix) {
+    assertThat(s3(url).getBucket()).isEqualTo(bucket);
+    assertThat(s3(url).getPrefix()).isEqualTo(prefix);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "local:///a b/c+d, /a b/c+d",
+    "file:/a%20b?ignored=1, /a b",
+    "/a b/100%#?, /a b/100%#?",
+    "/a/b://c, /a/b:/c",
+    "daily-12:00, daily-12:00",
+  })
+  void readsLocalPaths(String url, String path) {
+    assertThat(StorageUrl.parse(url, Map.of()).getLocal().getPath())
+        .isEqualTo(Path.of(path).toAbsolutePath().toString());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', true",
+    "endpoint=http://h:9000&provider=minio, true",
+    "endpoint=http://h:9000&provider=ceph, true",
+    "endpoint=http://h&provider=alibaba&force-path-style=true, false",
+    "provider=netease, false",
+    "provider=tencent, false",
+    "provider=aws, false",
+    "endpoint=https://s3.eu-west-1.amazonaws.com, false",
+    "role-arn=r, false",
+    "use-accelerate-endpoint=1, false",
+    "provider=aws&force-path-style=1, true",
+    "provider=aws&force_path_style=T, true",
+    "provider=aws&force-path-style=maybe, true",
+    "force-path-style=0, false",
+    "Force_Path_Style=f, false",
+    "force-path-style=False&force-path-style=true, false",
+  })
+  void choosesTheAddressingStyle(String query, boolean pathStyle) {
+    assertThat(s3("s3://b/p?" + query).getForcePathStyle()).isEqualTo(pathStyle);
+  }
+
+  @Test
+  void readsOptions() {
+    S3 s3 =
+        s3(
+            "s3://b?ACCESS_KEY=a&&secret-access-key=x+y/z=%26&foo=bar&endpoint=http://h/&provider=ceph");
+    assertThat(s3.getAccessKey()).isEqualTo("a");
+    assertThat(s3.getSecretAccessKey()).isEqualTo("x+y/z=&");
+    assertThat(s3.getEndpoint()).isEqualTo("http://h");
+    assertThat(s3.getProvider()).isEqualTo("ceph");
+  }
+
+  @Test
+  void takesWhatIsMissingFromTheEnvironment() {
+    Map<String, String> environment =
+        Map.of("AWS_ACCESS_KEY_ID", "a", "AWS_SECRET_ACCESS_KEY", "s", "AWS_REGION", "r");
+    S3 s3 = StorageUrl.parse("s3://b", environment).getS3();
+    assertThat(s3.getSecretAccessKey()).isEqualTo("s");
+    assertThat(s3.getRegion()).isEqualTo("r");
+    assertThat(StorageUrl.parse("s3://b?profile=p", environment).getS3().getAccessKey()).isEmpty();
+  }
+
+  @Test
+  void ossHasAnEndpointPerRegion() {
+    S3 oss = s3("oss://b/p?region=cn-beijing");
+    assertThat(oss.getProvider()).isEqualTo("oss-sdk");
+    assertThat(S3Endpoint.resolve(oss)).hasValue(URI.create("https://oss-cn-beijing.aliyuncs.com"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "local://",
+        "s3:///p?access-key=a&secret-access-key=TOPSECRET",
+        "s3:/b?access-key=a&secret-access-key=TOPSECRET",
+        "s3//b?access-key=a&secret-access-key=TOPSECRET",
+        " s3://b?access-key=a&secret-access-key=TOPSECRET",
+        "s3://b c/p?access-key=a&secret-access-key=TOPSECRET",
+        "s3://b/100%?access-key=a&secret-access-key=TOPSECRET",
+        "s3://b?access-key=a&secret-access-key=%TOPSECRET",
+        "s3://b?access-key=a&session-token=TOP\nSECRET",
+        "s3://b?secret-access-key=TOPSECRET",
+        "s3://b?access-key=TOPSECRET",
+        "s3://b?endpont=http://h&access-key=a&secret-access-key=TOPSECRET",
+        "s3://b?endpoint=a:TOPSECRET@h",
+        "s3://a:TOPSECRET/x@b/p",
+        "oss://b?access-key=a&secret-access-key=TOPSECRET",
+        "azure://b?account-key=TOPSECRET",
+      })
+  void rejectsWithoutQuotingSecrets(String url) {
+    assertThatThrownBy(() -> StorageUrl.parse(url, Map.of()))
+        .isInstanceOf(StorageException.class)
+        .hasNoCause()
+        .hasMessageNotContaining("TOP");
+  }
+
+  @Test
+  void describesWithoutOptions() {
+    assertThat(
+            StorageUrl.describe(
+                StorageUrl.parse("s3://u:p@b/x?access-key=a&secret-access-key=s", Map.of())))
+        .isEqualTo("s3://b/x");
+  }
+}
