@@ -85,6 +85,9 @@
     <uplot.version>1.6.30</uplot.version>
     <zstd.version>1.5.7-28</zstd.version>
 
+    <!-- Error Prone warnings that find real bugs; they fail the build, in tests too. -->
+    <errorprone.checks>-XepDisableAllWarnings -Xep:AssertionFailureIgnored:ERROR -Xep:ClassInitializationDeadlock:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:EqualsIncompatibleType:ERROR -Xep:FallThrough:ERROR -Xep:Finally:ERROR -Xep:IntLongMath:ERROR -Xep:MissingFail:ERROR -Xep:MissingOverride:ERROR -Xep:ModifiedButNotUsed:ERROR -Xep:NarrowCalculation:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:ObjectToString:ERROR -Xep:StreamResourceLeak:ERROR -Xep:StringCaseLocaleUsage:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:UnusedVariable:ERROR -Xep:WaitNotInLoop:ERROR</errorprone.checks>
+
     <!-- One test class can be named for a build of several modules. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
 
@@ -525,7 +528,7 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepDisableAllWarnings -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand -XepExcludedPaths:.*/target/.*</arg>
+            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode ${errorprone.checks} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand -XepExcludedPaths:.*/target/.*</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -544,12 +547,12 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <failOnWarning>false</failOnWarning>
+              <!-- As strict as main code, but without NullAway; tests open resources only to close them (-try). -->
               <compilerArgs combine.self="override">
                 <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-options,-path,-try</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings</arg>
+                <arg>-Xplugin:ErrorProne ${errorprone.checks} -XepExcludedPaths:.*/target/.*</arg>
               </compilerArgs>
             </configuration>
           </execution>

@@ -117,6 +117,7 @@ final class PdServerCommand implements Callable<Integer> {
       names = "--metrics-addr",
       paramLabel = "ADDRESS",
       description = "without effect, since metrics are pulled")
+  @SuppressWarnings("UnusedVariable")
   private @Nullable String metricsAddress;
 
   @Option(names = "-L", paramLabel = "LEVEL", description = "log.level")

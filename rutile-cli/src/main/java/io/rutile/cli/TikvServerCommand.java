@@ -78,6 +78,7 @@ final class TikvServerCommand implements Callable<Integer> {
 
   /** TiKV's scripts may give it; metrics are served here and not sent to a gateway. */
   @Option(names = "--metrics-addr", paramLabel = "ADDR", hidden = true)
+  @SuppressWarnings("UnusedVariable")
   private @Nullable String metricsAddr;
 
   @Option(

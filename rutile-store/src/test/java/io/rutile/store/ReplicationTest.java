@@ -413,10 +413,8 @@ class ReplicationTest {
         }
         for (int i = 0; i < 10; i++) {
           String key = "key-" + round + "-" + i;
-          List<CompletableFuture<?>> tries = new ArrayList<>();
           for (int attempt = 0; attempt < 5; attempt++) {
             CompletableFuture<?> done = client.tryPut(key, key);
-            tries.add(done);
             cluster.runUntil(done::isDone, 2 * SECOND);
             if (done.isDone() && !done.isCompletedExceptionally()) {
               acknowledged.put(key, key);

@@ -15,6 +15,7 @@ import jdk.jfr.Timespan;
  * {@code begin()}, the work, {@code commit()}. What several threads share is told at its end with
  * the time that it took. Kinds that come by the thousand are sampled.
  */
+@SuppressWarnings("UnusedVariable") // Flight Recorder reads the fields of events.
 public final class FlightEvents {
   private FlightEvents() {}
 

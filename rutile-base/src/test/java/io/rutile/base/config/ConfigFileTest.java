@@ -50,6 +50,6 @@ class ConfigFileTest {
     ConfigFile.set(file, Map.of("counter", "9"));
     assertThat(Files.readString(file)).isEqualTo("counter = 9\n");
     assertThat(dir).isDirectoryContaining(p -> p.endsWith("x.toml"));
-    assertThat(Files.list(dir)).hasSize(1);
+    assertThat(dir.toFile().list()).hasSize(1);
   }
 }

@@ -13,11 +13,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Records of regions in tikv-ctl's JSON; keys in upper-case hex. */
 final class RecordJson {
-  private static final JsonMapper JSON = JsonMapper.builder().build();
 
   private RecordJson() {}
 

@@ -59,7 +59,7 @@ final class BinaryCollation extends Collation {
 
   /** Eight bytes at a time. */
   private static int hashBytes(byte[] text, int from, int to) {
-    long hash = to - from;
+    long hash = (long) to - from;
     int at = from;
     for (; at <= to - Long.BYTES; at += Long.BYTES) {
       hash = mix(hash ^ (long) LONGS.get(text, at));

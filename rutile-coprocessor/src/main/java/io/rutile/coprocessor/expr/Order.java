@@ -22,15 +22,6 @@ public interface Order {
     return 0;
   }
 
-  OfLongs SIGNED = new OfLongs(0, 0);
-  OfLongs UNSIGNED = new OfLongs(Long.MIN_VALUE, 0);
-
-  /** Like {@link Times#compare}: the last four bits have no part in it. */
-  OfLongs TIME = new OfLongs(Long.MIN_VALUE, 4);
-
-  /** Like {@link Durations#compare}: the last three bits have no part in it. */
-  OfLongs DURATION = new OfLongs(0, 3);
-
   /** A signed integer on the left, an unsigned one on the right. */
   Order SIGNED_AND_UNSIGNED =
       (left, leftRow, right, rightRow) ->
@@ -87,11 +78,11 @@ public interface Order {
   /** The order of a type's values; {@code collate} counts for text only. */
   static Order of(EvalType type, int collate) {
     return switch (type) {
-      case INT, ENUM, SET -> SIGNED;
+      case INT, ENUM, SET -> OfLongs.SIGNED;
       case REAL -> REAL;
       case DECIMAL -> DECIMAL;
-      case DATETIME -> TIME;
-      case DURATION -> DURATION;
+      case DATETIME -> OfLongs.TIME;
+      case DURATION -> OfLongs.DURATION;
       case JSON -> JSON;
       case VECTOR -> VECTOR;
       case BYTES -> new OfText(Collation.of(collate));
@@ -101,9 +92,9 @@ public interface Order {
   /** The order of integers, each of which is signed or not. */
   static Order ofIntegers(FieldType left, FieldType right) {
     if (left.isUnsigned()) {
-      return right.isUnsigned() ? UNSIGNED : UNSIGNED_AND_SIGNED;
+      return right.isUnsigned() ? OfLongs.UNSIGNED : UNSIGNED_AND_SIGNED;
     }
-    return right.isUnsigned() ? SIGNED_AND_UNSIGNED : SIGNED;
+    return right.isUnsigned() ? SIGNED_AND_UNSIGNED : OfLongs.SIGNED;
   }
 
   private static Json json(Column column, int row) {
@@ -117,6 +108,15 @@ public interface Order {
    * @param shift how many of the last bits don't count
    */
   record OfLongs(long flip, int shift) implements Order {
+    public static final OfLongs SIGNED = new OfLongs(0, 0);
+    public static final OfLongs UNSIGNED = new OfLongs(Long.MIN_VALUE, 0);
+
+    /** Like {@link Times#compare}: the last four bits have no part in it. */
+    public static final OfLongs TIME = new OfLongs(Long.MIN_VALUE, 4);
+
+    /** Like {@link Durations#compare}: the last three bits have no part in it. */
+    public static final OfLongs DURATION = new OfLongs(0, 3);
+
     public long key(long value) {
       return (value ^ flip) >> shift;
     }

@@ -22,7 +22,7 @@ public final class ValueOrder {
     this.order =
         switch (type) {
           case INT -> Order.ofIntegers(field, field);
-          case ENUM, SET -> Order.UNSIGNED;
+          case ENUM, SET -> Order.OfLongs.UNSIGNED;
           default -> Order.of(type, field.collate());
         };
     this.collation = Collation.of(type == EvalType.BYTES ? field.collate() : 0);

@@ -168,7 +168,7 @@ final class TimeReader {
       String name = TimeFormat.MONTHS.get(i);
       int length = abbreviated ? TimeFormat.ABBREVIATION : name.length();
       if (text.regionMatches(true, at, name, 0, length)) {
-        parts[1] = i + 1;
+        parts[1] = i + 1L;
         at += length;
         return true;
       }

@@ -232,7 +232,7 @@ final class JsonParser {
     if (!isDigit(first)) {
       throw illegal("a digit is expected");
     }
-    long significand = first - '0';
+    long significand = (long) first - '0';
     at++;
     if (first == '0' && isDigit(peek())) {
       throw illegal("a number begins with a zero");

@@ -369,7 +369,7 @@ public final class Times {
 
   /** Less than a day's seconds later or earlier. */
   private static long plusSeconds(long parts, int seconds) {
-    long clock = secondOfDay(parts) + seconds;
+    long clock = (long) secondOfDay(parts) + seconds;
     return clock >= 0 && clock < DAY
         ? parts & ~CLOCK_BITS | clockBits(clock)
         : ofLocalSecond(localSecond(parts) + seconds, micro(parts));

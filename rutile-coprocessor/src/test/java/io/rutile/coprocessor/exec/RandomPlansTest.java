@@ -197,7 +197,7 @@ class RandomPlansTest {
       Collections.shuffle(columns, random);
       long count = limitOfRows();
       TopN.Builder top = TopN.newBuilder().setLimit(count);
-      Comparator<@Nullable Long[]> order = (a, b) -> 0;
+      Comparator<@Nullable Long[]> order = (_, _) -> 0;
       for (int column : columns) {
         boolean down = random.nextBoolean();
         top.addOrderBy(ByItem.newBuilder().setExpr(reference(column).expr()).setDesc(down));
@@ -366,7 +366,7 @@ class RandomPlansTest {
           new ArrayList<>(rows.stream().map(row -> Arrays.asList(row)).toList());
       List<List<@Nullable Long>> actual = run(store);
       if (!ordered) {
-        Comparator<List<@Nullable Long>> order = (a, b) -> 0;
+        Comparator<List<@Nullable Long>> order = (_, _) -> 0;
         for (int column = 0; column < width; column++) {
           int place = column;
           order = order.thenComparing(row -> row.get(place), BY_VALUE);

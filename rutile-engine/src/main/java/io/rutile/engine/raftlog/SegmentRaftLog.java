@@ -46,7 +46,6 @@ public final class SegmentRaftLog implements RaftLog {
   private static final int READ_STRIPES = 8;
 
   private final SegmentDirectory directory;
-  private final RaftLogConfig config;
   private final ConcurrentHashMap<Long, GroupIndex> groups = new ConcurrentHashMap<>();
   private final ConcurrentSkipListMap<Long, Segment> segments = new ConcurrentSkipListMap<>();
   private final UseGate gate;
@@ -66,7 +65,6 @@ public final class SegmentRaftLog implements RaftLog {
 
   private SegmentRaftLog(SegmentDirectory directory, RaftLogConfig config) throws IOException {
     this.directory = directory;
-    this.config = config;
     this.gate = new UseGate("the raft log in " + directory.path(), READ_STRIPES);
     this.purger = new LogPurger(this, config);
     List<Segment> opened = directory.openSegments();

@@ -231,7 +231,7 @@ public final class MemoryKvEngine implements KvEngine {
     end();
   }
 
-  private void publish(MemoryState next, boolean sync) {
+  private synchronized void publish(MemoryState next, boolean sync) {
     boolean changed = next != current;
     if (sync) {
       unsynced.clear();

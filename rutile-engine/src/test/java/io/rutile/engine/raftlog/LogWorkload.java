@@ -42,7 +42,7 @@ final class LogWorkload {
   }
 
   private void change(RaftLogBatch[] batches) {
-    long group = 1 + random.nextInt(GROUPS);
+    long group = 1L + random.nextInt(GROUPS);
     LogRange range = ranges.computeIfAbsent(group, id -> new LogRange());
     int dice = random.nextInt(100);
     if (dice < 60) {
@@ -61,7 +61,7 @@ final class LogWorkload {
       range.compact(group, kept);
       each(batches, batch -> batch.compact(group, kept));
     } else if (dice < 98) {
-      long first = 1 + random.nextInt(1000);
+      long first = 1L + random.nextInt(1000);
       range.reset(group, first);
       each(batches, batch -> batch.reset(group, first));
     } else {

@@ -24,12 +24,10 @@ import java.util.function.LongSupplier;
  */
 final class RecoveryPlans {
   private final RecoverySurvey survey;
-  private final AffectedRegions affected;
   private final Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
 
-  private RecoveryPlans(RecoverySurvey survey, AffectedRegions affected) {
+  private RecoveryPlans(RecoverySurvey survey) {
     this.survey = survey;
-    this.affected = affected;
   }
 
   private RecoveryPlan.Builder of(long storeId) {
@@ -45,7 +43,7 @@ final class RecoveryPlans {
   /** Learners on columnar stores that hold the best log of a lost region: they cannot lead it. */
   static Map<Long, RecoveryPlan> tombstoneLearners(
       RecoverySurvey survey, AffectedRegions affected) {
-    RecoveryPlans made = new RecoveryPlans(survey, affected);
+    RecoveryPlans made = new RecoveryPlans(survey);
     for (ReportedPeer peer : survey.newest()) {
       if (!survey.canElect(peer.region())) {
         ReportedPeer best = survey.bestPeer(peer.region());
@@ -68,7 +66,7 @@ final class RecoveryPlans {
    */
   static Map<Long, RecoveryPlan> forceLeaders(
       RecoverySurvey survey, AffectedRegions affected, boolean afterMerge, Set<Long> failedStores) {
-    RecoveryPlans made = new RecoveryPlans(survey, affected);
+    RecoveryPlans made = new RecoveryPlans(survey);
     Map<Long, Set<Long>> failedByStore = new TreeMap<>();
     for (ReportedPeer peer : survey.newest()) {
       boolean done = survey.canElect(peer.region()) || survey.forcedLeader(peer.regionId()) != null;
@@ -107,7 +105,7 @@ final class RecoveryPlans {
    * cannot go away by themselves, are removed.
    */
   static Map<Long, RecoveryPlan> demotions(RecoverySurvey survey, AffectedRegions affected) {
-    RecoveryPlans made = new RecoveryPlans(survey, affected);
+    RecoveryPlans made = new RecoveryPlans(survey);
     for (ReportedPeer peer : survey.newest()) {
       ReportedPeer leader = survey.forcedLeader(peer.regionId());
       if (leader != null && !survey.canElect(peer.region())) {
@@ -138,7 +136,7 @@ final class RecoveryPlans {
    */
   static Map<Long, RecoveryPlan> emptyRegions(
       RecoverySurvey survey, AffectedRegions affected, LongSupplier ids) {
-    RecoveryPlans made = new RecoveryPlans(survey, affected);
+    RecoveryPlans made = new RecoveryPlans(survey);
     List<Region> created = new ArrayList<>();
     ByteString end = ByteString.EMPTY;
     long store = 0;
@@ -203,7 +201,7 @@ final class RecoveryPlans {
 
   /** Stores that still have forced leaders let go of them. */
   static Map<Long, RecoveryPlan> exits(RecoverySurvey survey) {
-    RecoveryPlans made = new RecoveryPlans(survey, new AffectedRegions());
+    RecoveryPlans made = new RecoveryPlans(survey);
     for (List<ReportedPeer> peers : survey.allPeers()) {
       for (ReportedPeer peer : peers) {
         if (peer.report().getIsForceLeader()) {

@@ -68,7 +68,7 @@ class UnsafeRecoverySeedsTest {
       String end = c == 'k' ? "" : String.valueOf(c);
       List<Long> ids = new ArrayList<>();
       while (ids.size() < 3) {
-        long store = 1 + random.nextInt(STORES);
+        long store = 1L + random.nextInt(STORES);
         if (!ids.contains(store)) {
           ids.add(store);
         }
@@ -78,7 +78,7 @@ class UnsafeRecoverySeedsTest {
       for (Peer peer : region.getPeersList()) {
         if (cluster.stores.containsKey(peer.getStoreId())) {
           SimRecoveryCluster.SimPeer placed = cluster.place(peer.getStoreId(), region);
-          placed.lastIndex = 100 + random.nextInt(50);
+          placed.lastIndex = 100L + random.nextInt(50);
           best.merge(region.getId(), placed.lastIndex, Math::max);
         }
       }

@@ -44,7 +44,7 @@ class TokenBucketTest {
     double[] sums = new double[2];
     for (int round = 0; round < 20; round++) {
       for (int client = 0; client < 2; client++) {
-        TokenBucket.Grant grant = bucket.take(client, 10_000, 5_000, round * 5 * SECOND);
+        TokenBucket.Grant grant = bucket.take(client, 10_000, 5_000, round * 5L * SECOND);
         assertThat(grant.tokens()).isGreaterThanOrEqualTo(1_250);
         sums[client] += grant.tokens();
       }
@@ -58,8 +58,8 @@ class TokenBucketTest {
     TokenBucket bucket = new TokenBucket(1_000, 1_000, 0, 0);
     double least = Double.MAX_VALUE;
     for (int round = 0; round < 20; round++) {
-      assertThat(bucket.take(1, 500, 5_000, round * 5 * SECOND).tokens()).isEqualTo(500);
-      double greedy = bucket.take(2, 10_000, 5_000, round * 5 * SECOND).tokens();
+      assertThat(bucket.take(1, 500, 5_000, round * 5L * SECOND).tokens()).isEqualTo(500);
+      double greedy = bucket.take(2, 10_000, 5_000, round * 5L * SECOND).tokens();
       least = round < 5 ? least : Math.min(least, greedy);
     }
     assertThat(least).isGreaterThan(4_000);
@@ -82,7 +82,7 @@ class TokenBucketTest {
             bucket.take(random.nextInt(clients), random.nextDouble(10_000), period, now).tokens();
         assertThat(granted)
             .as("seed %d", seed)
-            .isLessThanOrEqualTo(rate * (now / 1e9 + 2 * clients * period / 1e3));
+            .isLessThanOrEqualTo(rate * (now / 1e9 + 2L * clients * period / 1e3));
       }
     }
   }

@@ -168,7 +168,7 @@ final class PdSim {
 
   void addRegions(int count, int firstId, long... stores) {
     for (int i = 0; i < count; i++) {
-      long id = firstId + i;
+      long id = (long) firstId + i;
       Region.Builder region =
           Region.newBuilder()
               .setId(id)

@@ -173,8 +173,9 @@ class ImportTest {
   }
 
   private static Stream<Path> files(long storeIndex) throws Exception {
-    return Files.list(directory.resolve("store" + storeIndex).resolve("import"))
-        .filter(Files::isRegularFile);
+    try (Stream<Path> all = Files.list(directory.resolve("store" + storeIndex).resolve("import"))) {
+      return all.filter(Files::isRegularFile).toList().stream();
+    }
   }
 
   private static boolean isWaiting(int storeIndex, SSTMeta meta) throws Exception {

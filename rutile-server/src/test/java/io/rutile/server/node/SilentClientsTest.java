@@ -152,7 +152,7 @@ class SilentClientsTest {
           .until(() -> {
             writes.run();
             return mostWaiting.accumulateAndGet(waitingBytes(), Math::max)
-                < QUOTA_BYTES + 2 * VALUE.length();
+                < QUOTA_BYTES + 2L * VALUE.length();
           });
       await()
           .atMost(PATIENCE)

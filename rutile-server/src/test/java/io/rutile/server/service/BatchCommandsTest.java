@@ -49,6 +49,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -158,7 +159,7 @@ class BatchCommandsTest {
     stream.answers.forEach((id, response) ->
         assertThat(response.getRawGet().getValue().toStringUtf8()).isEqualTo("key" + id));
     assertThat(stream.largestFrame).isLessThanOrEqualTo(BatchWriter.FRAME_ITEMS_MAX);
-    assertThat(stream.duplicates).isZero();
+    assertThat(stream.duplicates.get()).isZero();
   }
 
   @Test
@@ -415,7 +416,7 @@ class BatchCommandsTest {
     volatile @Nullable Throwable failure;
     volatile boolean completed;
     volatile int largestFrame;
-    volatile int duplicates;
+    final AtomicInteger duplicates = new AtomicInteger();
     volatile long transportLoad;
 
     private final int framesRead;
@@ -454,7 +455,7 @@ class BatchCommandsTest {
       }
       for (int i = 0; i < frame.getResponsesCount(); i++) {
         if (answers.put(frame.getRequestIds(i), frame.getResponses(i)) != null) {
-          duplicates++;
+          duplicates.incrementAndGet();
         }
       }
     }

@@ -80,8 +80,9 @@ public final class RegionHandle {
   }
 
   /** Apply worker only. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // No other thread writes it.
   public void countEvent() {
-    events = events + 1; // no other thread writes it
+    events++;
   }
 
   /**

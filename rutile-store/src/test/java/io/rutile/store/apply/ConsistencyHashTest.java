@@ -43,7 +43,7 @@ class ConsistencyHashTest {
     MemoryKvEngine engine = new MemoryKvEngine();
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (int i = 0; i < ROWS; i++) {
-        for (long ts = 1 + random.nextInt(40); ts < END_TS; ts += 1 + random.nextInt(40)) {
+        for (long ts = 1L + random.nextInt(40); ts < END_TS; ts += 1 + random.nextInt(40)) {
           addRecord(batch, random, row(i), ts);
         }
       }

@@ -19,7 +19,9 @@ public sealed interface CommitRecord {
    * @param overlapped the record of another transaction that was committed at this one's start_ts,
    *     on which a rollback would have to be noted
    */
-  record None(@Nullable Overlapped overlapped) implements CommitRecord {}
+  record None(@Nullable Overlapped overlapped) implements CommitRecord {
+    public static final None WITHOUT_OVERLAP = new None(null);
+  }
 
   /**
    * A record where the rollback record would go.
@@ -27,8 +29,6 @@ public sealed interface CommitRecord {
    * @param gcFence commit_ts of the nearest newer Put or Delete, 0 for none
    */
   record Overlapped(Write write, long gcFence) {}
-
-  CommitRecord NONE = new None(null);
 
   /** The commit_ts when the transaction is committed, else 0. */
   default long committedTs() {

@@ -115,7 +115,7 @@ public final class MvccReader implements AutoCloseable {
       writes.next();
       anchorAtPosition(writes, encodedKey);
     }
-    return CommitRecord.NONE;
+    return CommitRecord.None.WITHOUT_OVERLAP;
   }
 
   /** Whether the write family holds nothing for any key in [first, last]. */

@@ -209,7 +209,9 @@ public final class WorkerPool implements TaskPool {
       run(task);
       handled.increment();
       long spent = clock.monotonicNanos() - started;
-      averageTaskNanos += (spent - averageTaskNanos) >> AVERAGE_SHIFT;
+      // An estimate: losing a sample to another worker does no harm.
+      long average = averageTaskNanos;
+      averageTaskNanos = average + ((spent - average) >> AVERAGE_SHIFT);
       if ((turn & TaskTimes.TIMED - 1) == 1) {
         times.ran(spent);
       }

@@ -69,7 +69,7 @@ class ExpiryFence {
   }
 
   /** Names the keys that are to be deleted; {@link #isQuiet} tells when that may begin. */
-  void hold(Set<ByteString> keys) {
+  synchronized void hold(Set<ByteString> keys) {
     held = keys;
     phase = 1 - phase;
   }

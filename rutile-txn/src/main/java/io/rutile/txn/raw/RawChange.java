@@ -10,6 +10,6 @@ import org.jspecify.annotations.Nullable;
  */
 record RawChange(byte[] userKey, byte @Nullable [] value, long ttl) {
   long sizeBytes() {
-    return userKey.length + (value == null ? 0 : value.length);
+    return (long) userKey.length + (value == null ? 0 : value.length);
   }
 }

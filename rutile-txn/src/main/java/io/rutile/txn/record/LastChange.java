@@ -10,10 +10,30 @@ public sealed interface LastChange {
   LastChange NOT_EXIST = new NotExist();
 
   /** Nobody looked; readers go version by version. */
-  record Unknown() implements LastChange {}
+  record Unknown() implements LastChange {
+    @Override
+    public long timestampPart() {
+      return 0;
+    }
+
+    @Override
+    public long versionsPart() {
+      return 0;
+    }
+  }
 
   /** No Put or Delete lies below. */
-  record NotExist() implements LastChange {}
+  record NotExist() implements LastChange {
+    @Override
+    public long timestampPart() {
+      return 0;
+    }
+
+    @Override
+    public long versionsPart() {
+      return 1;
+    }
+  }
 
   /**
    * The newest Put or Delete below.
@@ -21,7 +41,17 @@ public sealed interface LastChange {
    * @param timestamp its commit_ts
    * @param versions number of versions from the record that carries this to that one, at least 1
    */
-  record Exist(long timestamp, long versions) implements LastChange {}
+  record Exist(long timestamp, long versions) implements LastChange {
+    @Override
+    public long timestampPart() {
+      return timestamp;
+    }
+
+    @Override
+    public long versionsPart() {
+      return versions;
+    }
+  }
 
   static LastChange ofParts(long timestamp, long versions) {
     if (timestamp != 0) {
@@ -31,16 +61,8 @@ public sealed interface LastChange {
   }
 
   /** First encoded part. */
-  default long timestampPart() {
-    return this instanceof Exist exist ? exist.timestamp() : 0;
-  }
+  long timestampPart();
 
   /** Second encoded part. */
-  default long versionsPart() {
-    return switch (this) {
-      case Unknown _ -> 0;
-      case NotExist _ -> 1;
-      case Exist exist -> exist.versions();
-    };
-  }
+  long versionsPart();
 }

@@ -138,7 +138,7 @@ class RegionResolverTest {
         open.remove(key);
         apply(new Modify.Delete(Cf.LOCK, key(key)));
       } else {
-        long startTs = 1 + random.nextInt(500);
+        long startTs = 1L + random.nextInt(500);
         open.put(key, startTs);
         apply(lock(key, LockType.PUT, startTs));
       }

@@ -122,7 +122,7 @@ public final class SingleEngineGate implements RegionGate {
   }
 
   /** Begins a new term: commands that took their snapshot before fail at their proposal. */
-  public void nextTerm() {
+  public synchronized void nextTerm() {
     term++;
   }
 

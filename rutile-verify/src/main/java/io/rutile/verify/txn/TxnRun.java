@@ -58,7 +58,7 @@ final class TxnRun {
     this.session = session;
     this.resolver = new LockResolver(sim, session);
     this.startTs = sim.oracle.next();
-    this.lockTtlMillis = sim.options.lockTtlMillis() + sim.random.nextInt(20);
+    this.lockTtlMillis = (long) sim.options.lockTtlMillis() + sim.random.nextInt(20);
     session.open(startTs);
     sim.history.begun(startTs, lockTtlMillis);
     sim.steps.begins(startTs);

@@ -119,7 +119,7 @@ class ScaleOutTest {
       assertThat(moves.mostOfOneRegion()).as("seed %d", seed).isEqualTo(1);
       assertThat(moves.total())
           .as("seed %d, moves", seed)
-          .isLessThanOrEqualTo((int) (3 * regions / 4 * (1 + SPREAD_MAX)));
+          .isLessThanOrEqualTo((int) (3 * regions / 4.0 * (1 + SPREAD_MAX)));
     }
   }
 

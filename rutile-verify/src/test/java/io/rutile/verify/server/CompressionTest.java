@@ -49,9 +49,9 @@ class CompressionTest {
         frames.onNext(
             BatchCommandsRequest.newBuilder()
                 .addRequests(Request.newBuilder().setRawGet(get))
-                .addRequestIds(2 * i)
+                .addRequestIds(2L * i)
                 .addRequests(Request.newBuilder().setRawPut(put))
-                .addRequestIds(2 * i + 1)
+                .addRequestIds(2L * i + 1)
                 .build());
       }
       int gets = 0;
