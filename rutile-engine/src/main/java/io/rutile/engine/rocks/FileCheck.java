@@ -2,6 +2,8 @@ package io.rutile.engine.rocks;
 
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
+import io.rutile.engine.rocks.ffi.RocksLibrary;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -15,10 +17,6 @@ import org.rocksdb.SstFileReader;
 
 /** Reads the data files of an engine one by one, also where the engine does not open. */
 public final class FileCheck {
-  static {
-    RocksLibrary.load();
-  }
-
   private FileCheck() {}
 
   /**
@@ -28,6 +26,7 @@ public final class FileCheck {
    * @param keys with which its files are encrypted; null for plain ones
    */
   public static Map<Path, String> damaged(Path directory, @Nullable FileKeys keys) {
+    RocksLibrary.load();
     EncryptedEnvironment environment = keys == null ? null : EncryptedEnvironment.of(keys);
     Map<Path, String> damaged = new TreeMap<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.sst")) {

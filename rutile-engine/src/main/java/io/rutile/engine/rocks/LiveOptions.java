@@ -1,12 +1,7 @@
 package io.rutile.engine.rocks;
 
 import io.rutile.engine.api.Cf;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.SymbolLookup;
-import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
-import org.rocksdb.Cache;
+import io.rutile.engine.rocks.ffi.BlockCacheCalls;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
@@ -17,14 +12,7 @@ import org.rocksdb.RocksDBException;
  * Changes the options that RocksDB takes while it is open. The others of a {@link RocksConfig} have
  * their effect at the next start. Called within the engine's gate, by one thread at a time.
  */
-@SuppressWarnings("restricted") // The size of a cache is changed by the C API alone.
 final class LiveOptions {
-  private static final MethodHandle SET_CAPACITY =
-      Linker.nativeLinker()
-          .downcallHandle(
-              SymbolLookup.loaderLookup().findOrThrow("rocksdb_cache_set_capacity"),
-              FunctionDescriptor.ofVoid(ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG));
-
   /** As a text, since the library refuses the number from the method that is meant for it. */
   private static final String LEVEL_MULTIPLIER = "max_bytes_for_level_multiplier=";
 
@@ -45,7 +33,7 @@ final class LiveOptions {
   void change(RocksConfig to) throws RocksDBException {
     RocksConfig from = current;
     if (to.blockCacheBytes() != from.blockCacheBytes()) {
-      resize(options.blockCache(), to.blockCacheBytes());
+      BlockCacheCalls.setCapacity(options.blockCache(), to.blockCacheBytes());
     }
     if (to.rateBytesPerSecond() != from.rateBytesPerSecond()) {
       options.rateLimiter().setBytesPerSecond(RocksOptions.rate(to));
@@ -55,15 +43,6 @@ final class LiveOptions {
       changeFamily(cf, from.of(cf), to.of(cf));
     }
     current = to;
-  }
-
-  /** The Java object has the same pointer as the C API's: one to a shared pointer to the cache. */
-  private static void resize(Cache cache, long bytes) {
-    try {
-      SET_CAPACITY.invokeExact(cache.getNativeHandle(), bytes);
-    } catch (Throwable e) {
-      throw new IllegalStateException("the block cache cannot be resized", e);
-    }
   }
 
   private void changeDatabase(RocksConfig from, RocksConfig to) throws RocksDBException {

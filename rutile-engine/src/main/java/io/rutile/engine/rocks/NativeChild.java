@@ -17,7 +17,7 @@ abstract class NativeChild implements AutoCloseable {
   }
 
   /** Guards every use of the native object. */
-  final UseGate gate() {
+  public final UseGate gate() {
     return gate;
   }
 

@@ -57,7 +57,7 @@ final class RangeDeletions {
             if (stored.size() > KEYS_MAX) {
               flushCovered(engine, cf, start, end);
               resolved.deleteRange(cf, start, end);
-              resolved.delete(cf, start); // Seen in counts of deletions, see TableFiles.
+              resolved.delete(cf, start); // Required by BlockReader.writeRangeDeletions.
               return;
             }
             stored.forEach(key -> resolved.delete(cf, key));
@@ -97,7 +97,7 @@ final class RangeDeletions {
       engine.flush(cf);
     } catch (EngineException e) {
       // Deletions are what helps a full disk, so they do not depend on it.
-      LOG.warn("no flush before a range is deleted, reads below it may be slow", e);
+      LOG.warn("failed to flush before deleting a range; reads of the range may be slow", e);
     }
   }
 }

@@ -12,7 +12,7 @@ import java.util.Map;
 public record RocksConfig(
     @Setting(
             key = "storage.block-cache.capacity",
-            about = "Memory for blocks of data files, outside of the Java heap.",
+            about = "Size of the block cache, which is outside the Java heap.",
             byDefault = "0",
             derived = true,
             bytes = true,
@@ -20,19 +20,19 @@ public record RocksConfig(
         long blockCacheBytes,
     @Setting(
             key = "write-buffer-limit",
-            about = "Bytes of all memtables together; no common limit when 0.",
+            about = "Total size of all memtables; 0 for no limit.",
             byDefault = "0",
             derived = true,
             bytes = true)
         long dbWriteBufferBytes,
     @Setting(
-            about = "Data files held open; no limit when -1.",
+            about = "Maximum number of open SST files; -1 for no limit.",
             byDefault = "40960",
             min = "-1",
             online = true)
         int maxOpenFiles,
     @Setting(
-            about = "Threads that flush and compact.",
+            about = "Number of background threads for flushes and compactions.",
             byDefault = "4",
             derived = true,
             min = "2",
@@ -40,7 +40,7 @@ public record RocksConfig(
             online = true)
         int maxBackgroundJobs,
     @Setting(
-            about = "Threads of one compaction.",
+            about = "Maximum number of threads for one compaction.",
             byDefault = "1",
             derived = true,
             min = "1",
@@ -48,33 +48,33 @@ public record RocksConfig(
         int maxSubCompactions,
     @Setting(
             key = "rate-bytes-per-sec",
-            about = "Bytes that flushes and compactions write per second; no limit when 0.",
+            about = "Write rate limit for flushes and compactions, per second; 0 for no limit.",
             byDefault = "10GB",
             bytes = true,
             online = true)
         long rateBytesPerSecond,
     @Setting(
-            about = "Bytes after which a data file that is being written is synced.",
+            about = "Bytes written to an SST file between incremental syncs.",
             byDefault = "1MB",
             bytes = true,
             online = true)
         long bytesPerSync,
     @Setting(
-            about = "Likewise for the write-ahead log.",
+            about = "Bytes written to the WAL between incremental syncs.",
             byDefault = "512KB",
             bytes = true,
             online = true)
         long walBytesPerSync,
     @Setting(
             key = "compaction-readahead-size",
-            about = "Bytes that a compaction reads ahead.",
+            about = "Readahead size for compactions.",
             byDefault = "2MB",
             bytes = true,
             online = true)
         long compactionReadaheadBytes,
     @Setting(
             key = "writable-file-max-buffer-size",
-            about = "Bytes that are gathered before a data file is written to.",
+            about = "Size of the write buffer for SST files.",
             byDefault = "1MB",
             min = "4KB",
             bytes = true,
@@ -82,7 +82,7 @@ public record RocksConfig(
         long writeBlockBytes,
     @Setting(
             key = "max-total-wal-size",
-            about = "Bytes of write-ahead log at which memtables are flushed.",
+            about = "Total WAL size that forces a memtable flush.",
             byDefault = "4GB",
             min = "1MB",
             bytes = true,
@@ -90,14 +90,21 @@ public record RocksConfig(
         long maxTotalWalBytes,
     @Setting(
             key = "enable-statistics",
-            about = "Whether counters and histograms are kept.",
+            about = "Whether RocksDB collects statistics for the metrics.",
             byDefault = "true")
         boolean statistics,
     @Setting(
+            key = "enable-block-reader",
+            about =
+                "Whether long scans decode cached data blocks directly. When off, they use RocksDB's"
+                    + " iterator, which is several times slower.",
+            byDefault = "true",
+            online = true)
+        boolean blockReader,
+    @Setting(
             key = "rocksdb.titan.enabled",
             about =
-                "Whether families may keep large values apart from their keys; sizes of regions are"
-                    + " rough then.",
+                "Whether column families may store large values in blob files. Region size estimates are less accurate then.",
             byDefault = "false")
         boolean titan,
     @Setting(

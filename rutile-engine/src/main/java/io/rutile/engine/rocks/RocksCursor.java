@@ -3,6 +3,9 @@ package io.rutile.engine.rocks;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.ffi.NativeObjects;
+import io.rutile.engine.rocks.ffi.RocksErrors;
+import io.rutile.engine.rocks.scan.GuardedIterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
@@ -16,7 +19,7 @@ import org.rocksdb.Status;
  * A RocksDB iterator behind its gate. Whether it stands on an entry is remembered here: RocksDB
  * does not check, and moving or reading an invalid iterator is undefined there. Used by one thread.
  */
-abstract class RocksCursor extends NativeChild implements EngineIterator {
+abstract class RocksCursor extends NativeChild implements EngineIterator, GuardedIterator {
   private final RocksIteratorInterface moves;
   private final AbstractRocksIterator<?> handle;
   private final List<AutoCloseable> with;
@@ -67,13 +70,13 @@ abstract class RocksCursor extends NativeChild implements EngineIterator {
     };
   }
 
-  /** The native iterator, for use inside the gate. */
-  AbstractRocksIterator<?> handle() {
+  @Override
+  public AbstractRocksIterator<?> handle() {
     return handle;
   }
 
-  /** Has something else freed with this, in place of what was attached before. */
-  void attach(@Nullable AutoCloseable other) {
+  @Override
+  public void attach(@Nullable AutoCloseable other) {
     attached = other;
   }
 
@@ -188,10 +191,10 @@ abstract class RocksCursor extends NativeChild implements EngineIterator {
   @Override
   void free() {
     if (attached != null) {
-      RocksKvEngine.closeAll(List.of(attached));
+      NativeObjects.closeAll(List.of(attached));
     }
     handle.close();
-    RocksKvEngine.closeAll(with);
+    NativeObjects.closeAll(with);
   }
 
   /** After a move: an iterator that stands on nothing may have met an error. */
@@ -204,12 +207,8 @@ abstract class RocksCursor extends NativeChild implements EngineIterator {
     return valid;
   }
 
-  /**
-   * Tells an iterator that has come to its end, or has given up, from one that has failed.
-   *
-   * @throws EngineException for the last
-   */
-  void checkStatus() {
+  @Override
+  public void checkStatus() {
     try {
       moves.status();
     } catch (RocksDBException e) {
@@ -217,7 +216,7 @@ abstract class RocksCursor extends NativeChild implements EngineIterator {
         gaveUp = true;
         return;
       }
-      throw RocksErrors.translate(engine().name() + ": a scan failed", e);
+      throw RocksErrors.translate(engine().name() + ": scan failed", e);
     }
   }
 

@@ -20,9 +20,15 @@ import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.handle.UseGate;
 import io.rutile.engine.locks.LockIndex;
+import io.rutile.engine.rocks.ffi.BackgroundThreads;
+import io.rutile.engine.rocks.ffi.NativeObjects;
+import io.rutile.engine.rocks.ffi.RocksErrors;
+import io.rutile.engine.rocks.ffi.RocksLibrary;
+import io.rutile.engine.rocks.scan.BlockReader;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -57,10 +63,6 @@ import org.rocksdb.WriteOptions;
  * resumes by itself within seconds after space has returned.
  */
 public final class RocksKvEngine implements KvEngine {
-  static {
-    RocksLibrary.load();
-  }
-
   private static final int GATE_STRIPES = 16;
 
   private final String name;
@@ -76,7 +78,7 @@ public final class RocksKvEngine implements KvEngine {
   private final RocksMetrics metrics;
   private final RangeEstimates estimates;
   private final LiveOptions live;
-  private final TableFiles tables;
+  private final BlockReader blocks;
   private final RestingMemtables resting;
   private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
@@ -98,7 +100,13 @@ public final class RocksKvEngine implements KvEngine {
     this.estimates = new RangeEstimates(database, metrics);
     this.live = new LiveOptions(database, families, options, config);
     this.resting = new RestingMemtables(database, families);
-    this.tables = new TableFiles(path, database, options);
+    Map<Cf, ColumnFamilyHandle> scanned =
+        Map.of(Cf.DEFAULT, family(Cf.DEFAULT), Cf.WRITE, family(Cf.WRITE));
+    this.blocks =
+        new BlockReader(
+            new BlockReader.Source(
+                path, database, scanned, options.blockCache(), options::forFiles, files));
+    blocks.setEnabled(config.blockReader());
   }
 
   /**
@@ -132,6 +140,7 @@ public final class RocksKvEngine implements KvEngine {
       RocksConfig config,
       @Nullable CompactionFilter writeFilter,
       @Nullable FileKeys keys) {
+    RocksLibrary.load();
     BackgroundThreads.use(keys != null);
     RocksKvEngine engine;
     try {
@@ -186,7 +195,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions how) {
-    return new NativeCursor(open(cf, lower, upper, how, null), from -> null);
+    return BlockReader.iteratorOnly(open(cf, lower, upper, how, null));
   }
 
   @Override
@@ -225,12 +234,7 @@ public final class RocksKvEngine implements KvEngine {
       return;
     }
     EncodedBatch resolved = RangeDeletions.resolve(this, encoded);
-    List<DeletedRanges.Entry> deleted = tables.deletedRanges().note(resolved);
-    try {
-      apply(resolved, sync);
-    } finally {
-      deleted.forEach(DeletedRanges.Entry::written);
-    }
+    blocks.writeRangeDeletions(resolved, () -> apply(resolved, sync));
   }
 
   private void apply(EncodedBatch batch, boolean sync) {
@@ -248,7 +252,7 @@ public final class RocksKvEngine implements KvEngine {
     try (org.rocksdb.WriteBatch changes = new org.rocksdb.WriteBatch(batch.encoded())) {
       database.write(how, changes);
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": a write failed", e);
+      throw RocksErrors.translate(name + ": write failed", e);
     } finally {
       changes.incrementAndGet();
       gate.exit(slot);
@@ -257,13 +261,13 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void syncWal() {
-    run("the log cannot be synced", database::syncWal);
+    run("failed to sync the WAL", database::syncWal);
   }
 
   @Override
   public void flush(Cf cf) {
     run(
-        "a flush failed",
+        "flush failed",
         () -> {
           try (FlushOptions how = new FlushOptions().setWaitForFlush(true)) {
             database.flush(how, family(cf));
@@ -274,7 +278,7 @@ public final class RocksKvEngine implements KvEngine {
   @Override
   public void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost) {
     run(
-        "a compaction failed",
+        "compaction failed",
         () -> {
           try (CompactRangeOptions how = new CompactRangeOptions()) {
             how.setExclusiveManualCompaction(false);
@@ -291,7 +295,9 @@ public final class RocksKvEngine implements KvEngine {
   public void deleteFilesInRange(Cf cf, byte[] start, byte[] end) {
     List<byte[]> range = List.of(start, RangeEstimates.bound(end));
     try {
-      run("files cannot be deleted", () -> database.deleteFilesInRanges(family(cf), range, false));
+      run(
+          "failed to delete files in range",
+          () -> database.deleteFilesInRanges(family(cf), range, false));
     } finally {
       changes.incrementAndGet();
     }
@@ -329,18 +335,18 @@ public final class RocksKvEngine implements KvEngine {
       return;
     }
     if (cf == Cf.LOCK) {
-      locks.writeUnknown(() -> takeIn(cf, files, move));
+      locks.writeUnknown(() -> ingestFiles(cf, files, move));
     } else {
-      takeIn(cf, files, move);
+      ingestFiles(cf, files, move);
     }
   }
 
-  private void takeIn(Cf cf, List<Path> files, boolean move) {
+  private void ingestFiles(Cf cf, List<Path> files, boolean move) {
     List<String> names = files.stream().map(Path::toString).toList();
     ingestions.writeLock().lock();
     try {
       run(
-          "SST files " + names + " cannot be ingested",
+          "failed to ingest SST files " + names,
           () -> {
             try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
               how.setMoveFiles(move);
@@ -370,7 +376,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       return estimates.bytes(cf, family(cf), start, end);
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": sizes cannot be estimated", e);
+      throw RocksErrors.translate(name + ": failed to get approximate size", e);
     } finally {
       gate.exit(slot);
     }
@@ -392,7 +398,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       return estimates.keys(cf, family(cf), start, end);
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": keys cannot be estimated", e);
+      throw RocksErrors.translate(name + ": failed to get approximate keys", e);
     } finally {
       gate.exit(slot);
     }
@@ -403,23 +409,28 @@ public final class RocksKvEngine implements KvEngine {
    * cache. Other options stay as they were.
    */
   public synchronized void configure(RocksConfig changed) {
-    run("options cannot be changed", () -> live.change(changed));
+    run(
+        "failed to change options",
+        () -> {
+          blocks.setEnabled(changed.blockReader());
+          live.change(changed);
+        });
   }
 
   @Override
   public void maintain() {
     locks.learn();
-    run("memtables cannot be looked at", resting::look);
+    run("failed to read memtable properties", resting::look);
   }
 
   @Override
   public EngineStatistics statistics() {
     int slot = gate.enter();
     try {
-      tables.trim();
+      blocks.trim();
       return metrics.read();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": statistics cannot be read", e);
+      throw RocksErrors.translate(name + ": failed to read statistics", e);
     } finally {
       gate.exit(slot);
     }
@@ -429,10 +440,10 @@ public final class RocksKvEngine implements KvEngine {
   public DiskUse diskUse() {
     int slot = gate.enter();
     try {
-      tables.trim();
+      blocks.trim();
       return metrics.diskUse();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": its size cannot be read", e);
+      throw RocksErrors.translate(name + ": failed to read disk usage", e);
     } finally {
       gate.exit(slot);
     }
@@ -447,8 +458,8 @@ public final class RocksKvEngine implements KvEngine {
     while (!children.isEmpty()) {
       children.forEach(NativeChild::close);
     }
-    closeAll(List.of(tables, pointReads, synced, unsynced));
-    closeAll(List.of(families));
+    NativeObjects.closeAll(List.of(blocks, pointReads, synced, unsynced));
+    NativeObjects.closeAll(List.of(families));
     try {
       database.closeE();
     } catch (RocksDBException e) {
@@ -495,7 +506,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       return database.get(family(cf), how, key);
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": a read failed", e);
+      throw RocksErrors.translate(name + ": read failed", e);
     }
   }
 
@@ -512,7 +523,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       found = database.multiGetAsList(how, Collections.nCopies(keys.size(), family(cf)), keys);
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": a read failed", e);
+      throw RocksErrors.translate(name + ": read failed", e);
     }
     byte[] @Nullable [] values = found.toArray(new byte[keys.size()] @Nullable []);
     for (int i = 0; i < values.length; i++) {
@@ -552,27 +563,8 @@ public final class RocksKvEngine implements KvEngine {
     }
   }
 
-  /**
-   * A scan past RocksDB's iterators, or null when it cannot be. The caller holds the snapshot and a
-   * cursor open.
-   */
-  @Nullable MergedRuns scanTables(
-      Cf cf, byte[] lower, byte[] upper, ReadOptions how, Snapshot snapshot) {
-    return tables.scan(cf, family(cf), lower, upper, how, snapshot);
-  }
-
-  WalkOdds walkOdds(Cf cf) {
-    return tables.odds(cf);
-  }
-
-  static void closeAll(List<? extends AutoCloseable> objects) {
-    for (AutoCloseable object : objects) {
-      try {
-        object.close();
-      } catch (Exception e) {
-        throw new IllegalStateException("a native object cannot be freed", e);
-      }
-    }
+  BlockReader blocks() {
+    return blocks;
   }
 
   private ColumnFamilyHandle family(Cf cf) {

@@ -3,6 +3,8 @@ package io.rutile.engine.rocks;
 import io.rutile.base.file.Directories;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.rocks.ffi.NativeObjects;
+import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -143,7 +145,7 @@ final class RocksOpener {
     for (Cf cf : Cf.values()) {
       int number = opened.families[cf.ordinal()].getID();
       if (number != cf.ordinal()) {
-        RocksKvEngine.closeAll(List.of(opened.families));
+        NativeObjects.closeAll(List.of(opened.families));
         opened.database.close();
         throw refused(path, "column family " + cf.wireName() + " has number " + number);
       }

@@ -3,6 +3,9 @@ package io.rutile.engine.rocks;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
+import io.rutile.engine.rocks.ffi.NativeCompactionFilters;
+import io.rutile.engine.rocks.scan.BlockReader;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -36,8 +39,6 @@ import org.rocksdb.WALRecoveryMode;
  * until the engine has synced them, and are applied again.
  */
 final class RocksOptions implements AutoCloseable {
-  private static final int BLOCK_RESTART_FORMAT = 5;
-
   /** RocksDB marks an index whose keys are spread evenly, and older readers, as TiKV's, fail. */
   private static final double NO_UNIFORM_MARK = -1;
 
@@ -207,7 +208,6 @@ final class RocksOptions implements AutoCloseable {
         .setCacheIndexAndFilterBlocks(true)
         .setCacheIndexAndFilterBlocksWithHighPriority(true)
         .setPinL0FilterAndIndexBlocksInCache(true)
-        .setFormatVersion(BLOCK_RESTART_FORMAT)
         .setUniformCvThreshold(NO_UNIFORM_MARK)
         .setWholeKeyFiltering(!versioned);
     if (config.bloomBitsPerKey() > 0) {
@@ -215,6 +215,7 @@ final class RocksOptions implements AutoCloseable {
       table.setOptimizeFiltersForMemory(true);
     }
     ColumnFamilyOptions options = own(emptyFamily(filter));
+    BlockReader.pinOptions(options, table);
     options
         .setTableFormatConfig(table)
         .setWriteBufferSize(config.writeBufferSizeBytes())

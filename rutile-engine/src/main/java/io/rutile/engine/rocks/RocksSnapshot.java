@@ -7,6 +7,7 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.scan.BlockReader;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -74,24 +75,9 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     int slot = gate().enter();
     try {
-      return new NativeCursor(
-          engine().open(cf, lower, upper, options, snapshot),
-          from -> scanTables(cf, from, upper, options),
-          options.entries() >= NativeCursor.ENTRIES_TO_WALK_AT_ONCE ? lower : null,
-          engine().walkOdds(cf));
-    } finally {
-      gate().exit(slot);
-    }
-  }
-
-  /** A scan past RocksDB's iterators, or null when it cannot be. */
-  @Nullable MergedRuns scanTables(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    int slot = gate().tryEnter();
-    if (slot < 0) {
-      return null;
-    }
-    try {
-      return engine().scanTables(cf, lower, upper, options, snapshot);
+      RocksCursor iterator = engine().open(cf, lower, upper, options, snapshot);
+      BlockReader.GuardedSnapshot at = new BlockReader.GuardedSnapshot(snapshot, gate());
+      return engine().blocks().cursor(iterator, at, cf, lower, upper, options);
     } finally {
       gate().exit(slot);
     }

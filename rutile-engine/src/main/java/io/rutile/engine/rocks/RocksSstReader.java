@@ -3,6 +3,8 @@ package io.rutile.engine.rocks;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.SstReader;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.ffi.NativeObjects;
+import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -80,6 +82,6 @@ final class RocksSstReader extends NativeChild implements SstReader {
   @Override
   void free() {
     cursors.forEach(RocksCursor::close);
-    RocksKvEngine.closeAll(List.of(reader, reads, options));
+    NativeObjects.closeAll(List.of(reader, reads, options));
   }
 }

@@ -4,6 +4,8 @@ import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.SstCompression;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.ffi.NativeObjects;
+import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,7 +116,7 @@ final class RocksSstWriter extends NativeChild implements SstWriter {
 
   @Override
   void free() {
-    RocksKvEngine.closeAll(List.of(writer, options, compressionOptions, environment));
+    NativeObjects.closeAll(List.of(writer, options, compressionOptions, environment));
     if (!finished) {
       try {
         Files.deleteIfExists(file);

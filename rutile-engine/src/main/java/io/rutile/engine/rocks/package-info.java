@@ -1,5 +1,5 @@
 /**
- * The data engine on RocksDB; nothing outside this package knows that library.
+ * The data engine on RocksDB; nothing outside this package and its subpackages knows that library.
  *
  * <p>Threads: every class is safe for use by any thread unless it says that one thread owns it; the
  * calls block and pin the carrier of a virtual thread. Invariant: no native object is touched after

@@ -15,6 +15,7 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstReader;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.rocks.ffi.RocksLibrary;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;

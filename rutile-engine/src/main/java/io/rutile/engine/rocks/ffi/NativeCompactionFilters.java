@@ -1,4 +1,4 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.ffi;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
@@ -42,8 +42,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: no exception leaves an upcall, since that would end the process.
  */
-@SuppressWarnings("restricted") // Calls into C are what this class is for.
-final class NativeCompactionFilters {
+// Calls into C are what this class is for; upcalls are found by name and have fixed signatures.
+@SuppressWarnings({"restricted", "UnusedMethod", "UnusedVariable"})
+public final class NativeCompactionFilters {
   private static final Logger LOG = LoggerFactory.getLogger(NativeCompactionFilters.class);
 
   /** Bound on the engines that are open at a time. */
@@ -72,7 +73,7 @@ final class NativeCompactionFilters {
   private static final MethodHandle SET_FACTORY =
       Linker.nativeLinker()
           .downcallHandle(
-              symbol("rocksdb_options_set_compaction_filter_factory"),
+              Symbols.find("rocksdb_options_set_compaction_filter_factory"),
               FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG));
 
   private static final long JVM = runningJvm();
@@ -96,7 +97,7 @@ final class NativeCompactionFilters {
    * Has whatever uses copies of these options ask {@code filter}. Options of a family are made from
    * them; the C API knows no options of a family alone.
    */
-  static void install(Options options, CompactionFilter filter) {
+  public static void install(Options options, CompactionFilter filter) {
     int place = put(filter);
     try {
       long factory = (long) CREATE_FACTORY.invokeExact((long) place, FACTORY_GONE, BEGIN, NAME_OF);
@@ -189,15 +190,11 @@ final class NativeCompactionFilters {
     return bytes;
   }
 
-  private static MemorySegment symbol(String name) {
-    return SymbolLookup.loaderLookup().findOrThrow(name);
-  }
-
   private static MethodHandle function(String name, int pointers) {
     MemoryLayout[] arguments = new MemoryLayout[pointers];
     Arrays.fill(arguments, JAVA_LONG);
     return Linker.nativeLinker()
-        .downcallHandle(symbol(name), FunctionDescriptor.of(JAVA_LONG, arguments));
+        .downcallHandle(Symbols.find(name), FunctionDescriptor.of(JAVA_LONG, arguments));
   }
 
   private static long upcall(String method, FunctionDescriptor descriptor) {

@@ -1,6 +1,7 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
 import io.rutile.engine.api.KeyRange;
+import io.rutile.engine.rocks.ffi.LevelFiles;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -37,7 +38,7 @@ final class FileLists {
    *
    * @param upper empty for no bound
    * @param around holds the range if it is given; then there may be files beside the range
-   * @throws WalkEndedException when RocksDB does not tell
+   * @throws FallbackException when RocksDB does not tell
    */
   List<LevelFiles> of(
       ColumnFamilyHandle family, byte[] lower, byte[] upper, @Nullable KeyRange around) {
@@ -63,7 +64,7 @@ final class FileLists {
     try {
       return database.getLongProperty(family, VERSION);
     } catch (RocksDBException e) {
-      throw new WalkEndedException("the version of the files is not known");
+      throw new FallbackException("the version of the files is not known");
     }
   }
 

@@ -1,4 +1,4 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.ffi;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.EngineException;
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * meets, at most once a second: whoever gets the error may be a client far away, and the operator
  * has to know.
  */
-final class RocksErrors {
+public final class RocksErrors {
   private static final Logger LOG = LoggerFactory.getLogger(RocksErrors.class);
   private static final long LOG_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Clock CLOCK = Clock.system();
@@ -24,7 +24,7 @@ final class RocksErrors {
   private RocksErrors() {}
 
   /** The exception to throw; {@code what} names the directory, file or operation. */
-  static EngineException translate(String what, RocksDBException e) {
+  public static EngineException translate(String what, RocksDBException e) {
     EngineException translated = new EngineException(kindOf(e), what + ": " + e.getMessage(), e);
     if (translated.kind() == EngineException.Kind.CORRUPTION) {
       report(translated);
@@ -36,7 +36,7 @@ final class RocksErrors {
     long now = CLOCK.monotonicNanos();
     long last = LAST_LOGGED.get();
     if (now - last >= LOG_NANOS && LAST_LOGGED.compareAndSet(last, now)) {
-      LOG.error("data is damaged", damage);
+      LOG.error("data corruption detected", damage);
     }
   }
 

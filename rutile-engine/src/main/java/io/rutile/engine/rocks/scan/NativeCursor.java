@@ -1,10 +1,11 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.rocks.ffi.IteratorCalls;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
@@ -14,19 +15,19 @@ import org.rocksdb.AbstractRocksIterator;
  * every other cursor; only steps and looks at entries, of which there are many, call the C API.
  *
  * <p>A scan that has taken many steps forward, or is known to be long enough, leaves the iterator
- * and reads the files' blocks itself, which is several times faster ({@link MergedRuns}). Where it
- * meets something that only RocksDB understands, it goes on with the iterator, and tries again
- * later.
+ * and reads the files' blocks itself, which is several times faster ({@link MergingIterator}).
+ * Where it meets something that only RocksDB understands, it goes on with the iterator, and tries
+ * again later.
  */
 final class NativeCursor extends InPlaceCursor {
   /** Begins a scan past the iterator. */
-  interface Tables {
+  interface BlockScans {
     /** A scan of what the cursor shows from that key on, or null when it cannot be. */
-    @Nullable MergedRuns scan(byte[] from);
+    @Nullable MergingIterator scan(byte[] from);
   }
 
   /** To begin past the iterator costs as much as so many steps with it. */
-  static final int ENTRIES_TO_WALK_AT_ONCE = 32;
+  static final int BLOCK_SCAN_MIN_ENTRIES = 32;
 
   private static final int NOBODY = -1;
 
@@ -36,10 +37,10 @@ final class NativeCursor extends InPlaceCursor {
   /** The most steps between two tries that were refused, each after twice as many as the last. */
   private static final int STEPS_BEFORE_MAX = 1 << 20;
 
-  private final RocksCursor cursor;
-  private final Tables tables;
-  private final byte @Nullable [] walkFrom;
-  private final @Nullable WalkOdds odds;
+  private final GuardedIterator cursor;
+  private final BlockScans blocks;
+  private final byte @Nullable [] startFrom;
+  private final @Nullable ScanBackoff backoff;
   private final AbstractRocksIterator<?> iterator;
   private final OffHeapBuffer scratch = new OffHeapBuffer();
 
@@ -51,25 +52,28 @@ final class NativeCursor extends InPlaceCursor {
 
   private int slot = NOBODY;
   private boolean valid;
-  private @Nullable MergedRuns runs;
+  private @Nullable MergingIterator runs;
   private @Nullable EntriesAhead ahead;
   private int stepsBefore = STEPS_BEFORE;
   private int refusedSteps = STEPS_BEFORE;
 
-  NativeCursor(RocksCursor cursor, Tables tables) {
-    this(cursor, tables, null, null);
+  NativeCursor(GuardedIterator cursor, BlockScans blocks) {
+    this(cursor, blocks, null, null);
   }
 
   /**
-   * @param walkFrom the lower bound, if a scan from there is to begin past the iterator at once
-   * @param odds of that
+   * @param startFrom the lower bound, if a scan from there is to begin past the iterator at once
+   * @param backoff whether such a start has paid off lately
    */
   NativeCursor(
-      RocksCursor cursor, Tables tables, byte @Nullable [] walkFrom, @Nullable WalkOdds odds) {
+      GuardedIterator cursor,
+      BlockScans blocks,
+      byte @Nullable [] startFrom,
+      @Nullable ScanBackoff backoff) {
     this.cursor = cursor;
-    this.tables = tables;
-    this.walkFrom = walkFrom;
-    this.odds = odds;
+    this.blocks = blocks;
+    this.startFrom = startFrom;
+    this.backoff = backoff;
     this.iterator = cursor.handle();
     OffHeap.putLong(iteratorPlace, iterator.getNativeHandle());
   }
@@ -108,12 +112,12 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   public boolean seekToFirst() {
     beginMove();
-    if (walkFrom != null && odds != null && odds.isTryDue()) {
-      MergedRuns begun = tables.scan(walkFrom);
+    if (startFrom != null && backoff != null && backoff.shouldTry()) {
+      MergingIterator begun = blocks.scan(startFrom);
       if (begun != null) {
         return begin(begun);
       }
-      odds.wasInVain();
+      backoff.onWasted();
     }
     iterator.seekToFirst();
     return settle();
@@ -129,13 +133,13 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   public boolean next() {
     requireEntry();
-    MergedRuns merged = runs;
+    MergingIterator merged = runs;
     if (merged != null) {
       return nextOf(merged);
     }
     if (--stepsBefore <= 0) {
       byte[] from = Arrays.copyOf(key(), keyLength + 1);
-      MergedRuns begun = tables.scan(from);
+      MergingIterator begun = blocks.scan(from);
       if (begun != null) {
         return begin(begun);
       }
@@ -146,18 +150,23 @@ final class NativeCursor extends InPlaceCursor {
     return settle();
   }
 
-  private boolean begin(MergedRuns begun) {
+  /** The block reader's view from that key on, or null if it declines. For tests. */
+  @Nullable MergingIterator scanBlocks(byte[] from) {
+    return blocks.scan(from);
+  }
+
+  private boolean begin(MergingIterator begun) {
     runs = begun;
     cursor.attach(begun);
     return nextOf(begun);
   }
 
-  private boolean nextOf(MergedRuns merged) {
+  private boolean nextOf(MergingIterator merged) {
     try {
       valid = merged.next();
-    } catch (WalkEndedException e) {
-      if (odds != null) {
-        odds.wasInVain();
+    } catch (FallbackException e) {
+      if (backoff != null) {
+        backoff.onWasted();
       }
       byte[] from = merged.resumeKey();
       endRuns();
@@ -171,7 +180,7 @@ final class NativeCursor extends InPlaceCursor {
     return valid;
   }
 
-  private void show(Run run) {
+  private void show(SortedRun run) {
     keyAddress = run.keyAddress;
     keyLength = run.keyLength;
     valueAddress = run.valueAddress;
@@ -181,7 +190,7 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   public @Nullable EntriesAhead lookAhead(int most) {
     requireEntry();
-    MergedRuns merged = runs;
+    MergingIterator merged = runs;
     if (merged == null) {
       return null;
     }
@@ -195,7 +204,7 @@ final class NativeCursor extends InPlaceCursor {
 
   @Override
   public void skip(int count) {
-    MergedRuns merged = runs;
+    MergingIterator merged = runs;
     EntriesAhead entries = ahead;
     if (merged == null || entries == null || count > entries.size()) {
       throw new IllegalStateException("no such entries were shown");
@@ -224,7 +233,7 @@ final class NativeCursor extends InPlaceCursor {
   }
 
   private void endRuns() {
-    MergedRuns merged = runs;
+    MergingIterator merged = runs;
     if (merged != null) {
       runs = null;
       cursor.attach(null);
@@ -266,13 +275,13 @@ final class NativeCursor extends InPlaceCursor {
   }
 
   private void endTry() {
-    if (runs == null || odds == null) {
+    if (runs == null || backoff == null) {
       return;
     }
     if (runs.isMostlyFromMemtables()) {
-      odds.wasInVain();
+      backoff.onWasted();
     } else {
-      odds.hasPaid();
+      backoff.onPaidOff();
     }
   }
 

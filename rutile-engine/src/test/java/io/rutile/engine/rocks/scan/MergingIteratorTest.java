@@ -1,4 +1,4 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,17 +8,23 @@ import io.rutile.base.memory.OffHeap;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.rocks.RocksConfig;
+import io.rutile.engine.rocks.RocksKvEngine;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is read past RocksDB's iterator must be what the iterator shows, or stop in time. */
-class MergedRunsTest {
+class MergingIteratorTest {
   private static final int STEPS = 150;
 
   @TempDir Path directory;
@@ -40,14 +46,14 @@ class MergedRunsTest {
     SplittableRandom random = new SplittableRandom(seed);
     boolean deletes = random.nextBoolean();
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
-      List<RocksSnapshot> snapshots = new ArrayList<>();
+      List<EngineSnapshot> snapshots = new ArrayList<>();
       for (int step = 0; step < STEPS; step++) {
         String at = "seed " + seed + " step " + step;
         switch (random.nextInt(24)) {
           case 0 -> engine.flush(Cf.WRITE);
           case 1 -> engine.compactRange(Cf.WRITE, key(random), key(random), random.nextBoolean());
           case 2 -> engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
-          case 3 -> snapshots.add(engine.plainSnapshot());
+          case 3 -> snapshots.add(engine.snapshot());
           case 4 -> {
             if (!snapshots.isEmpty()) {
               snapshots.remove(random.nextInt(snapshots.size())).close();
@@ -61,7 +67,7 @@ class MergedRunsTest {
             }
           }
           default -> {
-            try (RocksSnapshot now = engine.plainSnapshot()) {
+            try (EngineSnapshot now = engine.snapshot()) {
               compare(at, now, random);
             }
           }
@@ -80,10 +86,9 @@ class MergedRunsTest {
       writeSmall(engine, IntStream.range(0, entries));
       engine.flush(Cf.WRITE);
       int shown = 0;
-      try (RocksSnapshot snapshot = engine.plainSnapshot();
+      try (EngineSnapshot snapshot = engine.snapshot();
           EntriesAhead ahead = new EntriesAhead();
-          MergedRuns merged =
-              snapshot.scanTables(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+          MergingIterator merged = scanBlocks(snapshot, new byte[] {0}, Bytes.EMPTY)) {
         while (merged.next()) {
           shown += merged.lookAhead(ahead, EntriesAhead.MAX);
         }
@@ -102,10 +107,9 @@ class MergedRunsTest {
       engine.flush(Cf.WRITE);
       writeSmall(engine, random.ints(entries / 1000, 0, entries));
       int read = 0;
-      try (RocksSnapshot snapshot = engine.plainSnapshot();
+      try (EngineSnapshot snapshot = engine.snapshot();
           EntriesAhead ahead = new EntriesAhead();
-          MergedRuns merged =
-              snapshot.scanTables(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+          MergingIterator merged = scanBlocks(snapshot, new byte[] {0}, Bytes.EMPTY)) {
         while (merged.next()) {
           int shown = merged.lookAhead(ahead, entries);
           if (shown > 0) {
@@ -115,6 +119,13 @@ class MergedRunsTest {
         }
       }
       assertThat(read).isEqualTo(entries);
+    }
+  }
+
+  private static @Nullable MergingIterator scanBlocks(
+      EngineSnapshot snapshot, byte[] lower, byte[] upper) {
+    try (InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
+      return ((NativeCursor) cursor).scanBlocks(lower);
     }
   }
 
@@ -169,7 +180,7 @@ class MergedRunsTest {
     return value;
   }
 
-  private void compare(String at, RocksSnapshot snapshot, SplittableRandom random) {
+  private void compare(String at, EngineSnapshot snapshot, SplittableRandom random) {
     byte[] lower = random.nextBoolean() ? new byte[] {0} : key(random);
     byte[] upper = random.nextBoolean() ? Bytes.EMPTY : key(random);
     if (upper.length > 0 && Bytes.compare(lower, upper) >= 0) {
@@ -177,7 +188,7 @@ class MergedRunsTest {
     }
     compareShortScan(at, snapshot, lower, upper, random.nextInt(1, 200));
     try (EngineIterator expected = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
-        MergedRuns merged = snapshot.scanTables(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
+        MergingIterator merged = scanBlocks(snapshot, lower, upper)) {
       if (merged == null) {
         return;
       }
@@ -197,7 +208,7 @@ class MergedRunsTest {
           wholeScans++;
           return;
         }
-        Run run = merged.current();
+        SortedRun run = merged.current();
         compare(at, run.keyAddress, run.keyLength, run.valueAddress, run.valueLength, expected);
         valid = expected.next();
         if (random.nextInt(3) == 0) {
@@ -209,10 +220,10 @@ class MergedRunsTest {
 
   /** A cursor that begins past the iterator shows the same, whether it can or not. */
   private void compareShortScan(
-      String at, RocksSnapshot snapshot, byte[] lower, byte[] upper, int entries) {
+      String at, EngineSnapshot snapshot, byte[] lower, byte[] upper, int entries) {
     ReadOptions how =
         ReadOptions.DEFAULT
-            .withEntries(NativeCursor.ENTRIES_TO_WALK_AT_ONCE)
+            .withEntries(NativeCursor.BLOCK_SCAN_MIN_ENTRIES)
             .withAround(new KeyRange(new byte[] {0}, Bytes.EMPTY));
     try (EngineIterator expected = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
         InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, how)) {
@@ -233,7 +244,7 @@ class MergedRunsTest {
   /** Reads some entries many at once, and moves over some of them. */
   private boolean skip(
       String at,
-      MergedRuns merged,
+      MergingIterator merged,
       EngineIterator expected,
       boolean validBefore,
       SplittableRandom random) {
@@ -261,7 +272,7 @@ class MergedRunsTest {
     return valid;
   }
 
-  private static byte[] key(Run run) {
+  private static byte[] key(SortedRun run) {
     return OffHeap.toArray(run.keyAddress, run.keyLength);
   }
 
@@ -272,10 +283,10 @@ class MergedRunsTest {
   }
 
   /** Null when RocksDB has to go on. */
-  private static @Nullable Boolean next(MergedRuns merged) {
+  private static @Nullable Boolean next(MergingIterator merged) {
     try {
       return merged.next();
-    } catch (WalkEndedException e) {
+    } catch (FallbackException e) {
       return null;
     }
   }
@@ -297,10 +308,52 @@ class MergedRunsTest {
     }
   }
 
+  @Test
+  void theReaderCanBeTurnedOffAndOnWhileTheEngineIsOpen() {
+    RocksConfig off = RocksConfig.small().with(Map.of("rocksdb.enable-block-reader", false));
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), off)) {
+      fill(engine, 1);
+      engine.flush(Cf.WRITE);
+      assertThat(isScannedPastIterators(engine)).isFalse();
+      engine.configure(RocksConfig.small());
+      assertThat(isScannedPastIterators(engine)).isTrue();
+      engine.configure(off);
+      assertThat(isScannedPastIterators(engine)).isFalse();
+    }
+  }
+
+  @Test
+  void aScanThatMovesToAVirtualThreadContinuesWithTheIterator() throws Exception {
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small());
+        ExecutorService virtual = Executors.newVirtualThreadPerTaskExecutor()) {
+      writeSmall(engine, IntStream.range(0, 1000));
+      engine.flush(Cf.WRITE);
+      writeSmall(engine, IntStream.of(100, 200));
+      assertThat(virtual.submit(() -> isScannedPastIterators(engine)).get()).isFalse();
+      ReadOptions how = ReadOptions.DEFAULT.withEntries(1000);
+      try (EngineSnapshot snapshot = engine.snapshot();
+          InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, how)) {
+        cursor.hold();
+        assertThat(cursor.seekToFirst() && cursor.next()).isTrue();
+        assertThat(cursor.lookAhead(1)).as("read from blocks").isNotNull();
+        virtual
+            .submit(() -> {
+              for (int i = 2; i < 1000; i++) {
+                assertThat(cursor.next()).isTrue();
+                assertThat(cursor.key()).isEqualTo(Numbers.longBytes(i));
+                assertThat(i <= 100 || cursor.lookAhead(1) == null).as("fell back").isTrue();
+              }
+            })
+            .get();
+        assertThat(cursor.next()).isFalse();
+        cursor.release();
+      }
+    }
+  }
+
   private static boolean isScannedPastIterators(RocksKvEngine engine) {
-    try (RocksSnapshot snapshot = engine.plainSnapshot();
-        MergedRuns merged =
-            snapshot.scanTables(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+    try (EngineSnapshot snapshot = engine.snapshot();
+        MergingIterator merged = scanBlocks(snapshot, new byte[] {0}, Bytes.EMPTY)) {
       return merged != null;
     }
   }
@@ -313,7 +366,7 @@ class MergedRunsTest {
       Thread writer = new Thread(() -> rewrite(engine, stop));
       writer.start();
       for (int scan = 0; scan < 60; scan++) {
-        try (RocksSnapshot snapshot = engine.plainSnapshot();
+        try (EngineSnapshot snapshot = engine.snapshot();
             InPlaceCursor cursor =
                 snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
           checkOneVersion(cursor);

@@ -1,4 +1,4 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.ffi;
 
 import org.rocksdb.Env;
 import org.rocksdb.Priority;
@@ -8,20 +8,20 @@ import org.rocksdb.Priority;
  * them when the process ends. Those that have called into Java can end only while the JVM runs, and
  * the process would wait for them for ever; so they end with the last engine. Any thread may call.
  */
-final class BackgroundThreads {
+public final class BackgroundThreads {
   private static int engines;
   private static boolean callJava;
 
   private BackgroundThreads() {}
 
   /** Before an engine opens, which starts what threads it needs. */
-  static synchronized void use(boolean callingJava) {
+  public static synchronized void use(boolean callingJava) {
     engines++;
     callJava |= callingJava;
   }
 
   /** After an engine is closed. */
-  static synchronized void leave() {
+  public static synchronized void leave() {
     engines--;
     if (engines == 0 && callJava) {
       for (Priority pool : new Priority[] {Priority.BOTTOM, Priority.LOW, Priority.HIGH}) {

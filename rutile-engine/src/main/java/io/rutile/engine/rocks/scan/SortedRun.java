@@ -1,4 +1,4 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
 import io.rutile.engine.api.EntriesAhead;
 
@@ -6,7 +6,7 @@ import io.rutile.engine.api.EntriesAhead;
  * Part of a family's data with each key once, in key order: what memtables hold, or the files of a
  * level. Stands on an entry while {@link #valid}. Owned by the cursor that merges it with others.
  */
-abstract class Run implements AutoCloseable {
+abstract class SortedRun implements AutoCloseable {
   long keyAddress;
   int keyLength;
   long valueAddress;
@@ -29,7 +29,7 @@ abstract class Run implements AutoCloseable {
   /**
    * Moves to the next entry.
    *
-   * @throws WalkEndedException when the data has something that only RocksDB understands. Key and
+   * @throws FallbackException when the data has something that only RocksDB understands. Key and
    *     marks are then those of the entry before
    */
   abstract boolean next();

@@ -1,15 +1,17 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.engine.rocks.ffi.IteratorCalls;
+import io.rutile.engine.rocks.ffi.RocksErrors;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
  * What memtables show to a snapshot, by RocksDB's iterator over nothing else. That hides deletions,
- * so one that is passed over ends the walk.
+ * so one that is passed over falls back.
  */
-final class MemtableRun extends Run {
+final class MemtableIterator extends SortedRun {
   private final RocksIterator iterator;
   private final OffHeapBuffer calls = new OffHeapBuffer();
   private final long iteratorPlace = calls.address();
@@ -20,7 +22,7 @@ final class MemtableRun extends Run {
 
   private long steps;
 
-  MemtableRun(RocksIterator iterator) {
+  MemtableIterator(RocksIterator iterator) {
     this.iterator = iterator;
     OffHeap.putLong(iteratorPlace, iterator.getNativeHandle());
   }
@@ -50,7 +52,7 @@ final class MemtableRun extends Run {
 
   private boolean load(long deletionsBefore) {
     if (SkippedDeletions.count() != deletionsBefore) {
-      throw new WalkEndedException("a memtable has a deletion");
+      throw new FallbackException("a memtable has a deletion");
     }
     valid = IteratorCalls.valid(iteratorPlace);
     if (valid) {
@@ -66,7 +68,7 @@ final class MemtableRun extends Run {
       try {
         iterator.status();
       } catch (RocksDBException e) {
-        throw RocksErrors.translate("a scan of memtables failed", e);
+        throw RocksErrors.translate("failed to scan memtables", e);
       }
     }
     return valid;

@@ -1,5 +1,6 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.ffi;
 
+import static io.rutile.engine.rocks.ffi.Symbols.function;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -16,7 +17,7 @@ import java.util.List;
  * The files of a level that overlap a range, in key order, or for level 0 in no order. Asked by the
  * C API, since the Java API lists all files of a family, of which a store has many thousands.
  */
-final class LevelFiles {
+public final class LevelFiles {
   private static final FunctionDescriptor ACTION = FunctionDescriptor.ofVoid(JAVA_LONG);
   private static final FunctionDescriptor GETTER = FunctionDescriptor.of(JAVA_LONG, JAVA_LONG);
   private static final FunctionDescriptor ELEMENT =
@@ -76,7 +77,7 @@ final class LevelFiles {
    *
    * @param upper empty for no bound
    */
-  List<List<String>> runs(byte[] lower, byte[] upper) {
+  public List<List<String>> runs(byte[] lower, byte[] upper) {
     List<List<String>> runs = new ArrayList<>();
     int first = 0;
     while (first < names.size() && isBefore(largest.get(first), lower)) {
@@ -106,7 +107,7 @@ final class LevelFiles {
   }
 
   /** Whether the level's files overlap one another, and any may be the newer one. */
-  boolean isUnordered() {
+  public boolean isUnordered() {
     return level == 0;
   }
 
@@ -117,7 +118,7 @@ final class LevelFiles {
    * @param family native handle of the family
    * @param upper empty for no bound
    */
-  static List<LevelFiles> in(long database, long family, byte[] lower, byte[] upper) {
+  public static List<LevelFiles> in(long database, long family, byte[] lower, byte[] upper) {
     try (OffHeapBuffer start = new OffHeapBuffer();
         OffHeapBuffer end = new OffHeapBuffer();
         OffHeapBuffer handles = new OffHeapBuffer()) {
@@ -146,7 +147,7 @@ final class LevelFiles {
       FREE_METADATA.invokeExact(metadata);
       return levels;
     } catch (Throwable e) {
-      throw IteratorCalls.failure(e);
+      throw Symbols.failure(e);
     }
   }
 
@@ -176,9 +177,5 @@ final class LevelFiles {
       length++;
     }
     return new String(OffHeap.toArray(address, length), StandardCharsets.US_ASCII);
-  }
-
-  private static MethodHandle function(String name, FunctionDescriptor descriptor) {
-    return IteratorCalls.function(name, descriptor);
   }
 }

@@ -1,18 +1,18 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
 /**
  * Whether a short scan should begin past RocksDB's iterator. Where that was refused, or most
  * entries came from memtables, which only RocksDB can read, it will be so again for a while. So
- * each try in vain makes twice as many scans go without one. Lost updates between threads only
+ * each wasted attempt makes twice as many scans go without one. Lost updates between threads only
  * change how many.
  */
-final class WalkOdds {
+final class ScanBackoff {
   private static final int REST_MAX = 1 << 12;
 
   private volatile int rest;
   private volatile int untilTry;
 
-  boolean isTryDue() {
+  boolean shouldTry() {
     int left = untilTry;
     if (left > 0) {
       untilTry = left - 1;
@@ -21,13 +21,13 @@ final class WalkOdds {
     return true;
   }
 
-  void wasInVain() {
+  void onWasted() {
     int next = Math.min(2 * rest + 1, REST_MAX);
     rest = next;
     untilTry = next;
   }
 
-  void hasPaid() {
+  void onPaidOff() {
     if (rest > 0) {
       rest = 0;
     }

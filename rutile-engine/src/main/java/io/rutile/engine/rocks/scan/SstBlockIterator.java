@@ -1,8 +1,10 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.rocks.ffi.IteratorCalls;
+import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
@@ -24,11 +26,11 @@ import org.rocksdb.SstFileReaderIterator;
  * bytes. Behind the last entry of a block is an array that begins with four zeros, as no entry
  * does.
  *
- * <p>Whatever is neither a plain value nor a deletion, or newer than the snapshot, ends the walk.
- * So does a deletion that begins a block: the file's iterator passes over it without saying of
- * which key it was, and what it hides in another file would come back.
+ * <p>Whatever is neither a plain value nor a deletion, or newer than the snapshot, falls back. So
+ * does a deletion that begins a block: the file's iterator passes over it without saying of which
+ * key it was, and what it hides in another file would come back.
  */
-final class TableRun extends Run {
+final class SstBlockIterator extends SortedRun {
   private static final int DELETION = 0;
   private static final int PUT = 1;
   private static final int TRAILER = Long.BYTES;
@@ -42,7 +44,7 @@ final class TableRun extends Run {
   /** Bytes behind a key that a copy by eights may write. */
   private static final int SLACK = 2 * Long.BYTES;
 
-  private final TableFiles tables;
+  private final SstFileCache cache;
   private final List<String> files;
   private final boolean unordered;
   private final ReadOptions reads;
@@ -53,7 +55,7 @@ final class TableRun extends Run {
   private final long lengthPlace = iteratorPlace + Long.BYTES;
 
   private int nextFile;
-  private @Nullable TableFile file;
+  private @Nullable SstFile file;
   private @Nullable SstFileReaderIterator iterator;
 
   /** Bytes of the key with its trailer. */
@@ -67,9 +69,9 @@ final class TableRun extends Run {
    * @param unordered whether the files of another run may be newer or older
    * @param sequence the snapshot's
    */
-  TableRun(
-      TableFiles tables, List<String> files, boolean unordered, ReadOptions reads, long sequence) {
-    this.tables = tables;
+  SstBlockIterator(
+      SstFileCache cache, List<String> files, boolean unordered, ReadOptions reads, long sequence) {
+    this.cache = cache;
     this.files = files;
     this.unordered = unordered;
     this.reads = reads;
@@ -129,7 +131,7 @@ final class TableRun extends Run {
                   || (same == 0 && OffHeap.equal(at, keyAddress, stored - TRAILER)));
       if (!repeats) {
         if (rest < TRAILER || stored > KEY_MAX + TRAILER || same > storedLength) {
-          throw new WalkEndedException("an entry is not understood");
+          throw new FallbackException("an entry is not understood");
         }
         long trailer = OffHeap.getLong(at + rest - TRAILER);
         requireKnown(trailer);
@@ -263,13 +265,13 @@ final class TableRun extends Run {
   private void requireKnown(long trailer) {
     byte kind = (byte) trailer;
     if ((kind != PUT && kind != DELETION) || trailer >>> Byte.SIZE > sequence) {
-      throw new WalkEndedException("an entry is of an unknown kind, or newer than the snapshot");
+      throw new FallbackException("an entry is of an unknown kind, or newer than the snapshot");
     }
   }
 
-  /** The entry's sequence number, which says nothing in a file that was taken in. */
+  /** The entry's sequence number, which says nothing in a file that was ingested. */
   private long sequenceOf(long trailer) {
-    return file != null && file.isTakenIn() ? 0 : trailer >>> Byte.SIZE;
+    return file != null && file.isIngested() ? 0 : trailer >>> Byte.SIZE;
   }
 
   /** The first key behind this one: the same with a zero. */
@@ -298,7 +300,7 @@ final class TableRun extends Run {
   /** Takes over the entry that the file's iterator is on after a move. */
   private boolean load(long deletionsBefore) {
     if (deletions() != deletionsBefore) {
-      throw new WalkEndedException("a deletion begins a block");
+      throw new FallbackException("a deletion begins a block");
     }
     if (!IteratorCalls.valid(iteratorPlace)) {
       checkStatus();
@@ -308,10 +310,10 @@ final class TableRun extends Run {
     int length = (int) OffHeap.getLong(lengthPlace);
     long value = IteratorCalls.value(iteratorPlace, lengthPlace);
     if (length == 0 || length > KEY_MAX) {
-      throw new WalkEndedException("a key is too long");
+      throw new FallbackException("a key is too long");
     }
     if (OffHeap.getByte(found + length - 1) != OffHeap.getByte(value - TRAILER - 1)) {
-      throw new WalkEndedException("a value does not lie behind its key");
+      throw new FallbackException("a value does not lie behind its key");
     }
     long trailer = OffHeap.getLong(value - TRAILER);
     requireKnown(trailer);
@@ -335,7 +337,7 @@ final class TableRun extends Run {
       valid = false;
       return false;
     }
-    TableFile opened = tables.acquire(files.get(nextFile), sequence);
+    SstFile opened = cache.acquire(files.get(nextFile), sequence);
     closeFile();
     nextFile++;
     file = opened;
@@ -357,7 +359,7 @@ final class TableRun extends Run {
     try {
       iterator().status();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate("a scan of files failed", e);
+      throw RocksErrors.translate("failed to scan SST files", e);
     }
   }
 

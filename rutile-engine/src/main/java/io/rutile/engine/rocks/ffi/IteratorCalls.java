@@ -1,11 +1,9 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.ffi;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.SymbolLookup;
 import java.lang.invoke.MethodHandle;
 
 /**
@@ -15,8 +13,7 @@ import java.lang.invoke.MethodHandle;
  * <p>They are ordinary calls: faster ones that are "critical" would let no garbage collection begin
  * before the end of a scan.
  */
-@SuppressWarnings("restricted") // Calls into C are what this class is for.
-final class IteratorCalls {
+public final class IteratorCalls {
   private static final MethodHandle NEXT = iterator("next", FunctionDescriptor.ofVoid(JAVA_LONG));
   private static final MethodHandle PREV = iterator("prev", FunctionDescriptor.ofVoid(JAVA_LONG));
   private static final MethodHandle VALID =
@@ -32,71 +29,57 @@ final class IteratorCalls {
   private IteratorCalls() {}
 
   /** Moves to the first key at or after that at an address. */
-  static void seek(long iterator, long key, long length) {
+  public static void seek(long iterator, long key, long length) {
     try {
       SEEK.invokeExact(iterator, key, length);
     } catch (Throwable e) {
-      throw failure(e);
+      throw Symbols.failure(e);
     }
   }
 
-  static void next(long iterator) {
+  public static void next(long iterator) {
     try {
       NEXT.invokeExact(iterator);
     } catch (Throwable e) {
-      throw failure(e);
+      throw Symbols.failure(e);
     }
   }
 
-  static void prev(long iterator) {
+  public static void prev(long iterator) {
     try {
       PREV.invokeExact(iterator);
     } catch (Throwable e) {
-      throw failure(e);
+      throw Symbols.failure(e);
     }
   }
 
-  static boolean valid(long iterator) {
+  public static boolean valid(long iterator) {
     try {
       return (byte) VALID.invokeExact(iterator) != 0;
     } catch (Throwable e) {
-      throw failure(e);
+      throw Symbols.failure(e);
     }
   }
 
   /** The key's address; its length, eight bytes, is put at {@code lengthPlace}. */
-  static long key(long iterator, long lengthPlace) {
+  public static long key(long iterator, long lengthPlace) {
     try {
       return (long) KEY.invokeExact(iterator, lengthPlace);
     } catch (Throwable e) {
-      throw failure(e);
+      throw Symbols.failure(e);
     }
   }
 
   /** The value's address; its length, eight bytes, is put at {@code lengthPlace}. */
-  static long value(long iterator, long lengthPlace) {
+  public static long value(long iterator, long lengthPlace) {
     try {
       return (long) VALUE.invokeExact(iterator, lengthPlace);
     } catch (Throwable e) {
-      throw failure(e);
+      throw Symbols.failure(e);
     }
-  }
-
-  /** A C function throws nothing; what comes is the JVM's, like a lack of stack. */
-  static RuntimeException failure(Throwable e) {
-    if (e instanceof Error error) {
-      throw error;
-    }
-    return new IllegalStateException("a call into RocksDB failed", e);
   }
 
   private static MethodHandle iterator(String name, FunctionDescriptor descriptor) {
-    return function("iter_" + name, descriptor);
-  }
-
-  /** A function of the C API, named without the prefix that all have. */
-  static MethodHandle function(String name, FunctionDescriptor descriptor) {
-    return Linker.nativeLinker()
-        .downcallHandle(SymbolLookup.loaderLookup().findOrThrow("rocksdb_" + name), descriptor);
+    return Symbols.function("iter_" + name, descriptor);
   }
 }

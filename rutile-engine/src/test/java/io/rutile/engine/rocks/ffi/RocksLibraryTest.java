@@ -1,4 +1,4 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.ffi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,6 +11,14 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 class RocksLibraryTest {
+  @Test
+  void theBundledLibraryIsTheAuditedOne() {
+    RocksLibrary.load();
+    assertThat(RocksLibrary.version())
+        .as("follow the upgrade checklist in docs/internals/unsafe-code.md")
+        .isEqualTo(RocksLibrary.AUDITED_VERSION);
+  }
+
   @Test
   @EnabledOnOs(OS.LINUX)
   void killedServersLeaveNoFileBehind() throws IOException {

@@ -1,6 +1,7 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
-import java.util.Map;
+import io.rutile.engine.api.DataFiles;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
@@ -10,22 +11,22 @@ import org.rocksdb.SstFileReaderIterator;
 import org.rocksdb.TableProperties;
 
 /**
- * A file of the database, open once more for {@link TableRun}, and whether that may read it. Any
- * thread; whoever uses it is counted, so that it is closed when nobody does.
+ * A file of the database, open once more for {@link SstBlockIterator}, and whether that may read
+ * it. Any thread; whoever uses it is counted, so that it is closed when nobody does.
  */
-final class TableFile {
+final class SstFile {
   private static final String BYTEWISE = "leveldb.BytewiseComparator";
   private static final long FORMAT_MIN = 2;
-  private static final long FORMAT_MAX = 6;
+  private static final long FORMAT_MAX = 5;
 
-  /** What a file has that was not written by the database but taken in. */
-  private static final String TAKEN_IN = "rocksdb.external_sst_file.version";
+  /** The property that marks an ingested file. */
+  private static final String INGESTED = "rocksdb.external_sst_file.version";
 
   private final SstFileReader reader;
   private final @Nullable String refusal;
   private final boolean hasDeletions;
 
-  /** Snapshots from this sequence number on see all of a file that was taken in; 0 for others. */
+  /** Snapshots from this sequence number on see all of a file that was ingested; 0 for others. */
   private final long visibleFrom;
 
   private int users;
@@ -36,15 +37,19 @@ final class TableFile {
    *
    * @param latestSequence of the database, read since it had the file
    */
-  TableFile(String path, Options options, long latestSequence) throws RocksDBException {
+  SstFile(Path path, Options options, DataFiles files, long latestSequence)
+      throws RocksDBException {
     this.reader = new SstFileReader(options);
     try {
-      reader.open(path);
+      reader.open(path.toString());
       TableProperties properties = reader.getTableProperties();
-      Map<String, String> collected = properties.getUserCollectedProperties();
-      this.refusal = refusal(properties);
+      boolean ingested = properties.getUserCollectedProperties().containsKey(INGESTED);
+      this.refusal =
+          ingested && !WriterIdentity.isPresent(files, path)
+              ? "a file has no writer identity, so its block cache keys are not unique"
+              : refusal(properties);
       this.hasDeletions = properties.getNumDeletions() != 0;
-      this.visibleFrom = collected.containsKey(TAKEN_IN) ? latestSequence : 0;
+      this.visibleFrom = ingested ? latestSequence : 0;
     } catch (RocksDBException | RuntimeException e) {
       reader.close();
       throw e;
@@ -64,19 +69,19 @@ final class TableFile {
   }
 
   /**
-   * @throws WalkEndedException when a walk for a snapshot may not read the file
+   * @throws FallbackException when a scan at that snapshot may not read the file
    */
   void check(long sequence) {
     if (refusal != null) {
-      throw new WalkEndedException(refusal);
+      throw new FallbackException(refusal);
     }
     if (sequence < visibleFrom) {
-      throw new WalkEndedException("a file may be newer than the snapshot");
+      throw new FallbackException("a file may be newer than the snapshot");
     }
   }
 
-  /** Whether other than the database has written it, so that entries lack their numbers. */
-  boolean isTakenIn() {
+  /** Entries of an ingested file do not carry their sequence numbers. */
+  boolean isIngested() {
     return visibleFrom != 0;
   }
 

@@ -1,4 +1,4 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.ffi;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
@@ -11,7 +11,6 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SymbolLookup;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.nio.charset.StandardCharsets;
@@ -40,8 +39,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: no exception leaves an upcall, since that would end the process.
  */
-@SuppressWarnings("restricted") // Calls into C++ are what this class is for.
-final class EncryptedEnvironment {
+// Calls into C++ are what this class is for; upcalls are found by name and have fixed signatures.
+@SuppressWarnings({"restricted", "UnusedMethod", "UnusedVariable"})
+public final class EncryptedEnvironment {
   private static final Logger LOG = LoggerFactory.getLogger(EncryptedEnvironment.class);
 
   private static final String STREAM = "_ZTVN7rocksdb15CTRCipherStreamE";
@@ -83,7 +83,7 @@ final class EncryptedEnvironment {
   private static final MemorySegment MEMORY = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
   private static final MethodHandle SET_ENVIRONMENT =
-      call(symbol("rocksdb_options_set_env"), null, 2);
+      call(Symbols.find("rocksdb_options_set_env"), null, 2);
 
   private final FileKeys keys;
   private final Map<Long, FileCipher> streams = new ConcurrentHashMap<>();
@@ -105,25 +105,33 @@ final class EncryptedEnvironment {
     try {
       this.environment = make();
     } catch (Throwable e) {
-      throw IteratorCalls.failure(e);
+      throw Symbols.failure(e);
     }
   }
 
   /**
-   * @throws EngineException on machines where files cannot be encrypted
+   * @throws EngineException on a platform or RocksDB version whose vtables were not audited
    */
-  static EncryptedEnvironment of(FileKeys keys) {
+  public static EncryptedEnvironment of(FileKeys keys) {
     String system = System.getProperty("os.name") + " on " + System.getProperty("os.arch");
     if (!system.equals("Linux on amd64")) {
       throw new EngineException(
           EngineException.Kind.INVALID_ARGUMENT,
           "encryption at rest needs Linux on x86-64, this is " + system);
     }
+    if (!RocksLibrary.version().equals(RocksLibrary.AUDITED_VERSION)) {
+      throw new EngineException(
+          EngineException.Kind.INVALID_ARGUMENT,
+          "encryption at rest needs RocksDB "
+              + RocksLibrary.AUDITED_VERSION
+              + ", but the loaded library is "
+              + RocksLibrary.version());
+    }
     return new EncryptedEnvironment(keys);
   }
 
   /** New options for files that are encrypted so; null stands for plain ones. */
-  static Options options(@Nullable EncryptedEnvironment environment) {
+  public static Options options(@Nullable EncryptedEnvironment environment) {
     Options options = new Options();
     if (environment != null) {
       environment.useFor(options);
@@ -132,13 +140,13 @@ final class EncryptedEnvironment {
   }
 
   /** Has all files of databases, writers and readers with these options encrypted. */
-  void useFor(RocksObject options) {
+  public void useFor(RocksObject options) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment wrapped = arena.allocate(2L * Long.BYTES);
       wrapped.set(JAVA_LONG, 0, environment);
       SET_ENVIRONMENT.invokeExact(options.getNativeHandle(), wrapped.address());
     } catch (Throwable e) {
-      throw IteratorCalls.failure(e);
+      throw Symbols.failure(e);
     }
   }
 
@@ -148,7 +156,7 @@ final class EncryptedEnvironment {
     MemorySegment noCipher = Arena.global().allocate(2L * Long.BYTES);
     long made =
         (long)
-            call(symbol(MAKE_PROVIDER), JAVA_LONG, 2)
+            call(Symbols.find(MAKE_PROVIDER), JAVA_LONG, 2)
                 .invokeExact(provider.address(), noCipher.address());
     long object = MEMORY.get(JAVA_LONG, made);
     MEMORY.set(
@@ -162,9 +170,10 @@ final class EncryptedEnvironment {
                 VALIDATE, upcall("accept", JAVA_LONG, 4),
                 NEW_PREFIX, upcall("begin", JAVA_LONG, 5),
                 NEW_STREAM, upcall("open", JAVA_LONG, 6))));
-    long defaults = (long) call(symbol("rocksdb_create_default_env"), JAVA_LONG, 0).invokeExact();
+    long defaults =
+        (long) call(Symbols.find("rocksdb_create_default_env"), JAVA_LONG, 0).invokeExact();
     return (long)
-        call(symbol(MAKE_ENVIRONMENT), JAVA_LONG, 2)
+        call(Symbols.find(MAKE_ENVIRONMENT), JAVA_LONG, 2)
             .invokeExact(MEMORY.get(JAVA_LONG, defaults), provider.address());
   }
 
@@ -215,7 +224,7 @@ final class EncryptedEnvironment {
     try {
       return (long) allocate.invokeExact((long) Long.BYTES);
     } catch (Throwable e) {
-      throw IteratorCalls.failure(e);
+      throw Symbols.failure(e);
     }
   }
 
@@ -241,7 +250,7 @@ final class EncryptedEnvironment {
       streams.remove(stream);
       free.invokeExact(stream);
     } catch (Throwable e) {
-      LOG.error("a file's cipher cannot be freed", e);
+      LOG.error("failed to free a cipher stream", e);
     }
   }
 
@@ -252,11 +261,17 @@ final class EncryptedEnvironment {
       work.run();
       MEMORY.set(JAVA_BYTE, status, OK);
     } catch (EngineException e) {
-      LOG.error("{}: {}", text(name), e.getMessage());
+      LOG.atError()
+          .addKeyValue("path", text(name))
+          .addKeyValue("err", e.getMessage())
+          .log("failed to open encrypted file");
       MEMORY.set(
           JAVA_BYTE, status, e.kind() == EngineException.Kind.CORRUPTION ? CORRUPTION : IO_ERROR);
     } catch (Throwable e) {
-      LOG.error("{} cannot be encrypted or decrypted", text(name), e);
+      LOG.atError()
+          .addKeyValue("path", text(name))
+          .setCause(e)
+          .log("failed to encrypt or decrypt file");
       MEMORY.set(JAVA_BYTE, status, IO_ERROR);
     }
     return status;
@@ -265,7 +280,7 @@ final class EncryptedEnvironment {
   /** What a C++ string at an address says. */
   private static String text(long string) {
     if (string == 0) {
-      return "a file";
+      return "unknown";
     }
     byte[] bytes = new byte[(int) MEMORY.get(JAVA_LONG, string + Long.BYTES)];
     MemorySegment.copy(MEMORY, JAVA_BYTE, MEMORY.get(JAVA_LONG, string), bytes, 0, bytes.length);
@@ -274,11 +289,11 @@ final class EncryptedEnvironment {
 
   /** A copy of a table of virtual functions with some of them replaced; for objects to point at. */
   private static long table(String name, int functions, Map<String, Long> replaced) {
-    long original = symbol(name).address();
+    long original = Symbols.find(name).address();
     MemorySegment copy = Arena.global().allocate((long) functions * Long.BYTES, Long.BYTES);
     MemorySegment.copy(MEMORY, original, copy, 0, copy.byteSize());
     replaced.forEach((function, replacement) -> {
-      long address = symbol(function).address();
+      long address = Symbols.find(function).address();
       long at = TABLE_START;
       while (copy.get(JAVA_LONG, at) != address) {
         at += Long.BYTES;
@@ -289,10 +304,6 @@ final class EncryptedEnvironment {
       copy.set(JAVA_LONG, at, replacement);
     });
     return copy.address() + TABLE_START;
-  }
-
-  private static MemorySegment symbol(String name) {
-    return SymbolLookup.loaderLookup().findOrThrow(name);
   }
 
   private static MemorySegment libc(String name) {

@@ -1,8 +1,10 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.rocks.scan;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.rocks.ffi.NativeObjects;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,18 +16,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by one cursor.
  */
-final class MergedRuns implements AutoCloseable {
+final class MergingIterator implements AutoCloseable {
   /** No number of shared bytes lets a key pass without comparison. */
   private static final int ALWAYS_COMPARE = Integer.MAX_VALUE;
 
   /** Entries to look at together, where the next fence is not known to be near. */
   private static final int FIRST_AHEAD = 8;
 
-  private final List<? extends Run> runs;
+  private final List<? extends SortedRun> runs;
   private final List<? extends AutoCloseable> with;
   private final OffHeapBuffer upper = new OffHeapBuffer();
   private final int upperLength;
-  private @Nullable Run current;
+  private @Nullable SortedRun current;
   private long fenceAddress;
 
   /** 0 for no fence. */
@@ -47,7 +49,8 @@ final class MergedRuns implements AutoCloseable {
    * @param upperBound exclusive, empty for none
    * @param with closed after the runs
    */
-  MergedRuns(List<? extends Run> runs, byte[] upperBound, List<? extends AutoCloseable> with) {
+  MergingIterator(
+      List<? extends SortedRun> runs, byte[] upperBound, List<? extends AutoCloseable> with) {
     this.runs = runs;
     this.with = with;
     upper.set(upperBound);
@@ -55,8 +58,8 @@ final class MergedRuns implements AutoCloseable {
   }
 
   /** The run whose entry is the current one. */
-  Run current() {
-    Run run = current;
+  SortedRun current() {
+    SortedRun run = current;
     if (run == null) {
       throw new IllegalStateException("there is no current entry");
     }
@@ -66,11 +69,11 @@ final class MergedRuns implements AutoCloseable {
   /**
    * Moves to the next entry, or to the first.
    *
-   * @throws WalkEndedException when RocksDB has to go on from {@link #resumeKey()}
+   * @throws FallbackException when RocksDB has to go on from {@link #resumeKey()}
    */
   boolean next() {
     steps++;
-    Run run = current;
+    SortedRun run = current;
     while (run != null) {
       run.taken = true;
       if (run.next() && (run.shared > common || fenceLength == 0 || isBeforeFence(run))) {
@@ -87,7 +90,7 @@ final class MergedRuns implements AutoCloseable {
   /** Shows entries that follow the current one: values of its run that lie before the fence. */
   int lookAhead(EntriesAhead into, int most) {
     if (used < shown) {
-      // The reader has to go step by step here; each of his steps must not cost a whole look.
+      // The caller is stepping one entry at a time; a step must not cost a full look-ahead.
       ahead = Math.min(ahead, 2 * used + 1);
     }
     int wanted = Math.min(most, ahead);
@@ -127,7 +130,7 @@ final class MergedRuns implements AutoCloseable {
 
   /** Whether more entries came from memtables than from files. */
   boolean isMostlyFromMemtables() {
-    return runs.getFirst() instanceof MemtableRun memtables && 2 * memtables.steps() > steps;
+    return runs.getFirst() instanceof MemtableIterator memtables && 2 * memtables.steps() > steps;
   }
 
   void skip(EntriesAhead entries, int count) {
@@ -139,7 +142,7 @@ final class MergedRuns implements AutoCloseable {
 
   private boolean chooseValue() {
     while (choose()) {
-      Run run = current();
+      SortedRun run = current();
       if (!run.deleted) {
         return true;
       }
@@ -149,7 +152,7 @@ final class MergedRuns implements AutoCloseable {
     return false;
   }
 
-  private boolean isBeforeFence(Run run) {
+  private boolean isBeforeFence(SortedRun run) {
     int equal = OffHeap.mismatch(run.keyAddress, run.keyLength, fenceAddress, fenceLength);
     if (equal == fenceLength) {
       return false;
@@ -166,8 +169,8 @@ final class MergedRuns implements AutoCloseable {
 
   /** Finds the run with the smallest key, and where it has to be looked for again. */
   private boolean choose() {
-    Run first = null;
-    for (Run run : runs) {
+    SortedRun first = null;
+    for (SortedRun run : runs) {
       if (!run.valid) {
         continue;
       }
@@ -175,7 +178,7 @@ final class MergedRuns implements AutoCloseable {
       if (order < 0) {
         first = run;
       } else if (order == 0 && first != null) {
-        Run older = run;
+        SortedRun older = run;
         if (run.isUnordered() && first.isUnordered() && isNewer(run, first)) {
           older = first;
           first = run;
@@ -195,19 +198,19 @@ final class MergedRuns implements AutoCloseable {
     return true;
   }
 
-  private static boolean isNewer(Run run, Run other) {
+  private static boolean isNewer(SortedRun run, SortedRun other) {
     if (run.entrySequence == other.entrySequence
         || run.entrySequence == 0
         || other.entrySequence == 0) {
-      throw new WalkEndedException("two files have a key, and neither is known to be newer");
+      throw new FallbackException("two files have a key, and neither is known to be newer");
     }
     return run.entrySequence > other.entrySequence;
   }
 
-  private void setFence(Run first) {
+  private void setFence(SortedRun first) {
     fenceAddress = upper.address();
     fenceLength = upperLength;
-    for (Run run : runs) {
+    for (SortedRun run : runs) {
       if (run != first
           && run.valid
           && (fenceLength == 0
@@ -219,18 +222,18 @@ final class MergedRuns implements AutoCloseable {
     common = ALWAYS_COMPARE;
   }
 
-  private static int compare(Run a, Run b) {
+  private static int compare(SortedRun a, SortedRun b) {
     return OffHeap.compare(a.keyAddress, a.keyLength, b.keyAddress, b.keyLength);
   }
 
   /** Where to go on: no entry that was not given out lies before it. */
   byte[] resumeKey() {
     byte[] nearest = null;
-    for (Run run : runs) {
+    for (SortedRun run : runs) {
       if (run.valid) {
         byte[] key = new byte[run.keyLength + (run.taken ? 1 : 0)];
         OffHeap.copyTo(run.keyAddress, run.keyLength, key, 0);
-        if (nearest == null || java.util.Arrays.compareUnsigned(key, nearest) < 0) {
+        if (nearest == null || Arrays.compareUnsigned(key, nearest) < 0) {
           nearest = key;
         }
       }
@@ -244,8 +247,8 @@ final class MergedRuns implements AutoCloseable {
   @Override
   public void close() {
     current = null;
-    RocksKvEngine.closeAll(runs);
-    RocksKvEngine.closeAll(with);
+    NativeObjects.closeAll(runs);
+    NativeObjects.closeAll(with);
     upper.close();
   }
 }

@@ -1,0 +1,139 @@
+package io.rutile.base.file;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where temporary files go. Hardened hosts mount {@code /tmp} with {@code noexec}, and containers
+ * often have a read-only root, yet RocksDB, zstd, Netty and async-profiler all unpack a native
+ * library before they load it. So the first usable one of these is taken: {@code java.io.tmpdir},
+ * {@code $TMPDIR}, the server's data directory, {@code /var/tmp}, the user's home.
+ *
+ * <p>Thread-safe.
+ */
+public final class TempDirectory {
+  /** How zstd-jni, Netty and async-profiler are told where to unpack. RocksDB takes an argument. */
+  private static final List<String> LIBRARY_PROPERTIES =
+      List.of("ZstdTempFolder", "io.netty.native.workdir", "one.profiler.extractPath");
+
+  private static volatile @Nullable String dataDirectory;
+
+  private TempDirectory() {}
+
+  /** No candidate directory can be used. The message says which were tried and what to do. */
+  public static final class UnusableException extends RutileException {
+    private UnusableException(String need, List<Path> tried) {
+      super(
+          "KV:Server:Io",
+          ErrorCategory.CALLER,
+          "no temporary directory is "
+              + need
+              + " (tried "
+              + tried
+              + "): set TMPDIR to one that is");
+    }
+  }
+
+  /**
+   * Makes a server's data directory a candidate, then does what {@link #configureLibraries()} does.
+   */
+  public static void configureLibraries(Path existingDataDirectory) {
+    dataDirectory = existingDataDirectory.toAbsolutePath().toString();
+    configureLibraries();
+  }
+
+  /**
+   * Redirects the libraries that unpack native code if the default directory does not suit them.
+   * Call it before their first use. A directory that the user has set for a library is kept.
+   */
+  public static void configureLibraries() {
+    List<Path> candidates = candidates();
+    firstExecutable(candidates)
+        .filter(usable -> !usable.equals(candidates.getFirst()))
+        .ifPresent(usable -> LIBRARY_PROPERTIES.forEach(name -> redirect(name, usable)));
+  }
+
+  private static void redirect(String property, Path directory) {
+    String current = System.getProperty(property);
+    if (current == null || !Files.isDirectory(Path.of(current))) {
+      System.setProperty(property, directory.toString());
+    }
+  }
+
+  /**
+   * Creates a private directory, which the caller deletes.
+   *
+   * @throws UnusableException if no candidate is writable
+   */
+  public static Path create(String prefix) {
+    List<Path> candidates = candidates();
+    return candidates.stream()
+        .flatMap(parent -> tryCreate(parent, prefix).stream())
+        .findFirst()
+        .orElseThrow(() -> new UnusableException("writable", candidates));
+  }
+
+  /**
+   * Creates a private directory from which native code can be loaded, which the caller deletes.
+   *
+   * @throws UnusableException if every candidate is read-only or mounted {@code noexec}
+   */
+  public static Path createExecutable(String prefix) {
+    return createExecutable(prefix, candidates());
+  }
+
+  static Path createExecutable(String prefix, List<Path> candidates) {
+    return firstExecutable(candidates)
+        .flatMap(parent -> tryCreate(parent, prefix))
+        .orElseThrow(
+            () -> new UnusableException("writable and mounted without noexec", candidates));
+  }
+
+  private static List<Path> candidates() {
+    return Stream.of(
+            System.getProperty("java.io.tmpdir"),
+            System.getenv("TMPDIR"),
+            dataDirectory,
+            "/var/tmp",
+            System.getProperty("user.home"))
+        .filter(Objects::nonNull)
+        .filter(name -> !name.isEmpty())
+        .map(name -> Path.of(name).toAbsolutePath())
+        .distinct()
+        .toList();
+  }
+
+  private static Optional<Path> firstExecutable(List<Path> candidates) {
+    return candidates.stream().filter(TempDirectory::allowsExecution).findFirst();
+  }
+
+  /** On a {@code noexec} mount, access(2) denies execution whatever the file's mode says. */
+  private static boolean allowsExecution(Path directory) {
+    try {
+      Path probe = Files.createTempFile(directory, ".rutile-probe", null);
+      try {
+        return probe.toFile().setExecutable(true) && Files.isExecutable(probe);
+      } finally {
+        Files.delete(probe);
+      }
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static Optional<Path> tryCreate(Path parent, String prefix) {
+    try {
+      return Optional.of(Files.createTempDirectory(parent, prefix));
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+}

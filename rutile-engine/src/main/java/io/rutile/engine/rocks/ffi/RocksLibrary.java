@@ -1,0 +1,88 @@
+package io.rutile.engine.rocks.ffi;
+
+import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
+import io.rutile.engine.api.EngineException;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.rocksdb.NativeLibraryLoader;
+import org.rocksdb.RocksDB;
+import org.rocksdb.util.Environment;
+
+/**
+ * Loads RocksDB's native library and knows which version of it was audited.
+ *
+ * <p>RocksDB unpacks 17 MB into a temporary file that it deletes only on a clean exit, so a server
+ * in a crash loop would fill the disk. Here the file is deleted as soon as it is loaded, unless
+ * {@code ROCKSDB_SHAREDLIB_DIR} names a directory, where a single copy is kept.
+ */
+public final class RocksLibrary {
+  /**
+   * The release whose block format, object layouts and vtables this code was checked against.
+   * Change it only by the checklist in {@code docs/internals/unsafe-code.md}.
+   */
+  public static final String AUDITED_VERSION = "11.8.1";
+
+  private static final String DIRECTORY_VARIABLE = "ROCKSDB_SHAREDLIB_DIR";
+
+  private static boolean loaded;
+
+  private RocksLibrary() {}
+
+  /**
+   * Loads the library unless that is done already. Must precede any other use of RocksDB.
+   *
+   * @throws io.rutile.base.error.RutileException if it cannot be unpacked or loaded
+   */
+  public static synchronized void load() {
+    if (loaded) {
+      return;
+    }
+    String chosen = System.getenv(DIRECTORY_VARIABLE);
+    if (chosen != null) {
+      loadFrom(chosen, DIRECTORY_VARIABLE);
+    } else if (!loadInstalled()) {
+      Path directory = TempDirectory.createExecutable("rutile-rocksdb");
+      try {
+        loadFrom(directory.toString(), "TMPDIR");
+      } finally {
+        Directories.delete(directory);
+      }
+    }
+    RocksDB.loadLibrary();
+    loaded = true;
+  }
+
+  /** A copy on {@code java.library.path} needs no temporary directory. */
+  @SuppressWarnings("restricted")
+  private static boolean loadInstalled() {
+    try {
+      System.loadLibrary(Environment.getJniLibraryName("rocksdb"));
+      return true;
+    } catch (UnsatisfiedLinkError e) {
+      return false;
+    }
+  }
+
+  private static void loadFrom(String directory, String variable) {
+    try {
+      NativeLibraryLoader.getInstance().loadLibrary(directory);
+    } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
+      throw new EngineException(
+          EngineException.Kind.IO,
+          "failed to load RocksDB's native library from "
+              + directory
+              + " ("
+              + e.getMessage()
+              + "): set "
+              + variable
+              + " to a writable directory that has free space and is not mounted noexec",
+          e);
+    }
+  }
+
+  /** The version of the loaded library, such as {@code 11.8.1}. */
+  public static String version() {
+    return RocksDB.rocksdbVersion().toString();
+  }
+}

@@ -1,0 +1,31 @@
+package io.rutile.engine.rocks.ffi;
+
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SymbolLookup;
+import java.lang.invoke.MethodHandle;
+
+/** Finds what RocksDB's JNI library exports besides its Java API: the C API and C++ symbols. */
+@SuppressWarnings("restricted") // Calls into C are what this class is for.
+final class Symbols {
+  private Symbols() {}
+
+  /** The address of a function or vtable, by its linker name. */
+  static MemorySegment find(String name) {
+    return SymbolLookup.loaderLookup().findOrThrow(name);
+  }
+
+  /** A function of the C API, named without its {@code rocksdb_} prefix. */
+  static MethodHandle function(String name, FunctionDescriptor descriptor) {
+    return Linker.nativeLinker().downcallHandle(find("rocksdb_" + name), descriptor);
+  }
+
+  /** A C function throws nothing; what a downcall throws is the JVM's, like a stack overflow. */
+  static RuntimeException failure(Throwable e) {
+    if (e instanceof Error error) {
+      throw error;
+    }
+    return new IllegalStateException("a call into RocksDB failed", e);
+  }
+}

@@ -1,0 +1,238 @@
+package io.rutile.engine.rocks.scan;
+
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.DataFiles;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.ffi.LevelFiles;
+import io.rutile.engine.rocks.ffi.NativeObjects;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.Cache;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.Options;
+import org.rocksdb.ReadTier;
+import org.rocksdb.RocksDB;
+import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
+
+/**
+ * Starts scans that bypass RocksDB's iterator and read the cached blocks of a database directly.
+ *
+ * <p>A scan combines the memtables at one point in time with the files at a later one. What was
+ * flushed or compacted in between is seen twice, never missed, and the snapshot is held, so
+ * compactions keep everything that it sees.
+ *
+ * <p>Tombstones are the danger: an iterator hides them, and so hides that they cover keys in
+ * another run. Point tombstones are noticed by {@link SkippedDeletions}, range tombstones by {@link
+ * RangeTombstones} and {@link SstFile}. No scan starts until {@link SelfCheck} has passed.
+ *
+ * <p>Thread-safe.
+ */
+public final class BlockReader implements AutoCloseable {
+  private static final int FORMAT_VERSION = 5;
+  private static final int RUNS_MAX = 8;
+  private static final CompletableFuture<Boolean> DISABLED =
+      CompletableFuture.completedFuture(false);
+
+  /**
+   * The database to read.
+   *
+   * @param families those that may be read; scans of the others always use RocksDB's iterator
+   * @param fileOptions makes options with the database's environment, which the reader frees
+   */
+  public record Source(
+      Path directory,
+      RocksDB database,
+      Map<Cf, ColumnFamilyHandle> families,
+      Cache blockCache,
+      Supplier<Options> fileOptions,
+      DataFiles files) {}
+
+  /** A snapshot that is not released while a thread is inside the gate. */
+  public record GuardedSnapshot(Snapshot snapshot, UseGate gate) {}
+
+  private record Family(
+      ColumnFamilyHandle handle, RangeTombstones tombstones, ScanBackoff backoff) {}
+
+  private final RocksDB database;
+  private final Map<Cf, Family> families = new EnumMap<>(Cf.class);
+  private final FileLists lists;
+  private final SstFileCache files;
+  private final Supplier<CompletableFuture<Boolean>> selfCheck;
+  private volatile CompletableFuture<Boolean> usable = DISABLED;
+
+  /** A disabled reader. Must be created before the first write to the opened database. */
+  public BlockReader(Source source) {
+    this(source, SelfCheck::result);
+  }
+
+  BlockReader(Source source, Supplier<CompletableFuture<Boolean>> selfCheck) {
+    this.database = source.database();
+    this.selfCheck = selfCheck;
+    this.lists = new FileLists(database);
+    source
+        .families()
+        .forEach((cf, handle) ->
+            families.put(
+                cf,
+                new Family(handle, new RangeTombstones(cf, database, handle), new ScanBackoff())));
+    this.files = new SstFileCache(source);
+  }
+
+  /**
+   * Sets the options that the reader depends on, so that no new default of RocksDB changes them.
+   */
+  public static void pinOptions(ColumnFamilyOptions family, BlockBasedTableConfig table) {
+    table.setFormatVersion(FORMAT_VERSION);
+    table.setSeparateKeyValueInDataBlock(false);
+    // Otherwise RocksDB's own reads would insert range tombstones into the memtable.
+    family.setMinTombstonesForRangeConversion(0);
+  }
+
+  /** Turns the reader on or off for scans that start from now on. */
+  public synchronized void setEnabled(boolean enabled) {
+    if (enabled) {
+      usable = selfCheck.get();
+    } else {
+      usable.join(); // The self-check uses RocksDB's threads, so it must not outlive the engine.
+      usable = DISABLED;
+    }
+  }
+
+  /** A cursor that always reads through the iterator. */
+  public static InPlaceCursor iteratorOnly(GuardedIterator iterator) {
+    return new NativeCursor(iterator, from -> null);
+  }
+
+  /**
+   * A cursor that switches from the iterator to the blocks when the scan is long enough.
+   *
+   * @param iterator over the same column family, range and snapshot; the cursor closes it
+   */
+  public InPlaceCursor cursor(
+      GuardedIterator iterator,
+      GuardedSnapshot at,
+      Cf cf,
+      byte[] lower,
+      byte[] upper,
+      ReadOptions how) {
+    Family family = families.get(cf);
+    if (family == null) {
+      return iteratorOnly(iterator);
+    }
+    NativeCursor.BlockScans blocks =
+        from -> {
+          int slot = at.gate.tryEnter();
+          if (slot < 0) {
+            return null;
+          }
+          try {
+            return scan(cf, from, upper, how, at.snapshot);
+          } finally {
+            at.gate.exit(slot);
+          }
+        };
+    boolean isLong = how.entries() >= NativeCursor.BLOCK_SCAN_MIN_ENTRIES;
+    return new NativeCursor(iterator, blocks, isLong ? lower : null, family.backoff);
+  }
+
+  /**
+   * Runs the write of a batch with range deletions. Every such write must come through here, and
+   * each range deletion must be followed by a point deletion in the same column family.
+   */
+  public void writeRangeDeletions(EncodedBatch batch, Runnable write) {
+    List<RangeTombstones.Tombstone> recorded = new ArrayList<>();
+    families.values().forEach(family -> recorded.addAll(family.tombstones.record(batch)));
+    try {
+      write.run();
+    } finally {
+      recorded.forEach(RangeTombstones.Tombstone::markWritten);
+    }
+  }
+
+  /**
+   * A scan of [lower, upper), or null if RocksDB's iterator has to do it. The caller holds the
+   * snapshot.
+   *
+   * @param upper empty for no bound
+   */
+  @Nullable MergingIterator scan(
+      Cf cf, byte[] lower, byte[] upper, ReadOptions how, Snapshot snapshot) {
+    Family family = families.get(cf);
+    if (family == null || !usable.join() || family.tombstones.mayCover(lower, upper)) {
+      return null;
+    }
+    List<SortedRun> runs = new ArrayList<>();
+    List<AutoCloseable> with = new ArrayList<>();
+    try {
+      MemtableIterator memtables = memtables(family.handle, lower, upper, snapshot, with);
+      runs.add(memtables);
+      memtables.seekToFirst();
+      org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions().setFillCache(how.fillCache());
+      with.add(reads);
+      long sequence = snapshot.getSequenceNumber();
+      for (LevelFiles level : lists.of(family.handle, lower, upper, how.around())) {
+        for (List<String> names : level.runs(lower, upper)) {
+          if (runs.size() > RUNS_MAX) {
+            throw new FallbackException("too many files have to be merged");
+          }
+          SstBlockIterator run =
+              new SstBlockIterator(files, names, level.isUnordered(), reads, sequence);
+          runs.add(run);
+          run.seek(lower);
+        }
+      }
+      return new MergingIterator(runs, upper, with);
+    } catch (RuntimeException e) {
+      NativeObjects.closeAll(runs);
+      NativeObjects.closeAll(with);
+      if (e instanceof FallbackException) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private MemtableIterator memtables(
+      ColumnFamilyHandle family,
+      byte[] lower,
+      byte[] upper,
+      Snapshot snapshot,
+      List<AutoCloseable> with) {
+    org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
+    with.add(reads);
+    reads.setReadTier(ReadTier.MEMTABLE_TIER).setSnapshot(snapshot);
+    Slice from = new Slice(lower);
+    with.add(from);
+    reads.setIterateLowerBound(from);
+    if (upper.length > 0) {
+      Slice to = new Slice(upper);
+      with.add(to);
+      reads.setIterateUpperBound(to);
+    }
+    return new MemtableIterator(database.newIterator(family, reads));
+  }
+
+  /** Closes files that the database has deleted, so that their disk space is freed. */
+  public void trim() {
+    files.trim();
+  }
+
+  /** Called when no scan is left. */
+  @Override
+  public void close() {
+    setEnabled(false);
+    files.close();
+  }
+}

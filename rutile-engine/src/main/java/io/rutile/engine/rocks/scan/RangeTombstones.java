@@ -1,0 +1,135 @@
+package io.rutile.engine.rocks.scan;
+
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.batch.EncodedBatch;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * The range tombstones that may be in the memtables of one column family. A memtable iterator does
+ * not report them, although they hide keys in SST files. They get there in two ways.
+ *
+ * <ul>
+ *   <li>By a write. Each is recorded here before it is written, and is followed in its batch by a
+ *       point tombstone, which RocksDB counts per memtable. When both counts are zero, every
+ *       recorded tombstone that had been written before is in a file.
+ *   <li>By WAL replay, which {@link ReplayedMemtable} tracks.
+ * </ul>
+ *
+ * <p>A scan asks after taking its snapshot and before listing the files, so a tombstone that it
+ * must honour is either reported here or is in a file, which {@link SstFile} refuses. Thread-safe.
+ */
+final class RangeTombstones {
+  /** Beyond this many, every range counts as covered instead of being compared with each. */
+  private static final int COMPARED_MAX = 1024;
+
+  /** One tombstone, known from before it is written. */
+  static final class Tombstone {
+    private final byte[] start;
+    private final byte[] end;
+    private volatile boolean written;
+
+    private Tombstone(byte[] start, byte[] end) {
+      this.start = start;
+      this.end = end;
+    }
+
+    void markWritten() {
+      written = true;
+    }
+
+    private boolean overlaps(byte[] lower, byte[] upper) {
+      return Arrays.compareUnsigned(lower, end) < 0
+          && (upper.length == 0 || Arrays.compareUnsigned(start, upper) < 0);
+    }
+  }
+
+  private final Cf cf;
+  private final RocksDB database;
+  private final ColumnFamilyHandle family;
+  private final ReplayedMemtable replayed;
+  private final List<Tombstone> recorded = new ArrayList<>(); // guarded by this
+
+  RangeTombstones(Cf cf, RocksDB database, ColumnFamilyHandle family) {
+    this.cf = cf;
+    this.database = database;
+    this.family = family;
+    this.replayed = new ReplayedMemtable(database, family);
+  }
+
+  /** Records those of a batch that is about to be written; the caller marks them afterwards. */
+  List<Tombstone> record(EncodedBatch batch) {
+    List<Tombstone> found = new ArrayList<>();
+    batch.forEach(
+        new EncodedBatch.Visitor() {
+          @Override
+          public void put(Cf target, byte[] key, byte[] value) {}
+
+          @Override
+          public void delete(Cf target, byte[] key) {}
+
+          @Override
+          public void deleteRange(Cf target, byte[] start, byte[] end) {
+            if (target == cf) {
+              found.add(new Tombstone(start, end));
+            }
+          }
+        });
+    if (!found.isEmpty()) {
+      forgetFlushed();
+      synchronized (this) {
+        recorded.addAll(found);
+      }
+    }
+    return found;
+  }
+
+  /** Whether a memtable may hold a range tombstone that overlaps [lower, upper). */
+  boolean mayCover(byte[] lower, byte[] upper) {
+    return !replayed.isFlushed() || (overlaps(lower, upper) && !forgetFlushed());
+  }
+
+  private synchronized boolean overlaps(byte[] lower, byte[] upper) {
+    if (recorded.size() > COMPARED_MAX) {
+      return true;
+    }
+    for (Tombstone tombstone : recorded) {
+      if (tombstone.overlaps(lower, upper)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Drops the written tombstones if the memtables hold no deletion; returns whether so. */
+  private boolean forgetFlushed() {
+    Set<Tombstone> written = written();
+    if (memtablesHaveDeletions()) {
+      return false;
+    }
+    synchronized (this) {
+      recorded.removeAll(written);
+    }
+    return true;
+  }
+
+  private synchronized Set<Tombstone> written() {
+    return recorded.stream().filter(tombstone -> tombstone.written).collect(Collectors.toSet());
+  }
+
+  /** The active memtable is read first, so one that becomes immutable meanwhile is not missed. */
+  private boolean memtablesHaveDeletions() {
+    try {
+      return database.getLongProperty(family, "rocksdb.num-deletes-active-mem-table") != 0
+          || database.getLongProperty(family, "rocksdb.num-deletes-imm-mem-tables") != 0;
+    } catch (RocksDBException e) {
+      return true;
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package io.rutile.engine.rocks.scan;
+
+import io.rutile.engine.rocks.ffi.RocksErrors;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Tracks whether a column family still has a memtable that was filled before the block reader
+ * existed. RocksDB normally flushes what it replays from the WAL, but not on a full disk. Nothing
+ * reveals the range tombstones in such a memtable, so any key may be covered until it is flushed.
+ *
+ * <p>The entry count of the active memtable falls only when a new one replaces it. Once that was
+ * seen and no immutable memtable is left, the replayed entries are in SST files. Thread-safe.
+ */
+final class ReplayedMemtable {
+  private final RocksDB database;
+  private final ColumnFamilyHandle family;
+  private volatile boolean flushed;
+  private long entriesSeen;
+  private boolean replaced;
+
+  /** Must be created before the first write to the opened database. */
+  ReplayedMemtable(RocksDB database, ColumnFamilyHandle family) {
+    this.database = database;
+    this.family = family;
+    refresh();
+  }
+
+  boolean isFlushed() {
+    if (!flushed) {
+      refresh();
+    }
+    return flushed;
+  }
+
+  private synchronized void refresh() {
+    try {
+      long entries = database.getLongProperty(family, "rocksdb.num-entries-active-mem-table");
+      replaced |= entries == 0 || entries < entriesSeen;
+      entriesSeen = entries;
+      if (replaced && database.getLongProperty(family, "rocksdb.num-immutable-mem-table") == 0) {
+        flushed = true;
+      }
+    } catch (RocksDBException e) {
+      throw RocksErrors.translate("failed to read memtable properties", e);
+    }
+  }
+}

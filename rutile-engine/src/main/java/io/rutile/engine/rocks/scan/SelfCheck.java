@@ -1,0 +1,217 @@
+package io.rutile.engine.rocks.scan;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
+import io.rutile.base.memory.OffHeap;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.DataFiles;
+import io.rutile.engine.api.EntriesAhead;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.rocks.ffi.RocksLibrary;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.Cache;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.DBOptions;
+import org.rocksdb.Env;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.LRUCache;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.RocksMemEnv;
+import org.rocksdb.Snapshot;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks that the loaded RocksDB library behaves as the block reader assumes: it must be the
+ * audited version, and on a small in-memory database the reader must return what RocksDB's iterator
+ * returns.
+ *
+ * <p>It runs once per process, on a thread of its own so that start-up does not wait for it; the
+ * first long scan does. If it fails, all scans use the iterator.
+ */
+final class SelfCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(SelfCheck.class);
+
+  private static final Path DIRECTORY = Path.of("/self-check");
+  private static final int KEYS = 96;
+  private static final int BLOCK_BYTES = 1024;
+  private static final long MEMORY_BYTES = 1 << 20;
+
+  /** Lengths that take one, two and three bytes as a varint. */
+  private static final int[] VALUE_BYTES = {0, 9, 40, 200, 17, 3, 100, 60, 1, 25, 17_000};
+
+  private static @Nullable CompletableFuture<Boolean> result;
+
+  private final RocksDB database;
+  private final BlockReader reader;
+
+  private SelfCheck(RocksDB database, BlockReader reader) {
+    this.database = database;
+    this.reader = reader;
+  }
+
+  /** Whether the check passes. The first call starts it. */
+  static synchronized CompletableFuture<Boolean> result() {
+    if (result == null) {
+      result =
+          CompletableFuture.supplyAsync(
+              () -> passes(RocksLibrary.version(), table -> {}),
+              check -> Thread.ofPlatform().daemon().name("scan-self-check").start(check));
+    }
+    return result;
+  }
+
+  /**
+   * Runs the check and logs a warning if it fails.
+   *
+   * @param format lets a test change how the files are written
+   */
+  static boolean passes(String version, Consumer<BlockBasedTableConfig> format) {
+    try {
+      require(
+          version.equals(RocksLibrary.AUDITED_VERSION),
+          "only RocksDB " + RocksLibrary.AUDITED_VERSION + " is supported");
+      run(format);
+      return true;
+    } catch (RocksDBException | RuntimeException | LinkageError e) {
+      LOG.atWarn()
+          .addKeyValue("rocksdb_version", version)
+          .addKeyValue("err", e.toString())
+          .log("block reader self-check failed; scans use RocksDB's slower iterator");
+      return false;
+    }
+  }
+
+  private static void run(Consumer<BlockBasedTableConfig> format) throws RocksDBException {
+    try (Env memory = new RocksMemEnv(Env.getDefault());
+        Cache cache = new LRUCache(MEMORY_BYTES);
+        DBOptions general = new DBOptions();
+        ColumnFamilyOptions family = new ColumnFamilyOptions()) {
+      BlockBasedTableConfig table =
+          new BlockBasedTableConfig().setBlockCache(cache).setBlockSize(BLOCK_BYTES);
+      BlockReader.pinOptions(family, table);
+      format.accept(table);
+      family.setTableFormatConfig(table).setWriteBufferSize(MEMORY_BYTES);
+      general.setEnv(memory).setCreateIfMissing(true).setMaxFileOpeningThreads(1);
+      general.setStatsDumpPeriodSec(0).setStatsPersistPeriodSec(0);
+      try (Options options = new Options(general, family);
+          RocksDB database = RocksDB.open(options, DIRECTORY.toString());
+          BlockReader reader =
+              new BlockReader(
+                  new BlockReader.Source(
+                      DIRECTORY,
+                      database,
+                      Map.of(Cf.DEFAULT, database.getDefaultColumnFamily()),
+                      cache,
+                      () -> new Options().setEnv(memory),
+                      DataFiles.PLAIN),
+                  () -> CompletableFuture.completedFuture(true))) {
+        reader.setEnabled(true);
+        new SelfCheck(database, reader).exercise();
+      }
+    }
+  }
+
+  private void exercise() throws RocksDBException {
+    putEvery(1);
+    flush();
+    putEvery(7);
+    database.delete(key(KEYS / 4));
+    database.delete(key(KEYS / 4 + 2));
+    flush();
+    putEvery(13);
+    require(compare(), "the reader falls back on plain data");
+
+    database.delete(key(KEYS / 2));
+    require(!compare(), "a tombstone in the memtable goes unnoticed");
+
+    database.deleteRange(key(1), key(KEYS / 2));
+    flush();
+    require(!compare(), "a range tombstone in a file goes unnoticed");
+  }
+
+  private void putEvery(int step) throws RocksDBException {
+    for (int i = 0; i < KEYS; i += step) {
+      // Only the oldest file has several blocks, so that no tombstone is the first entry of one.
+      byte[] value = new byte[step == 1 ? VALUE_BYTES[i % VALUE_BYTES.length] : step];
+      Arrays.fill(value, (byte) (i + step));
+      database.put(key(i), value);
+    }
+  }
+
+  private static byte[] key(int number) {
+    return Arrays.copyOf(Numbers.longBytes(number), Long.BYTES + number % 5);
+  }
+
+  private void flush() throws RocksDBException {
+    try (FlushOptions how = new FlushOptions().setWaitForFlush(true)) {
+      database.flush(how);
+    }
+  }
+
+  /** Compares a scan with the iterator; returns whether it reached the end without falling back. */
+  private boolean compare() {
+    Snapshot snapshot = database.getSnapshot();
+    try (RocksIterator expected = database.newIterator();
+        EntriesAhead ahead = new EntriesAhead();
+        MergingIterator scan =
+            reader.scan(Cf.DEFAULT, new byte[1], Bytes.EMPTY, ReadOptions.DEFAULT, snapshot)) {
+      if (scan == null) {
+        return false;
+      }
+      expected.seekToFirst();
+      while (scan.next()) {
+        SortedRun run = scan.current();
+        expect(expected, run.keyAddress, run.keyLength, run.valueAddress, run.valueLength);
+        int shown = scan.lookAhead(ahead, 2);
+        for (int i = 0; i < shown; i++) {
+          expect(
+              expected,
+              ahead.keys()[i],
+              ahead.keyLengths()[i],
+              ahead.values()[i],
+              ahead.valueLengths()[i]);
+        }
+        if (shown > 0) {
+          scan.skip(ahead, shown);
+        }
+      }
+      require(!expected.isValid(), "the reader misses entries");
+      return true;
+    } catch (FallbackException e) {
+      return false;
+    } finally {
+      database.releaseSnapshot(snapshot);
+    }
+  }
+
+  /** Lengths are compared first, so that a wrong one is not used to read memory. */
+  private static void expect(
+      RocksIterator expected, long key, int keyLength, long value, int valueLength) {
+    require(
+        expected.isValid()
+            && holds(key, keyLength, expected.key())
+            && holds(value, valueLength, expected.value()),
+        "the reader returns an entry that the iterator does not");
+    expected.next();
+  }
+
+  private static boolean holds(long address, int length, byte[] bytes) {
+    return length == bytes.length && Arrays.equals(OffHeap.toArray(address, length), bytes);
+  }
+
+  private static void require(boolean condition, String otherwise) {
+    if (!condition) {
+      throw new IllegalStateException(otherwise);
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.rutile.engine.rocks.scan;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+
+/**
+ * The SST files that the block reader has open, sharing the database's block cache. Thread-safe.
+ */
+final class SstFileCache implements AutoCloseable {
+  /** These descriptors come on top of the database's own. */
+  private static final int OPEN_MAX = 512;
+
+  private final BlockReader.Source source;
+  private final Options options;
+  private final ConcurrentMap<String, SstFile> open = new ConcurrentHashMap<>();
+
+  SstFileCache(BlockReader.Source source) {
+    this.source = source;
+    BlockBasedTableConfig table =
+        new BlockBasedTableConfig()
+            .setBlockCache(source.blockCache())
+            .setCacheIndexAndFilterBlocks(true)
+            .setCacheIndexAndFilterBlocksWithHighPriority(true);
+    this.options = source.fileOptions().get().setTableFormatConfig(table);
+  }
+
+  /**
+   * A file that the database has just listed; the caller releases it.
+   *
+   * @throws FallbackException if a scan at that sequence number may not read it
+   */
+  SstFile acquire(String name, long sequence) {
+    while (true) {
+      SstFile file = open.get(name);
+      if (file == null) {
+        file = openFile(name);
+      }
+      if (file.retain()) {
+        try {
+          file.check(sequence);
+          return file;
+        } catch (FallbackException e) {
+          file.release();
+          throw e;
+        }
+      }
+      open.remove(name, file);
+    }
+  }
+
+  private SstFile openFile(String name) {
+    if (open.size() >= OPEN_MAX) {
+      trim();
+    }
+    try {
+      long latest = source.database().getLatestSequenceNumber();
+      SstFile opened = new SstFile(path(name), options, source.files(), latest);
+      SstFile other = open.putIfAbsent(name, opened);
+      if (other == null) {
+        return opened;
+      }
+      opened.closeIfUnused();
+      return other;
+    } catch (RocksDBException e) {
+      throw new FallbackException("a file is gone");
+    }
+  }
+
+  /** RocksDB's names may begin with a slash. */
+  private Path path(String name) {
+    return Path.of(source.directory().toString(), name);
+  }
+
+  /** Closes files that the database has deleted, or all unused ones if too many are open. */
+  void trim() {
+    boolean full = open.size() >= OPEN_MAX;
+    open.forEach((name, file) -> {
+      if ((full || !Files.exists(path(name))) && file.closeIfUnused()) {
+        open.remove(name, file);
+      }
+    });
+  }
+
+  /** Called when no scan is left. */
+  @Override
+  public void close() {
+    open.values().forEach(SstFile::closeIfUnused);
+    options.close();
+  }
+}
