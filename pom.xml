@@ -69,6 +69,7 @@
     <lincheck.version>3.7</lincheck.version>
     <locals3.version>2.4</locals3.version>
     <logback.version>1.6.6</logback.version>
+    <mariadb.version>3.5.6</mariadb.version>
     <!-- The one that grpc.version was built with. -->
     <netty.version>4.2.17.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -94,8 +95,8 @@
     <!-- Fast tests end before the code of Java's second compiler is worth its making. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
 
-    <!-- Tests tagged "night" run only with -Pnight. -->
-    <test.excludedGroups>night</test.excludedGroups>
+    <!-- Tests with these tags run only in the profile of the same name. -->
+    <test.excludedGroups>night,interop</test.excludedGroups>
     <test.groups/>
     <!-- Processes that run the tests of one module at a time; two modules are built at a time anyway. -->
     <test.forks>1</test.forks>
@@ -643,6 +644,14 @@
       <id>night</id>
       <properties>
         <test.compiler/>
+        <test.excludedGroups>interop</test.excludedGroups>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Only the tests with the real TiDB, BR and TiCDC: -Drutile.tidb=PATH -Drutile.br=PATH [-Drutile.cdc=PATH]. -->
+      <id>interop</id>
+      <properties>
+        <test.groups>interop</test.groups>
         <test.excludedGroups/>
       </properties>
     </profile>

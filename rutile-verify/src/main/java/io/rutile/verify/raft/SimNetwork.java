@@ -63,6 +63,6 @@ final class SimNetwork {
   }
 
   private long delay() {
-    return 1 + random.nextInt(calm ? CALM_DELAY_MAX : options.networkDelayMax());
+    return 1L + random.nextInt(calm ? CALM_DELAY_MAX : options.networkDelayMax());
   }
 }
