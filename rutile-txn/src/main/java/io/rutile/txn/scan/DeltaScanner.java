@@ -1,0 +1,308 @@
+package io.rutile.txn.scan;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockCodec;
+import io.rutile.txn.record.LockType;
+import io.rutile.txn.record.WriteRef;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Streams the MVCC changes of a key range since a timestamp, for CDC, log backup and backup.
+ * Rollback records, lock-only records and pessimistic locks are skipped.
+ *
+ * <p>Memory use does not depend on the data: the scanner reads a bounded number of write records
+ * ahead, however many versions a key has, and copies a long value only when {@link #value} is
+ * called. {@link #valueLength} lets the caller reserve memory first. The caller may pause after any
+ * change, also in the middle of a key, and continue on another thread.
+ *
+ * <p>Reads bypass the block cache. Owned by one thread at a time; close it before its snapshot.
+ */
+public final class DeltaScanner implements AutoCloseable {
+  private static final ReadOptions NO_CACHE = ReadOptions.DEFAULT.withFillCache(false);
+  private static final int READ_AHEAD_KEYS = 256;
+  private static final int READ_AHEAD_BYTES = 64 << 10;
+
+  /** A key with more new records than this is read backwards, this many at a time. */
+  private static final int READ_AHEAD_VERSIONS = 128;
+
+  private static final int STEPS_BEFORE_SEEK = 8;
+
+  private final long afterTs;
+  private final long upToTs;
+  private final boolean latestOnly;
+  private final InPlaceCursor records;
+  private final ValueCursor values;
+  private final WriteRef parsed = new WriteRef();
+  private final Deque<Change.Commit> readAhead = new ArrayDeque<>();
+  private @Nullable EngineIterator locks;
+  private boolean started;
+  private int readAheadBytes;
+
+  /** The versioned key that {@link #records} is on; null at the end. */
+  private byte @Nullable [] position;
+
+  /** The key whose versions are being read backwards, if any. */
+  private byte @Nullable [] longHistory;
+
+  private DeltaScanner(
+      EngineReader snapshot,
+      byte[] lower,
+      byte[] upper,
+      long afterTs,
+      long upToTs,
+      boolean latestOnly) {
+    this.afterTs = afterTs;
+    this.upToTs = upToTs;
+    this.latestOnly = latestOnly;
+    this.values = new ValueCursor(snapshot, lower, upper, NO_CACHE);
+    this.records = snapshot.inPlace(Cf.WRITE, lower, upper, NO_CACHE);
+  }
+
+  /**
+   * Every prewrite in the range, whatever its start ts, followed by every version committed after
+   * {@code afterTs}: in key order, and within a key oldest first.
+   *
+   * @param lower encoded key, inclusive
+   * @param upper encoded key, exclusive; empty for no bound
+   */
+  public static DeltaScanner allChanges(
+      EngineReader snapshot, byte[] lower, byte[] upper, long afterTs) {
+    DeltaScanner scanner = new DeltaScanner(snapshot, lower, upper, afterTs, TimeStamp.MAX, false);
+    try {
+      scanner.locks = snapshot.iterator(Cf.LOCK, lower, upper, NO_CACHE);
+      scanner.locks.seekToFirst();
+    } catch (RuntimeException e) {
+      scanner.close();
+      throw e;
+    }
+    return scanner;
+  }
+
+  /**
+   * For each key the version that is visible at {@code upToTs}, if it was committed after {@code
+   * afterTs}. Returns only {@link Change.Commit}; the caller checks for locks.
+   */
+  public static DeltaScanner latestVersions(
+      EngineReader snapshot, byte[] lower, byte[] upper, long afterTs, long upToTs) {
+    return new DeltaScanner(snapshot, lower, upper, afterTs, upToTs, true);
+  }
+
+  /** The next change, or null at the end. */
+  public @Nullable Change next() {
+    Change.Prewrite prewrite = nextPrewrite();
+    if (prewrite != null) {
+      return prewrite;
+    }
+    while (readAhead.isEmpty() && (!started || position != null)) {
+      fill();
+    }
+    return readAhead.poll();
+  }
+
+  /**
+   * The length of a change's value, without copying it; 0 for a delete.
+   *
+   * @throws CorruptionException if a long value is missing
+   */
+  public int valueLength(Change change) {
+    if (!change.hasLongValue()) {
+      return value(change).length;
+    }
+    int length = values.length(KeyCodec.appendTimestamp(change.key(), change.startTs()));
+    if (length == ValueCursor.MISSING) {
+      throw missingValue(change);
+    }
+    return length;
+  }
+
+  /**
+   * The value of a change; empty for a delete.
+   *
+   * @throws CorruptionException if a long value is missing
+   */
+  public byte[] value(Change change) {
+    if (!change.isPut()) {
+      return Bytes.EMPTY;
+    }
+    byte[] value = change.shortValue();
+    if (value == null) {
+      value = values.read(KeyCodec.appendTimestamp(change.key(), change.startTs()));
+    }
+    if (value == null) {
+      throw missingValue(change);
+    }
+    return value;
+  }
+
+  private static CorruptionException missingValue(Change change) {
+    return new CorruptionException(
+        ErrorCodes.STORAGE_DEFAULT_NOT_FOUND,
+        "default not found: key "
+            + Bytes.hex(change.key())
+            + ", start_ts "
+            + Long.toUnsignedString(change.startTs()));
+  }
+
+  private Change.@Nullable Prewrite nextPrewrite() {
+    while (locks != null && locks.valid()) {
+      Change.Prewrite found =
+          LockCodec.decode(locks.value()) instanceof Lock lock
+                  && (lock.type() == LockType.PUT || lock.type() == LockType.DELETE)
+              ? new Change.Prewrite(locks.key(), lock)
+              : null;
+      locks.next();
+      if (found != null) {
+        return found;
+      }
+    }
+    closeLocks();
+    return null;
+  }
+
+  private void fill() {
+    readAheadBytes = 0;
+    records.hold();
+    try {
+      if (!started) {
+        started = true;
+        moved(records.seekToFirst());
+      }
+      for (int keys = 0;
+          position != null && keys < READ_AHEAD_KEYS && readAheadBytes < READ_AHEAD_BYTES;
+          keys++) {
+        if (longHistory != null) {
+          readBackwards(longHistory);
+        } else if (latestOnly) {
+          readLatest(KeyCodec.truncateTimestamp(position));
+        } else {
+          readForwards(KeyCodec.truncateTimestamp(position));
+        }
+      }
+    } finally {
+      records.release();
+    }
+  }
+
+  private void readLatest(byte[] key) {
+    for (int steps = 1; Long.compareUnsigned(timestampIn(key), upToTs) > 0; steps++) {
+      moved(
+          steps == STEPS_BEFORE_SEEK
+              ? records.seek(KeyCodec.appendTimestamp(key, upToTs))
+              : records.next());
+    }
+    for (; isNew(key); moved(records.next())) {
+      Change.Commit commit = commit(key);
+      if (commit != null) {
+        if (parsed.isUsableAt(upToTs)) {
+          add(commit);
+        }
+        break;
+      }
+    }
+    leave(key);
+  }
+
+  /** Versions are stored newest first, so a short history is collected and reversed. */
+  private void readForwards(byte[] key) {
+    List<Change.Commit> newestFirst = new ArrayList<>();
+    for (int read = 0; isNew(key); read++, moved(records.next())) {
+      if (read == READ_AHEAD_VERSIONS) {
+        longHistory = key;
+        moved(records.seekForPrev(KeyCodec.appendTimestamp(key, afterTs + 1)));
+        return;
+      }
+      Change.Commit commit = commit(key);
+      if (commit != null) {
+        newestFirst.add(commit);
+      }
+    }
+    newestFirst.reversed().forEach(this::add);
+    leave(key);
+  }
+
+  private void readBackwards(byte[] key) {
+    for (int read = 0; read < READ_AHEAD_VERSIONS && isNew(key); read++, moved(records.prev())) {
+      Change.Commit commit = commit(key);
+      if (commit != null) {
+        add(commit);
+      }
+    }
+    if (!isNew(key)) {
+      longHistory = null;
+      seekPast(key);
+    }
+  }
+
+  /** The record under the cursor, or null if it changes no value. */
+  private Change.@Nullable Commit commit(byte[] key) {
+    byte[] record = records.value();
+    return parsed.parse(record).type().changesValue()
+        ? new Change.Commit(key, timestampIn(key), parsed.toWrite(), record)
+        : null;
+  }
+
+  private void add(Change.Commit commit) {
+    readAhead.add(commit);
+    readAheadBytes += commit.key().length + commit.record().length;
+  }
+
+  private void leave(byte[] key) {
+    for (int steps = 1; isOn(key); steps++) {
+      if (steps == STEPS_BEFORE_SEEK) {
+        seekPast(key);
+      } else {
+        moved(records.next());
+      }
+    }
+  }
+
+  private void seekPast(byte[] key) {
+    moved(records.seek(Bytes.next(KeyCodec.appendTimestamp(key, 0))));
+  }
+
+  private void moved(boolean valid) {
+    position = valid ? records.key() : null;
+  }
+
+  private boolean isOn(byte[] key) {
+    return position != null && KeyCodec.isVersionOf(position, key);
+  }
+
+  private boolean isNew(byte[] key) {
+    return Long.compareUnsigned(timestampIn(key), afterTs) > 0;
+  }
+
+  /** The timestamp of the version under the cursor; 0 once the cursor has left the key. */
+  private long timestampIn(byte[] key) {
+    return position != null && isOn(key) ? KeyCodec.timestamp(position) : 0;
+  }
+
+  private void closeLocks() {
+    if (locks != null) {
+      locks.close();
+      locks = null;
+    }
+  }
+
+  @Override
+  public void close() {
+    try (records;
+        values) {
+      closeLocks();
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package io.rutile.txn.scan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.base.testing.Seeds;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.memory.MemoryKvEngine;
+import io.rutile.engine.rocks.RocksConfig;
+import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockType;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Compares scans of random histories, some longer than the read-ahead, with a model. */
+class DeltaScannerTest {
+  private static final int KEYS = 12;
+  private static final int LAST_TS = 1200;
+
+  /** A commit ts of 0 stands for a prewrite. */
+  private record Seen(int key, long commitTs, boolean put, int valueLength) {}
+
+  private final List<Seen> prewrites = new ArrayList<>();
+  private final List<Seen> commits = new ArrayList<>();
+
+  @Seeds(2)
+  void matchesTheModelInMemory(long seed) {
+    try (KvEngine engine = new MemoryKvEngine()) {
+      compare(engine, new SplittableRandom(seed));
+    }
+  }
+
+  @Seeds(1)
+  void matchesTheModelOnRocksDb(long seed, @TempDir Path directory) {
+    try (KvEngine engine = RocksKvEngine.open(directory, RocksConfig.small())) {
+      compare(engine, new SplittableRandom(seed));
+    }
+  }
+
+  @Test
+  void aMissingLongValueIsCorruption() {
+    try (KvEngine engine = new MemoryKvEngine()) {
+      WriteBatch batch = engine.newWriteBatch();
+      batch.put(Cf.WRITE, version(0, 5), new Write(WriteType.PUT, 4, null).encode());
+      engine.write(batch, false);
+      try (DeltaScanner scanner = DeltaScanner.allChanges(engine, Bytes.EMPTY, Bytes.EMPTY, 0)) {
+        Change change = Objects.requireNonNull(scanner.next());
+        assertThatThrownBy(() -> scanner.valueLength(change))
+            .isInstanceOf(CorruptionException.class);
+        assertThatThrownBy(() -> scanner.value(change)).hasMessageContaining("start_ts 4");
+      }
+    }
+  }
+
+  private void compare(KvEngine engine, SplittableRandom random) {
+    for (int key = 0; key < KEYS; key++) {
+      writeHistory(engine, random, key);
+      if (key == KEYS / 2) {
+        engine.flush(Cf.WRITE);
+        engine.flush(Cf.DEFAULT);
+      }
+    }
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      for (int scan = 0; scan < 30; scan++) {
+        int from = random.nextInt(KEYS);
+        int to = random.nextInt(from + 1, KEYS + 1);
+        long after = scan == 0 ? 0 : random.nextInt(LAST_TS);
+        long upTo = random.nextLong(after, LAST_TS + 1);
+        List<Seen> all = new ArrayList<>(prewrites);
+        commits.stream().filter(seen -> seen.commitTs() > after).forEach(all::add);
+        all.removeIf(seen -> seen.key() < from || seen.key() >= to);
+        Map<Integer, Seen> latest = new TreeMap<>();
+        all.stream()
+            .filter(seen -> seen.commitTs() != 0 && seen.commitTs() <= upTo)
+            .forEach(seen -> latest.put(seen.key(), seen));
+
+        assertThat(drain(DeltaScanner.allChanges(snapshot, key(from), key(to), after)))
+            .isEqualTo(all);
+        assertThat(drain(DeltaScanner.latestVersions(snapshot, key(from), key(to), after, upTo)))
+            .isEqualTo(List.copyOf(latest.values()));
+      }
+    }
+  }
+
+  private void writeHistory(KvEngine engine, SplittableRandom random, int key) {
+    WriteBatch batch = engine.newWriteBatch();
+    int gap = key % 3 == 0 ? 4 : 400;
+    for (long ts = random.nextInt(2, gap); ts <= LAST_TS; ts += random.nextInt(2, gap)) {
+      WriteType type = WriteType.values()[random.nextInt(WriteType.values().length)];
+      byte[] value = new byte[type == WriteType.PUT ? random.nextInt(600) : 0];
+      boolean inline = type == WriteType.PUT && value.length <= Lock.SHORT_VALUE_MAX;
+      batch.put(
+          Cf.WRITE, version(key, ts), new Write(type, ts - 1, inline ? value : null).encode());
+      if (type == WriteType.PUT && !inline) {
+        batch.put(Cf.DEFAULT, version(key, ts - 1), value);
+      }
+      if (type.changesValue()) {
+        commits.add(new Seen(key, ts, type == WriteType.PUT, value.length));
+      }
+    }
+    if (key % 2 == 0) {
+      boolean put = key % 4 == 0;
+      LockType type = put ? LockType.PUT : LockType.LOCK;
+      batch.put(Cf.LOCK, key(key), Lock.builder(type, key(key), LAST_TS + 1).build().encode());
+      if (put) {
+        batch.put(Cf.DEFAULT, version(key, LAST_TS + 1), new byte[300]);
+        prewrites.add(new Seen(key, 0, true, 300));
+      }
+    }
+    engine.write(batch, false);
+  }
+
+  private static List<Seen> drain(DeltaScanner scanner) {
+    try (scanner) {
+      List<Seen> seen = new ArrayList<>();
+      for (Change change = scanner.next(); change != null; change = scanner.next()) {
+        long commitTs = change instanceof Change.Commit commit ? commit.commitTs() : 0;
+        int length = scanner.valueLength(change);
+        assertThat(scanner.value(change)).hasSize(length);
+        seen.add(new Seen(KeyCodec.decode(change.key())[0], commitTs, change.isPut(), length));
+      }
+      return seen;
+    }
+  }
+
+  private static byte[] key(int number) {
+    return KeyCodec.encode(new byte[] {(byte) number});
+  }
+
+  private static byte[] version(int number, long ts) {
+    return KeyCodec.appendTimestamp(key(number), ts);
+  }
+}
