@@ -4,6 +4,7 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.region.RegionErrors;
+import io.rutile.region.WriteBatchData;
 import io.rutile.txn.command.action.FlashbackAction;
 import io.rutile.txn.command.action.Locks;
 import io.rutile.txn.command.action.Requests;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * latches: nobody else writes.
  */
 public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> {
+  /** The versions are committed without a prewrite, so CDC must treat them as a 1PC commit. */
+  private static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(true, true, false);
+
   private static final int BATCH_KEYS = 256;
   private static final int BATCH_READ_KEYS = 4096;
 
@@ -72,14 +76,21 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
     for (int read = 0;
         key != null && read < BATCH_READ_KEYS && changes.modifies().size() < BATCH_KEYS;
         read++) {
-      FlashbackAction.rewrite(
-          changes, reader, key, request.getStartTs(), request.getCommitTs(), request.getVersion());
+      if (!FlashbackAction.rewrite(
+          changes,
+          reader,
+          key,
+          request.getStartTs(),
+          request.getCommitTs(),
+          request.getVersion())) {
+        break;
+      }
       at = FlashbackAction.after(key);
       key = FlashbackAction.nextKey(env.snapshot(), at, end);
     }
     return WriteResult.<FlashbackToVersionResponse>builder()
         .changes(changes)
-        .flags(FlashbackRollbackLocks.FLAGS)
+        .flags(FLAGS)
         .next(key == null ? new FlashbackCommit(request, first) : new FlashbackRewrite(request, at))
         .build(FlashbackToVersionResponse.getDefaultInstance());
   }

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * range is locked while that goes on, and committed last.
  */
 public final class FlashbackAction {
+  /** Keeps a batch far below the size limit of a Raft entry. A larger value is written alone. */
+  private static final int BATCH_BYTES = 256 << 10;
+
   private FlashbackAction() {}
 
   /** The first key at or after {@code from} and before {@code end} that was ever written. */
@@ -51,8 +54,12 @@ public final class FlashbackAction {
     changes.putLock(encodedKey, lock.build());
   }
 
-  /** Writes the old value, or a deletion, above whatever came after the version. */
-  public static void rewrite(
+  /**
+   * Writes the old value, or a deletion, above whatever came after the version.
+   *
+   * @return false, with nothing written, if the key has to wait for the next batch
+   */
+  public static boolean rewrite(
       TxnChanges changes,
       MvccReader reader,
       byte[] encodedKey,
@@ -63,20 +70,25 @@ public final class FlashbackAction {
     if (current == null
         || Long.compareUnsigned(current.commitTs(), version) <= 0
         || current.write().startTs() == startTs) {
-      return;
+      return true;
     }
     VersionedWrite old = valueAt(reader, encodedKey, version);
     if (old == null) {
       if (current.write().type() != WriteType.DELETE) {
         changes.putWrite(encodedKey, commitTs, new Write(WriteType.DELETE, startTs, null));
       }
-      return;
+      return true;
     }
     byte[] shortValue = old.write().shortValue();
     if (shortValue == null) {
-      changes.putValue(encodedKey, startTs, reader.value(encodedKey, old.write()));
+      byte[] value = reader.value(encodedKey, old.write());
+      if (changes.sizeBytes() > 0 && changes.sizeBytes() + value.length > BATCH_BYTES) {
+        return false;
+      }
+      changes.putValue(encodedKey, startTs, value);
     }
     changes.putWrite(encodedKey, commitTs, new Write(WriteType.PUT, startTs, shortValue));
+    return true;
   }
 
   private static @Nullable VersionedWrite valueAt(

@@ -59,7 +59,13 @@ public final class RollbackAction {
       if (own.type() == LockType.PUT && own.shortValue() == null) {
         changes.deleteValue(encodedKey, startTs);
       }
-      boolean isProtected = own.generation() > 0 || own.isPrimary(KeyCodec.decode(encodedKey));
+      // An unprotected rollback leaves no trace on an overlapped commit, but CDC has sent the
+      // prewrite and needs a record to send the rollback.
+      boolean sentToCdc = own.type() == LockType.PUT || own.type() == LockType.DELETE;
+      boolean isProtected =
+          own.generation() > 0
+              || own.isPrimary(KeyCodec.decode(encodedKey))
+              || (sentToCdc && none.overlapped() != null);
       putRollback(changes, encodedKey, startTs, isProtected, none.overlapped());
       if (collapse) {
         collapsePrevious(changes, reader, encodedKey, startTs);
