@@ -110,6 +110,16 @@ public final class MetaKv {
     commit(TxnRequest.newBuilder().addSuccess(deleteOp(path)).build());
   }
 
+  public void deletePrefix(String prefix) {
+    ByteString start = key(prefix);
+    DeleteRangeRequest.Builder range =
+        DeleteRangeRequest.newBuilder().setKey(start).setRangeEnd(KeyRanges.prefixEnd(start));
+    commit(
+        TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(range))
+            .build());
+  }
+
   /** Writes unless the key exists; whether it wrote. */
   public boolean putIfAbsent(String path, byte[] value) {
     return commit(

@@ -64,7 +64,9 @@ import io.rutile.pd.service.KeyspaceService;
 import io.rutile.pd.service.MemberForwarding;
 import io.rutile.pd.service.MetaStorageService;
 import io.rutile.pd.service.PdService;
+import io.rutile.pd.service.RegionSyncClient;
 import io.rutile.pd.service.ResourceManagerService;
+import io.rutile.pd.sync.RegionReplica;
 import io.rutile.pd.takeover.Inheritance;
 import io.rutile.pd.takeover.TakeOver;
 import io.rutile.pd.tso.TsoMetrics;
@@ -127,6 +129,8 @@ public final class PdServer implements AutoCloseable {
   private final RaftMetaStore store;
   private final MetaKv meta;
   private final HotHistory hotHistory;
+  private final RegionReplica regions;
+  private final RegionSyncClient regionSync;
   private final LeaderCycle cycle;
   private final MemberPublisher publisher;
   private final DrStateFile drState;
@@ -166,23 +170,15 @@ public final class PdServer implements AutoCloseable {
       peerServer.addService(new PeerService(store, setup.groupId()));
       this.meta = new MetaKv(store);
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
-      this.cycle =
-          opened(
-              new LeaderCycle(
-                  clock,
-                  meta,
-                  store::isLeaseValid,
-                  config.config(),
-                  new LocalRecords(
-                      () -> new RegionFile(directory.resolve("region-meta")),
-                      hotHistory,
-                      new OperatorJournal(metrics),
-                      new TsoMetrics(metrics, clock)),
-                  new Inheritance(directory)::fill,
-                  Randoms.system().create("pd-cluster-id")));
+      this.regions = opened(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
+      this.cycle = opened(leaderCycle(directory));
       this.drState = opened(new DrStateFile(meta, cycle::clusterId, config.dataDir()));
+      ChannelPool channels = opened(new ChannelPool(channelOptions));
+      MemberDirectory members =
+          new MemberDirectory(meta, config.name(), memberId, cycle::clusterId);
+      this.regionSync = opened(new RegionSyncClient(store, members, channels, regions));
       URI clientListen = URI.create(config.clientUrl());
-      OnePortServer server = opened(listen(clientListen, setup.groupId()));
+      OnePortServer server = opened(listen(clientListen, setup.groupId(), members, channels));
       this.clientPort = server.port();
       String urls = advertised(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
@@ -191,6 +187,21 @@ public final class PdServer implements AutoCloseable {
       closeParts();
       throw e;
     }
+  }
+
+  private LeaderCycle leaderCycle(Path directory) {
+    return new LeaderCycle(
+        clock,
+        meta,
+        store::isLeaseValid,
+        config.config(),
+        new LocalRecords(
+            () -> regions,
+            hotHistory,
+            new OperatorJournal(metrics),
+            new TsoMetrics(metrics, clock)),
+        new Inheritance(directory)::fill,
+        Randoms.system().create("pd-cluster-id"));
   }
 
   private <T extends AutoCloseable> T opened(T part) {
@@ -241,6 +252,7 @@ public final class PdServer implements AutoCloseable {
     PdServer started = new PdServer(config, clock, metrics, fatal);
     started.publisher.start();
     started.cycle.start();
+    started.regionSync.start();
     started.drState.start();
     if (started.store.members().size() == 1) {
       started.awaitServing();
@@ -325,9 +337,8 @@ public final class PdServer implements AutoCloseable {
         .build();
   }
 
-  private OnePortServer listen(URI address, long groupId) {
-    ChannelPool channels = opened(new ChannelPool(channelOptions));
-    MemberDirectory members = new MemberDirectory(meta, config.name(), memberId, cycle::clusterId);
+  private OnePortServer listen(
+      URI address, long groupId, MemberDirectory members, ChannelPool channels) {
     Gate gate = new Gate(cycle);
     EtcdNode etcd = new EtcdNode(store, memberId, groupId, config.quota());
     return OnePortServer.builder()
@@ -469,6 +480,11 @@ public final class PdServer implements AutoCloseable {
   /** Whether the group knows where clients find this member. */
   public boolean isPublished() {
     return publisher.isPublished();
+  }
+
+  /** The number of regions that this member has synced from the leader; 0 while it leads. */
+  public int syncedRegions() {
+    return regions.size();
   }
 
   public MetricRegistry metrics() {

@@ -1,11 +1,14 @@
 package io.rutile.pd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.BatchScanRegionsRequest;
+import io.rutile.proto.pdpb.BatchScanRegionsResponse;
+import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.proto.pdpb.GetRegionRequest;
 import io.rutile.proto.pdpb.KeyRange;
 import io.rutile.proto.pdpb.PDGrpc;
@@ -13,7 +16,6 @@ import io.rutile.proto.pdpb.QueryRegionRequest;
 import io.rutile.proto.pdpb.QueryRegionResponse;
 import io.rutile.proto.pdpb.ScanRegionsRequest;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -22,9 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** What clients are told of a region that has split while only one of its parts has reported. */
 class HalfReportedSplitTest {
   private static final Region BEFORE = PdHarness.region(2, "", "", 1, 1);
-  private static final Region LOWER = PdHarness.region(2, "", "g", 1, 1);
+  private static final Region LOWER = PdHarness.region(4, "", "g", 3, 1);
   private static final Region PART = PdHarness.region(5, "g", "m", 3, 1);
-  private static final Region UPPER = PdHarness.region(2, "m", "", 1, 1);
+  private static final Region UPPER = PdHarness.region(2, "m", "", 3, 1);
 
   @TempDir Path directory;
 
@@ -33,31 +35,53 @@ class HalfReportedSplitTest {
   }
 
   @Test
-  void everyKeyHasARegion() {
-    try (PdHarness pd = new PdHarness(directory)) {
-      pd.bootstrap(1);
-      pd.report(PdHarness.healthy(BEFORE).build());
-      pd.report(PdHarness.healthy(PART).build());
-
+  void lookupsGetTheOldRegionWhole() {
+    try (PdHarness pd = halfSplit()) {
       assertThat(Stream.of("a", "h", "z").map(text -> find(pd, text)))
-          .containsExactly(LOWER, PART, UPPER);
-      ScanRegionsRequest scan = ScanRegionsRequest.newBuilder().setHeader(pd.header()).build();
-      assertThat(pd.stub().scanRegions(scan).getRegionMetasList())
-          .containsExactly(LOWER, PART, UPPER);
-      assertThat(batchScan(pd)).containsExactly(LOWER, PART, UPPER);
+          .containsExactly(BEFORE, PART, BEFORE);
+      assertThat(pd.get("/pd/api/v1/region/key/z").get("start_key").asString()).isEmpty();
       QueryRegionResponse query = query(pd, "a", "h", "z");
       assertThat(query.getKeyIdMapList()).containsExactly(2L, 5L, 2L);
-      assertThat(query.getRegionsByIdMap().get(2L).getRegion())
-          .as("named once, with the keys of both ends")
-          .isEqualTo(BEFORE);
-      assertThat(pd.get("/pd/api/v1/regions/range-holes").isEmpty()).isTrue();
-      assertThat(pd.get("/pd/api/v1/region/key/a").get("id").asLong()).isEqualTo(2);
+      assertThat(query.getRegionsByIdOrThrow(2).getRegion()).isEqualTo(BEFORE);
 
-      Region first = PdHarness.region(4, "", "g", 3, 1);
-      Region shrunken = PdHarness.region(2, "m", "", 3, 1);
-      pd.report(PdHarness.healthy(first).build(), PdHarness.healthy(shrunken).build());
-      assertThat(batchScan(pd)).containsExactly(first, PART, shrunken);
+      pd.report(PdHarness.healthy(UPPER).build());
+      query = query(pd, "a", "h", "z");
+      assertThat(query.getKeyIdMapList()).as("one region per id").containsExactly(0L, 5L, 2L);
+      assertThat(query.getRegionsByIdOrThrow(2).getRegion()).isEqualTo(UPPER);
     }
+  }
+
+  @Test
+  void scansReturnOnlyCurrentRegions() {
+    try (PdHarness pd = halfSplit()) {
+      ScanRegionsRequest scan = ScanRegionsRequest.newBuilder().setHeader(pd.header()).build();
+      assertThat(pd.stub().scanRegions(scan).getRegionMetasList()).containsExactly(PART);
+      assertThat(batchScan(pd).getHeader().getError().getType())
+          .isEqualTo(ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE);
+
+      pd.report(PdHarness.healthy(LOWER).build(), PdHarness.healthy(UPPER).build());
+      assertThat(batchScan(pd).getRegionsList())
+          .extracting(io.rutile.proto.pdpb.Region::getRegion)
+          .containsExactly(LOWER, PART, UPPER);
+    }
+  }
+
+  @Test
+  void aHeartbeatCannotChangeTheRangeOfAnEpoch() {
+    try (PdHarness pd = halfSplit()) {
+      pd.report(PdHarness.healthy(PdHarness.region(5, "g", "k", 3, 1)).build());
+
+      await().until(() -> pd.orders.stream().anyMatch(order -> order.getHeader().hasError()));
+      assertThat(find(pd, "h")).isEqualTo(PART);
+    }
+  }
+
+  private PdHarness halfSplit() {
+    PdHarness pd = new PdHarness(directory);
+    pd.bootstrap(1);
+    pd.report(PdHarness.healthy(BEFORE).build());
+    pd.report(PdHarness.healthy(PART).build());
+    return pd;
   }
 
   private static Region find(PdHarness pd, String text) {
@@ -67,7 +91,7 @@ class HalfReportedSplitTest {
         .getRegion();
   }
 
-  private static List<Region> batchScan(PdHarness pd) {
+  private static BatchScanRegionsResponse batchScan(PdHarness pd) {
     BatchScanRegionsRequest request =
         BatchScanRegionsRequest.newBuilder()
             .setHeader(pd.header())
@@ -75,9 +99,7 @@ class HalfReportedSplitTest {
             .addRanges(KeyRange.newBuilder().setStartKey(key("a")).setEndKey(key("h")))
             .addRanges(KeyRange.newBuilder().setStartKey(key("i")).setEndKey(key("z")))
             .build();
-    return pd.stub().batchScanRegions(request).getRegionsList().stream()
-        .map(io.rutile.proto.pdpb.Region::getRegion)
-        .toList();
+    return pd.stub().batchScanRegions(request);
   }
 
   private static QueryRegionResponse query(PdHarness pd, String... keys) {

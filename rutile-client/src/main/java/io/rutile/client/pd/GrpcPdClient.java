@@ -97,10 +97,12 @@ public final class GrpcPdClient implements PdClient {
   private final TimestampBatcher timestamps;
   private final BucketReports buckets;
   private final ChannelPool channels;
+  private final Clock clock;
   private final ScheduledExecutorService timer;
 
   private GrpcPdClient(ChannelPool channels, List<String> endpoints, Clock clock) {
     this.channels = channels;
+    this.clock = clock;
     this.timer =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("pd-client").factory());
@@ -244,7 +246,7 @@ public final class GrpcPdClient implements PdClient {
 
   @Override
   public RegionHeartbeats regionHeartbeats(RegionHeartbeats.Listener listener) {
-    HeartbeatStream stream = new HeartbeatStream(channels, leaders, timer, listener);
+    HeartbeatStream stream = new HeartbeatStream(channels, leaders, timer, clock, listener);
     stream.open();
     return stream;
   }

@@ -4,11 +4,14 @@ import io.grpc.CallOptions;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.log.LogThrottle;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.RequestHeader;
 import io.rutile.rpc.channel.ChannelPool;
+import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -22,11 +25,14 @@ import org.slf4j.LoggerFactory;
 final class HeartbeatStream implements RegionHeartbeats {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatStream.class);
   private static final long RETRY_MILLIS = 200;
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
   private final ChannelPool channels;
   private final LeaderTracker leaders;
   private final ScheduledExecutorService timer;
   private final RegionHeartbeats.Listener listener;
+  private final LogThrottle breaks;
+  private final LogThrottle rejections;
   private @Nullable Stream stream;
   private boolean closed;
 
@@ -34,11 +40,14 @@ final class HeartbeatStream implements RegionHeartbeats {
       ChannelPool channels,
       LeaderTracker leaders,
       ScheduledExecutorService timer,
+      Clock clock,
       RegionHeartbeats.Listener listener) {
     this.channels = channels;
     this.leaders = leaders;
     this.timer = timer;
     this.listener = listener;
+    this.breaks = new LogThrottle(clock, LOG_INTERVAL);
+    this.rejections = new LogThrottle(clock, LOG_INTERVAL);
   }
 
   void open() {
@@ -99,9 +108,26 @@ final class HeartbeatStream implements RegionHeartbeats {
       }
       stream = null;
     }
-    LOG.info("region heartbeat stream to {} ended: {}", source.leader, reason);
+    long count = breaks.record();
+    if (count > 0) {
+      LOG.atInfo()
+          .addKeyValue("pd", source.leader)
+          .addKeyValue("error", reason)
+          .addKeyValue("occurrences", count)
+          .log("region heartbeat stream to PD closed; reconnecting");
+    }
     leaders.suspect(source.leader);
     retry();
+  }
+
+  private void logRejection(PdException rejection) {
+    long count = rejections.record();
+    if (count > 0) {
+      LOG.atWarn()
+          .addKeyValue("error", rejection.getMessage())
+          .addKeyValue("occurrences", count)
+          .log("PD rejected a region heartbeat");
+    }
   }
 
   private final class Stream
@@ -134,7 +160,7 @@ final class HeartbeatStream implements RegionHeartbeats {
     public void onNext(RegionHeartbeatResponse response) {
       PdException refused = UnaryCalls.errorOf(response.getHeader());
       if (refused != null) {
-        LOG.warn("PD refused a region heartbeat: {}", refused.getMessage());
+        logRejection(refused);
       } else if (response.getRegionId() != 0) {
         listener.onOrder(response);
       }

@@ -8,7 +8,6 @@ import io.rutile.meta.MetaKv;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.core.ClusterImage;
-import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.Stored;
 import io.rutile.pd.heartbeat.HeartbeatStreams;
@@ -53,6 +52,7 @@ public final class Cluster implements AutoCloseable {
   private final MetaPaths paths;
   private final ClusterLoop loop;
   private final StoreRegistry stores;
+  private final SeedRegions seeds;
   private final HeartbeatStreams streams;
   private final MinResolvedTs minResolvedTs;
   private final SchedulingCoordinator scheduling;
@@ -87,6 +87,7 @@ public final class Cluster implements AutoCloseable {
     this.schedulers = new SchedulerTable(meta, paths, this::onLoop);
     this.schedulers.initial().forEach(scheduling::install);
     this.stores = new StoreRegistry(clock, meta, paths, loop);
+    this.seeds = new SeedRegions(meta, paths);
     this.minResolvedTs = new MinResolvedTs(meta, paths.minResolvedTs());
     this.hotRecorder = new HotRecorder(clock, this, hotHistory);
     this.heat = new HeatHistory(clock, loop::image);
@@ -196,10 +197,7 @@ public final class Cluster implements AutoCloseable {
             ids,
             records.hotHistory());
     cluster.stores.load();
-    loop.loadFirst(
-        meta.prefix(paths.regionPrefix()).stream()
-            .map(pair -> RegionInfo.ofMeta(Stored.parse(Region.parser(), pair), null))
-            .toList());
+    loop.seed(cluster.seeds.regions());
     return cluster;
   }
 
@@ -454,6 +452,7 @@ public final class Cluster implements AutoCloseable {
     hotRecorder.tick();
     heat.tick();
     replicationMode.tick(image());
+    seeds.deleteIfObsolete(image().regions());
   }
 
   @Override

@@ -5,14 +5,15 @@ import io.rutile.base.clock.Clock;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.LongTree;
-import io.rutile.pd.core.OutdatedRanges;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionStorage;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.core.SupersededRegions;
 import io.rutile.pd.heartbeat.HeartbeatStreams;
 import io.rutile.pd.schedule.Coordinator;
 import io.rutile.proto.metapb.Buckets;
+import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -54,8 +55,8 @@ public final class ClusterLoop implements AutoCloseable {
   private long nextTickNanos;
   private long nextKeepAliveNanos;
 
-  /** At the last keep-alive. */
-  private OutdatedRanges outdated = OutdatedRanges.NONE;
+  /** As of the last keep-alive; those still there at the next one expire. */
+  private SupersededRegions superseded = SupersededRegions.NONE;
 
   public ClusterLoop(
       Clock clock, PdConfig config, HeartbeatStreams streams, RegionStorage storage) {
@@ -63,9 +64,7 @@ public final class ClusterLoop implements AutoCloseable {
     this.streams = streams;
     this.storage = storage;
     long now = clock.monotonicNanos();
-    this.building = new ClusterImage(config, LongTree.empty(), RegionImage.EMPTY, now);
-    storage.load(region ->
-        building = building.withRegions(building.regions().put(RegionInfo.ofMeta(region, null))));
+    this.building = new ClusterImage(config, LongTree.empty(), storage.load(), now);
     this.image = building;
     this.nextTickNanos = now;
     this.nextKeepAliveNanos = now + KEEP_ALIVE_NANOS;
@@ -82,15 +81,20 @@ public final class ClusterLoop implements AutoCloseable {
     image = building;
   }
 
-  /**
-   * Puts the regions with which the cluster began here, unless newer ones are known. Before the
-   * first turn.
-   */
-  public void loadFirst(List<RegionInfo> regions) {
-    if (building.regions().size() == 0) {
-      regions.forEach(region -> building = building.withRegions(building.regions().put(region)));
-      image = building;
+  /** Seeds the map, unless this member already knows regions. Before the first turn. */
+  public void seed(List<Region> regions) {
+    RegionImage seeded = building.regions();
+    if (seeded.size() > 0) {
+      return;
     }
+    for (Region meta : regions) {
+      RegionInfo region = RegionInfo.inherited(meta, null);
+      if (seeded.staleness(region) == null) {
+        seeded = storage.put(seeded, region);
+      }
+    }
+    building = building.withRegions(seeded);
+    image = building;
   }
 
   /** Starts the thread. */
@@ -120,7 +124,8 @@ public final class ClusterLoop implements AutoCloseable {
                 result.completeExceptionally(e);
               }
             },
-            () -> result.completeExceptionally(new CancellationException("PD stops to lead")));
+            () ->
+                result.completeExceptionally(new CancellationException("PD leader stepped down")));
     if (thread == null && running) {
       handle(call);
       return result;
@@ -144,7 +149,7 @@ public final class ClusterLoop implements AutoCloseable {
       } catch (InterruptedException e) {
         return;
       } catch (RuntimeException | Error e) {
-        LOG.error("the cluster loop failed at a command and goes on", e);
+        LOG.error("failed to handle a cluster command; continuing with the next one", e);
       }
     }
   }
@@ -171,8 +176,8 @@ public final class ClusterLoop implements AutoCloseable {
     if (now - nextKeepAliveNanos >= 0) {
       nextKeepAliveNanos = now + KEEP_ALIVE_NANOS;
       streams.keepAlive();
-      building = building.withRegions(building.regions().withoutOutdated(outdated));
-      outdated = building.regions().outdated();
+      building = building.withRegions(building.regions().expireSuperseded(superseded));
+      superseded = building.regions().superseded();
     }
     return handled > 0;
   }
@@ -262,13 +267,10 @@ public final class ClusterLoop implements AutoCloseable {
     if (stale != null) {
       return stale;
     }
-    for (RegionInfo displaced : regions.displacedBy(region)) {
-      storage.delete(displaced.id());
+    if (known != null && RegionReports.changesRangeWithinEpoch(known, region)) {
+      return "region key range changed without a new epoch version: " + region + ", known " + known;
     }
-    if (known == null || region.metaDiffers(known)) {
-      storage.save(region.meta());
-    }
-    building = building.withRegions(regions.put(region)).at(clock.monotonicNanos());
+    building = building.withRegions(storage.put(regions, region)).at(clock.monotonicNanos());
     if (coordinator != null) {
       coordinator.onRegion(building, region);
     }
@@ -277,7 +279,7 @@ public final class ClusterLoop implements AutoCloseable {
 
   private void handle(Buckets buckets) {
     RegionInfo region = building.regions().region(buckets.getRegionId());
-    if (region == null) {
+    if (region == null || !region.isReported()) {
       return;
     }
     Buckets known = region.flow().buckets();
@@ -307,6 +309,6 @@ public final class ClusterLoop implements AutoCloseable {
         call.abandoned().run();
       }
     }
-    storage.close();
+    storage.release(building.regions());
   }
 }

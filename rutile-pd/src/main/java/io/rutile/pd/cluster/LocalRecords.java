@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /**
  * What a member keeps beside the replicated store, for itself.
  *
- * @param regions opens the region metadata; for one leadership at a time
+ * @param regions the region map; used by one leadership at a time
  * @param hotHistory what was hot while it led
  * @param operators what became of operators
  * @param timestamps what happened to timestamps

@@ -1,8 +1,12 @@
 package io.rutile.pd.cluster;
 
+import com.google.protobuf.ByteString;
 import io.rutile.pd.core.RegionFlow;
 import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.metapb.Buckets;
+import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** From a heartbeat to what the map keeps of it. Stateless. */
@@ -38,7 +42,7 @@ final class RegionReports {
             cpu,
             seconds,
             report.getQueryStats(),
-            known == null ? null : known.flow().buckets());
+            known == null ? null : bucketsAfter(known, report.getRegion()));
     return new RegionInfo(
         report.getRegion(),
         report.getLeader().getId() == 0 ? null : report.getLeader(),
@@ -47,6 +51,27 @@ final class RegionReports {
         report.getPendingPeersList(),
         flow,
         report.getReplicationStatus());
+  }
+
+  /** Buckets outlive a split or merge only if they already describe the new key range. */
+  private static @Nullable Buckets bucketsAfter(RegionInfo known, Region reported) {
+    Buckets buckets = known.flow().buckets();
+    if (buckets == null || known.epoch().getVersion() == reported.getRegionEpoch().getVersion()) {
+      return buckets;
+    }
+    List<ByteString> keys = buckets.getKeysList();
+    boolean fit =
+        keys.size() >= 2
+            && keys.getFirst().equals(reported.getStartKey())
+            && keys.getLast().equals(reported.getEndKey());
+    return fit ? buckets : null;
+  }
+
+  /** No correct store reports this, and clients that cache by epoch must never see it. */
+  static boolean changesRangeWithinEpoch(RegionInfo known, RegionInfo report) {
+    return known.isReported()
+        && known.epoch().getVersion() == report.epoch().getVersion()
+        && !known.hasSameRange(report);
   }
 
   @SuppressWarnings("deprecation") // older stores fill only the old field

@@ -48,14 +48,16 @@ public final class LongTree<V> {
   }
 
   public @Nullable V get(long key) {
+    Node<V> node = node(key);
+    return node == null ? null : node.value;
+  }
+
+  private @Nullable Node<V> node(long key) {
     Node<V> node = root;
-    while (node != null) {
-      if (key == node.key) {
-        return node.value;
-      }
+    while (node != null && key != node.key) {
       node = key < node.key ? node.left : node.right;
     }
-    return null;
+    return node;
   }
 
   public LongTree<V> put(long key, V value) {
@@ -154,6 +156,31 @@ public final class LongTree<V> {
   /** Calls back every entry in key order. */
   public void forEach(BiConsumer<Long, V> consumer) {
     visit(root, consumer);
+  }
+
+  /**
+   * Calls back, in key order, every entry that {@code other} lacks or maps to another instance.
+   * Subtrees that the two share are skipped, so comparing two versions of one tree takes time in
+   * proportion to the changes between them.
+   */
+  public void forEachNotIn(LongTree<V> other, BiConsumer<Long, V> consumer) {
+    visitChanged(root, other, consumer);
+  }
+
+  private static <V> void visitChanged(
+      @Nullable Node<V> node, LongTree<V> other, BiConsumer<Long, V> consumer) {
+    if (node == null) {
+      return;
+    }
+    Node<V> counterpart = other.node(node.key);
+    if (counterpart == node) {
+      return;
+    }
+    visitChanged(node.left, other, consumer);
+    if (counterpart == null || counterpart.value != node.value) {
+      consumer.accept(node.key, node.value);
+    }
+    visitChanged(node.right, other, consumer);
   }
 
   private static <V> void visit(@Nullable Node<V> node, BiConsumer<Long, V> consumer) {

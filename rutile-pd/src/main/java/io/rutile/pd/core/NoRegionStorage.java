@@ -1,12 +1,13 @@
 package io.rutile.pd.core;
 
 import io.rutile.proto.metapb.Region;
-import java.util.function.Consumer;
 
 /** Keeps nothing: for clusters that exist only in memory. */
 public final class NoRegionStorage implements RegionStorage {
   @Override
-  public void load(Consumer<Region> consumer) {}
+  public RegionImage load() {
+    return RegionImage.EMPTY;
+  }
 
   @Override
   public void save(Region region) {}

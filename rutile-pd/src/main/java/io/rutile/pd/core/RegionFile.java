@@ -13,7 +13,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * {@link RegionStorage} in one append-only file: records of length, CRC32C, region id and the
  * metadata, an empty one meaning deleted. When more than half of the file is out of date it is
- * rewritten beside and renamed over. A torn or damaged tail is cut: it costs the regions in it a
+ * rewritten beside and renamed over. A torn or corrupt tail is cut: it costs the regions in it a
  * heartbeat.
  */
 public final class RegionFile implements RegionStorage {
@@ -56,7 +55,8 @@ public final class RegionFile implements RegionStorage {
       channel = open(file);
       recover();
     } catch (IOException e) {
-      throw new UncheckedIOException("region metadata " + file + ": " + e.getMessage(), e);
+      throw new UncheckedIOException(
+          "cannot access region metadata file " + file + ": " + e.getMessage(), e);
     }
   }
 
@@ -75,7 +75,11 @@ public final class RegionFile implements RegionStorage {
         valid = in.position();
       }
     } catch (CorruptionException e) {
-      LOG.warn("region metadata {} is damaged at byte {}: {}", file, valid, e.getMessage());
+      LOG.atWarn()
+          .addKeyValue("path", file)
+          .addKeyValue("offset", valid)
+          .addKeyValue("error", e.getMessage())
+          .log("region metadata file is corrupt; truncating it, heartbeats will restore the rest");
     }
     channel.truncate(valid);
     channel.position(valid);
@@ -87,17 +91,17 @@ public final class RegionFile implements RegionStorage {
     int checksum = in.getInt();
     long id = in.getLong();
     if (length < 0 || length > MAX_RECORD_BYTES || length > in.remaining()) {
-      throw new CorruptionException("PD:region:ErrRegionFile", "record of length " + length);
+      throw new CorruptionException("PD:region:ErrRegionFile", "invalid record length " + length);
     }
     byte[] body = new byte[length];
     in.get(body);
     if (checksum(id, body) != checksum) {
-      throw new CorruptionException("PD:region:ErrRegionFile", "checksum does not match");
+      throw new CorruptionException("PD:region:ErrRegionFile", "checksum mismatch");
     }
     try {
       remember(id, body.length == 0 ? null : Region.parseFrom(body), length);
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException("PD:region:ErrRegionFile", "not a region", e);
+      throw new CorruptionException("PD:region:ErrRegionFile", "invalid region record", e);
     }
   }
 
@@ -119,8 +123,15 @@ public final class RegionFile implements RegionStorage {
   }
 
   @Override
-  public void load(Consumer<Region> consumer) {
-    live.values().forEach(consumer);
+  public RegionImage load() {
+    RegionImage image = RegionImage.EMPTY;
+    for (Region meta : live.values()) {
+      RegionInfo region = RegionInfo.inherited(meta, null);
+      if (image.staleness(region) == null) {
+        image = image.put(region);
+      }
+    }
+    return image;
   }
 
   @Override
@@ -139,7 +150,7 @@ public final class RegionFile implements RegionStorage {
   private void append(long id, byte[] body) {
     int total = HEADER_BYTES + body.length;
     if (total > buffer.remaining()) {
-      flush();
+      writeBuffer();
     }
     if (total > buffer.capacity()) {
       write(record(ByteBuffer.allocate(total), id, body).flip());
@@ -155,12 +166,17 @@ public final class RegionFile implements RegionStorage {
 
   @Override
   public void flush() {
-    if (buffer.position() > 0) {
-      write(buffer.flip());
-      buffer.clear();
-    }
+    writeBuffer();
     if (fileBytes > MIN_REWRITE_BYTES && fileBytes > 2 * liveBytes) {
       rewrite();
+    }
+  }
+
+  private void writeBuffer() {
+    try {
+      write(buffer.flip());
+    } finally {
+      buffer.clear();
     }
   }
 
@@ -170,7 +186,8 @@ public final class RegionFile implements RegionStorage {
         channel.write(bytes);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("region metadata " + file + ": " + e.getMessage(), e);
+      throw new UncheckedIOException(
+          "cannot access region metadata file " + file + ": " + e.getMessage(), e);
     }
   }
 
@@ -184,14 +201,12 @@ public final class RegionFile implements RegionStorage {
       for (Region region : live.values()) {
         append(region.getId(), region.toByteArray());
       }
-      if (buffer.position() > 0) {
-        write(buffer.flip());
-        buffer.clear();
-      }
+      writeBuffer();
       channel.force(false);
       Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      throw new UncheckedIOException("region metadata " + fresh + ": " + e.getMessage(), e);
+      throw new UncheckedIOException(
+          "cannot rewrite region metadata file " + fresh + ": " + e.getMessage(), e);
     }
   }
 
@@ -201,7 +216,8 @@ public final class RegionFile implements RegionStorage {
       flush();
       channel.close();
     } catch (IOException e) {
-      throw new UncheckedIOException("region metadata " + file + ": " + e.getMessage(), e);
+      throw new UncheckedIOException(
+          "cannot access region metadata file " + file + ": " + e.getMessage(), e);
     }
   }
 }

@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
  * @param byId the same regions by id
  * @param byStore what each store holds
  * @param totalSizeMib sum of the approximate sizes
- * @param outdated keys that are in no region of the tree, since not all parts of a split have
- *     reported
+ * @param superseded regions from before a split that is only partly reported
  */
 public record RegionImage(
     RegionTree tree,
     LongTree<RegionInfo> byId,
     LongTree<StoreRegions> byStore,
     long totalSizeMib,
-    OutdatedRanges outdated) {
+    SupersededRegions superseded) {
   public static final RegionImage EMPTY =
-      new RegionImage(RegionTree.EMPTY, LongTree.empty(), LongTree.empty(), 0, OutdatedRanges.NONE);
+      new RegionImage(
+          RegionTree.EMPTY, LongTree.empty(), LongTree.empty(), 0, SupersededRegions.NONE);
 
   public int size() {
     return byId.size();
@@ -37,18 +37,27 @@ public record RegionImage(
   }
 
   /**
-   * Regions for those who look for a key: one that a report ever gave a region has one here,
-   * however far the reports of a split have come. {@link #tree} is for those who decide about
-   * regions.
+   * The region to which a client should send a key. While a split is only partly reported, this may
+   * be the region from before the split. Scheduling decisions use {@link #tree} instead.
    */
-  public RegionTree byKey() {
-    return outdated.among(tree);
-  }
-
-  /** The one of {@link #byKey} that has the key, without putting all of them together. */
   public @Nullable RegionInfo find(byte[] key) {
     RegionInfo region = tree.find(key);
-    return region == null ? outdated.tree().find(key) : region;
+    return region == null ? superseded.find(key) : region;
+  }
+
+  /** The region that ends where the one {@linkplain #find found} for {@code key} starts. */
+  public @Nullable RegionInfo findPrevious(byte[] key) {
+    RegionInfo region = find(key);
+    if (region == null) {
+      return null;
+    }
+    RegionInfo previous = tree.before(region);
+    return previous == null ? superseded.before(region) : previous;
+  }
+
+  /** Whether {@code key} lies in a hole that the remaining heartbeats of a split should fill. */
+  public boolean awaitsSplitReport(byte[] key) {
+    return tree.find(key) == null && superseded.find(key) != null;
   }
 
   public StoreRegions onStore(long storeId) {
@@ -63,20 +72,7 @@ public record RegionImage(
   public boolean isComplete() {
     int[] led = {0};
     byStore.forEach((storeId, held) -> led[0] += held.leaderCount());
-    if (size() == 0 || led[0] < size()) {
-      return false;
-    }
-    byte[][] reached = {Bytes.EMPTY};
-    boolean[] ended = {false};
-    tree.forEach(
-        Bytes.EMPTY,
-        region -> {
-          boolean adjoins = Bytes.compare(region.startKey(), reached[0]) == 0;
-          reached[0] = region.endKey();
-          ended[0] = adjoins && region.endKey().length == 0;
-          return adjoins;
-        });
-    return ended[0];
+    return led[0] >= size() && tree.firstHole(Bytes.EMPTY, Bytes.EMPTY) == null;
   }
 
   /** Average approximate size in MiB; 0 without regions. */
@@ -85,38 +81,42 @@ public record RegionImage(
   }
 
   /**
-   * Why the report must not replace what is known, or null when it may. A report is stale when a
+   * Why {@code report} must not replace what is known, or null when it may. It is stale when a
    * newer region covers part of its range, or when the same region was seen with a later term or
    * epoch.
+   *
+   * <p>A heartbeat is compared only with other heartbeats. An inherited region may look newer than
+   * the truth, because unsafe recovery can move epochs back.
    */
   public @Nullable String staleness(RegionInfo report) {
     RegionInfo known = byId.get(report.id());
-    if (known == null || !sameRange(known, report)) {
+    if (known == null || !known.hasSameRange(report)) {
       for (RegionInfo other : tree.overlaps(report.startKey(), report.endKey())) {
-        if (report.epoch().getVersion() < other.epoch().getVersion()) {
+        if (canRefute(other, report) && report.epoch().getVersion() < other.epoch().getVersion()) {
           return "region is stale: " + report + ", overlaps " + other;
         }
       }
     }
-    if (known != null
-        && (report.term() < known.term()
-            || report.epoch().getVersion() < known.epoch().getVersion()
-            || report.epoch().getConfVer() < known.epoch().getConfVer())) {
+    if (known == null || !canRefute(known, report)) {
+      return null;
+    }
+    if (report.term() < known.term()
+        || report.epoch().getVersion() < known.epoch().getVersion()
+        || report.epoch().getConfVer() < known.epoch().getConfVer()) {
       return "region is stale: " + report + ", known " + known;
     }
     return null;
   }
 
-  private static boolean sameRange(RegionInfo a, RegionInfo b) {
-    return Bytes.compare(a.startKey(), b.startKey()) == 0
-        && Bytes.compare(a.endKey(), b.endKey()) == 0;
+  private static boolean canRefute(RegionInfo known, RegionInfo report) {
+    return known.isReported() || !report.isReported();
   }
 
   /** Regions of other ids that give way when {@code region} is put. */
   public List<RegionInfo> displacedBy(RegionInfo region) {
     List<RegionInfo> displaced = new ArrayList<>();
     RegionInfo known = byId.get(region.id());
-    if (known != null && sameRange(known, region)) {
+    if (known != null && known.hasSameRange(region)) {
       return displaced;
     }
     for (RegionInfo other : tree.overlaps(region.startKey(), region.endKey())) {
@@ -131,25 +131,29 @@ public record RegionImage(
   public RegionImage put(RegionInfo region) {
     RegionImage image = this;
     RegionInfo known = byId.get(region.id());
-    OutdatedRanges left = outdated;
-    if (known == null || !sameRange(known, region)) {
-      left = left.cover(region);
-      for (RegionInfo other : displacedBy(region)) {
+    RegionTree changedTree;
+    SupersededRegions changedSuperseded = superseded;
+    if (known != null && known.hasSameRange(region)) {
+      changedTree = tree.put(region);
+    } else {
+      List<RegionInfo> replaced = displacedBy(region);
+      for (RegionInfo other : replaced) {
         image = image.remove(other.id());
-        left = left.leave(other, region);
       }
-    }
-    RegionTree changedTree = image.tree;
-    if (known != null && !sameRange(known, region)) {
-      changedTree = changedTree.remove(known.startKey());
-      left = left.leave(known, region);
+      changedTree = image.tree;
+      if (known != null) {
+        changedTree = changedTree.remove(known.startKey());
+        replaced.add(known);
+      }
+      changedTree = changedTree.put(region);
+      changedSuperseded = superseded.update(region, replaced, changedTree);
     }
     return new RegionImage(
-        changedTree.put(region),
+        changedTree,
         image.byId.put(region.id(), region),
         restored(image.byStore, known, region),
         image.totalSizeMib - (known == null ? 0 : known.sizeMib()) + region.sizeMib(),
-        left);
+        changedSuperseded);
   }
 
   public RegionImage remove(long regionId) {
@@ -162,13 +166,13 @@ public record RegionImage(
         byId.remove(regionId),
         restored(byStore, known, null),
         totalSizeMib - known.sizeMib(),
-        outdated);
+        superseded);
   }
 
-  /** Without keys that were outdated {@code earlier} already: no region has them any more. */
-  public RegionImage withoutOutdated(OutdatedRanges earlier) {
-    OutdatedRanges left = outdated.since(earlier);
-    return left == outdated ? this : new RegionImage(tree, byId, byStore, totalSizeMib, left);
+  /** Drops the superseded regions that {@code earlier} already held, leaving holes. */
+  public RegionImage expireSuperseded(SupersededRegions earlier) {
+    SupersededRegions left = superseded.without(earlier);
+    return left == superseded ? this : new RegionImage(tree, byId, byStore, totalSizeMib, left);
   }
 
   private static LongTree<StoreRegions> restored(

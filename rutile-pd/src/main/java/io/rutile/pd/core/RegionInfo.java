@@ -1,6 +1,5 @@
 package io.rutile.pd.core;
 
-import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
@@ -17,12 +16,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A peer counts as learner while its role is Learner, and as voter in every other role, joint
  * ones included. The leader, once known, is one of the peers.
+ *
+ * <p>A region that was loaded from disk or inherited from an earlier PD leader is not {@linkplain
+ * #isReported reported}. It may be stale, so it serves only to route clients: it has no {@link
+ * #leader}, which keeps checkers and schedulers away from it, and any heartbeat replaces it.
  */
 public final class RegionInfo {
   private final Region meta;
   private final byte[] startKey;
   private final byte[] endKey;
   private final @Nullable Peer leader;
+  private final boolean reported;
   private final long term;
   private final List<PeerStats> downPeers;
   private final List<Peer> pendingPeers;
@@ -41,6 +45,7 @@ public final class RegionInfo {
     this.startKey = meta.getStartKey().toByteArray();
     this.endKey = meta.getEndKey().toByteArray();
     this.leader = leader;
+    this.reported = leader != null;
     this.term = term;
     this.downPeers = downPeers;
     this.pendingPeers = pendingPeers;
@@ -48,7 +53,25 @@ public final class RegionInfo {
     this.replicationStatus = replicationStatus;
   }
 
-  /** A region of which only the metadata is known, as after a restart. */
+  private RegionInfo(Region meta, @Nullable Peer leaderHint) {
+    this.meta = meta;
+    this.startKey = meta.getStartKey().toByteArray();
+    this.endKey = meta.getEndKey().toByteArray();
+    this.leader = leaderHint;
+    this.reported = false;
+    this.term = 0;
+    this.downPeers = List.of();
+    this.pendingPeers = List.of();
+    this.flow = RegionFlow.NONE;
+    this.replicationStatus = RegionReplicationStatus.getDefaultInstance();
+  }
+
+  /** A region that has not sent a heartbeat to this PD leader. */
+  public static RegionInfo inherited(Region meta, @Nullable Peer leaderHint) {
+    return new RegionInfo(meta, leaderHint);
+  }
+
+  /** A region without statistics; it counts as reported if it has a leader. */
   public static RegionInfo ofMeta(Region meta, @Nullable Peer leader) {
     return new RegionInfo(
         meta,
@@ -87,16 +110,37 @@ public final class RegionInfo {
     return endKey.length == 0 || Bytes.compare(key, endKey) < 0;
   }
 
+  /** Whether [start, end) lies within the region; an empty end is unbounded. */
+  public boolean encloses(byte[] start, byte[] end) {
+    return Bytes.compare(startKey, start) <= 0
+        && (endKey.length == 0 || (end.length > 0 && Bytes.compare(end, endKey) <= 0));
+  }
+
+  public boolean hasSameRange(RegionInfo other) {
+    return Bytes.compare(startKey, other.startKey) == 0 && Bytes.compare(endKey, other.endKey) == 0;
+  }
+
   public RegionEpoch epoch() {
     return meta.getRegionEpoch();
   }
 
+  /** Whether this PD leader has had a heartbeat from the region. */
+  public boolean isReported() {
+    return reported;
+  }
+
+  /** The leader that sent the last heartbeat; null until the region has reported. */
   public @Nullable Peer leader() {
-    return leader;
+    return reported ? leader : null;
+  }
+
+  /** Where clients should try first: the leader, or the last one that an earlier PD leader knew. */
+  public Peer leaderHint() {
+    return leader == null ? Peer.getDefaultInstance() : leader;
   }
 
   public long leaderStoreId() {
-    return leader == null ? 0 : leader.getStoreId();
+    return reported && leader != null ? leader.getStoreId() : 0;
   }
 
   /** Raft term of the report, 0 when unknown. */
@@ -204,34 +248,13 @@ public final class RegionInfo {
     return downPeers.isEmpty() && pendingPeers.isEmpty();
   }
 
-  /** The region for those of its keys only. Its buckets go, since they are of the whole range. */
-  RegionInfo cut(byte[] start, byte[] end) {
-    Region part =
-        meta.toBuilder()
-            .setStartKey(ByteString.copyFrom(start))
-            .setEndKey(ByteString.copyFrom(end))
-            .build();
-    return new RegionInfo(
-        part, leader, term, downPeers, pendingPeers, flow.withBuckets(null), replicationStatus);
-  }
-
-  /** For the same region, known by two ranges while its split is reported: as it was before. */
-  public RegionInfo joined(RegionInfo other) {
-    if (this == other) {
-      return this;
-    }
-    RegionInfo older = epoch().getVersion() <= other.epoch().getVersion() ? this : other;
-    boolean startsFirst = Bytes.compare(startKey, other.startKey) <= 0;
-    boolean endsLast = other.endKey.length > 0 && endsAfter(other.endKey);
-    return older.cut(startsFirst ? startKey : other.startKey, endsLast ? endKey : other.endKey);
-  }
-
   public RegionInfo withLeader(Peer changed) {
     return new RegionInfo(meta, changed, term, downPeers, pendingPeers, flow, replicationStatus);
   }
 
   public RegionInfo withFlow(RegionFlow changed) {
-    return new RegionInfo(meta, leader, term, downPeers, pendingPeers, changed, replicationStatus);
+    return new RegionInfo(
+        meta, leader(), term, downPeers, pendingPeers, changed, replicationStatus);
   }
 
   /** Whether the metadata, which is kept on disk, differs. */

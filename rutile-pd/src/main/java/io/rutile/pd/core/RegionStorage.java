@@ -1,23 +1,39 @@
 package io.rutile.pd.core;
 
 import io.rutile.proto.metapb.Region;
-import java.util.function.Consumer;
 
 /**
- * Region metadata of one member, kept so that a restart knows the map before the stores report
- * again. Best effort: what is lost comes back with the heartbeats. Owned by the cluster loop.
+ * The region map that one member keeps outside the replicated store, so that it can route clients
+ * as soon as it becomes leader. Best effort: heartbeats restore whatever is lost.
  */
 public interface RegionStorage extends AutoCloseable {
-  /** Calls back every region kept. */
-  void load(Consumer<Region> consumer);
+  /** The regions kept, none of them {@linkplain RegionInfo#isReported reported}. */
+  RegionImage load();
 
   void save(Region region);
 
   void delete(long regionId);
 
-  /** Hands what was saved to the operating system. */
+  /** Hands buffered changes to the operating system. */
   void flush();
+
+  /** Called when a leadership ends, with its last map. */
+  default void release(RegionImage last) {
+    flush();
+  }
 
   @Override
   void close();
+
+  /** Puts {@code region} into {@code image}, and records what that changes. */
+  default RegionImage put(RegionImage image, RegionInfo region) {
+    for (RegionInfo displaced : image.displacedBy(region)) {
+      delete(displaced.id());
+    }
+    RegionInfo known = image.region(region.id());
+    if (known == null || region.metaDiffers(known)) {
+      save(region.meta());
+    }
+    return image.put(region);
+  }
 }

@@ -236,18 +236,6 @@ public final class RegionTree {
     return best;
   }
 
-  /** The region that ends where the one containing {@code key} starts, or null. */
-  public @Nullable RegionInfo previous(byte[] key) {
-    RegionInfo current = find(key);
-    if (current == null) {
-      return null;
-    }
-    RegionInfo before = lower(current.startKey());
-    return before != null && Bytes.compare(before.endKey(), current.startKey()) == 0
-        ? before
-        : null;
-  }
-
   /** The neighbour that starts where {@code region} ends, or null. */
   public @Nullable RegionInfo after(RegionInfo region) {
     if (region.endKey().length == 0) {
@@ -261,6 +249,19 @@ public final class RegionTree {
   public @Nullable RegionInfo before(RegionInfo region) {
     RegionInfo before = lower(region.startKey());
     return before != null && Bytes.compare(before.endKey(), region.startKey()) == 0 ? before : null;
+  }
+
+  /** The first key of [start, end) that is in no region, or null; an empty end is unbounded. */
+  public byte @Nullable [] firstHole(byte[] start, byte[] end) {
+    byte[] key = start;
+    do {
+      RegionInfo region = find(key);
+      if (region == null) {
+        return key;
+      }
+      key = region.endKey();
+    } while (key.length > 0 && (end.length == 0 || Bytes.compare(key, end) < 0));
+    return null;
   }
 
   /** Regions that share a key with [start, end), in order; an empty end is unbounded. */

@@ -164,8 +164,7 @@ public final class Json {
     epoch.put("version", region.epoch().getVersion());
     json.put("epoch", epoch);
     json.put("peers", region.peers().stream().map(Json::peer).toList());
-    Peer leader = region.leader();
-    json.put("leader", peer(leader == null ? Peer.getDefaultInstance() : leader));
+    json.put("leader", peer(region.leaderHint()));
     optional(json, "down_peers", region.downPeers().stream().map(Json::downPeer).toList());
     optional(json, "pending_peers", region.pendingPeers().stream().map(Json::peer).toList());
     RegionFlow flow = region.flow();

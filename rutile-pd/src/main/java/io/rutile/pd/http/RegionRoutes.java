@@ -110,7 +110,7 @@ public final class RegionRoutes {
     byte[] start = key(request, request.queryParameter("key", ""));
     byte[] end = key(request, request.queryParameter("end_key", ""));
     int limit = (int) Math.min(MAX_LIMIT, request.longQueryParameter("limit", SCAN_LIMIT));
-    return HttpResponse.json(Json.regions(regions(session).byKey().scan(start, end, limit)));
+    return HttpResponse.json(Json.regions(regions(session).tree().scan(start, end, limit)));
   }
 
   private static HttpResponse ofStore(LeaderSession session, HttpRequest request) {
@@ -263,13 +263,13 @@ public final class RegionRoutes {
     return HttpResponse.json(Json.regions(List.copyOf(found.values())));
   }
 
-  /** Ranges that no region covers. Those of a split that is being reported have one. */
+  /** Ranges that no region covers. */
   private static HttpResponse holes(LeaderSession session, HttpRequest request) {
     List<List<String>> holes = new ArrayList<>();
     byte[][] end = {new byte[0]};
     boolean[] open = {false};
     regions(session)
-        .byKey()
+        .tree()
         .forEach(
             new byte[0],
             region -> {

@@ -118,6 +118,9 @@ public final class AdminOperators {
     if (region == null) {
       throw new Refusal("region " + id + " not found");
     }
+    if (!region.isReported()) {
+      throw new Refusal("region " + id + " has no leader: it has not sent a heartbeat yet");
+    }
     return region;
   }
 

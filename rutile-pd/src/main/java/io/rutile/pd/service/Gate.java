@@ -86,9 +86,9 @@ public final class Gate {
   }
 
   /**
-   * Answers a read of regions, which a member that does not lead may answer when the caller allows
-   * it. None here has regions while it does not lead, so such a caller is sent to the leader by
-   * REGION_NOT_FOUND, which it takes for "not known here".
+   * Answers a read of regions. A follower's copy of the map may lag, so a caller that allows
+   * follower reads is sent to the leader with REGION_NOT_FOUND, which it takes for "not known
+   * here".
    */
   <R> void answerRegion(
       StreamObserver<R> out,

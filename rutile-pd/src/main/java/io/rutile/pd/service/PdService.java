@@ -79,11 +79,15 @@ import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreHeartbeatResponse;
 import io.rutile.proto.pdpb.SyncMaxTSRequest;
 import io.rutile.proto.pdpb.SyncMaxTSResponse;
+import io.rutile.proto.pdpb.SyncRegionRequest;
+import io.rutile.proto.pdpb.SyncRegionResponse;
 import io.rutile.proto.pdpb.TsoRequest;
 import io.rutile.proto.pdpb.TsoResponse;
 import io.rutile.proto.pdpb.WatchGlobalConfigRequest;
 import io.rutile.proto.pdpb.WatchGlobalConfigResponse;
 import io.rutile.rpc.server.EachCall;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 
 /**
@@ -92,6 +96,7 @@ import java.util.function.Function;
  */
 public final class PdService extends PdGcService {
   private final MemberDirectory members;
+  private final ConcurrentMap<Long, RegionSyncCall> regionSyncs = new ConcurrentHashMap<>();
 
   public PdService(Gate gate, MemberDirectory members) {
     super(gate);
@@ -306,6 +311,11 @@ public final class PdService extends PdGcService {
           .setHeader(Gate.error(session.clusterId(), e.type(), String.valueOf(e.getMessage())))
           .build();
     }
+  }
+
+  @Override
+  public StreamObserver<SyncRegionRequest> syncRegions(StreamObserver<SyncRegionResponse> out) {
+    return new RegionSyncCall(gate, regionSyncs, out);
   }
 
   @Override

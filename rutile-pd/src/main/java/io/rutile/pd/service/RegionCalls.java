@@ -7,9 +7,7 @@ import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
-import io.rutile.pd.core.RegionTree;
 import io.rutile.proto.metapb.Buckets;
-import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.pdpb.BatchScanRegionsRequest;
 import io.rutile.proto.pdpb.BatchScanRegionsResponse;
 import io.rutile.proto.pdpb.ErrorType;
@@ -49,7 +47,7 @@ final class RegionCalls {
 
   static GetRegionResponse previous(LeaderSession session, GetRegionRequest request) {
     byte[] key = request.getRegionKey().toByteArray();
-    return respond(session, regions(session).byKey().previous(key), request.getNeedBuckets());
+    return respond(session, regions(session).findPrevious(key), request.getNeedBuckets());
   }
 
   static GetRegionResponse byId(LeaderSession session, GetRegionByIDRequest request) {
@@ -67,9 +65,8 @@ final class RegionCalls {
         .setRegion(region.meta())
         .addAllDownPeers(region.downPeers())
         .addAllPendingPeers(region.pendingPeers());
-    Peer leader = region.leader();
-    if (leader != null) {
-      response.setLeader(leader);
+    if (region.leaderHint().getId() != 0) {
+      response.setLeader(region.leaderHint());
     }
     Buckets buckets = region.flow().buckets();
     if (needBuckets && buckets != null) {
@@ -81,31 +78,25 @@ final class RegionCalls {
   static ScanRegionsResponse scan(LeaderSession session, ScanRegionsRequest request) {
     ScanRegionsResponse.Builder response =
         ScanRegionsResponse.newBuilder().setHeader(header(session));
-    List<RegionInfo> found =
-        regions(session)
-            .byKey()
-            .scan(
-                request.getStartKey().toByteArray(),
-                request.getEndKey().toByteArray(),
-                request.getLimit());
-    for (RegionInfo region : found) {
+    KeyRange range =
+        KeyRange.newBuilder()
+            .setStartKey(request.getStartKey())
+            .setEndKey(request.getEndKey())
+            .build();
+    RegionScan scan = RegionScan.run(() -> regions(session), List.of(range), request.getLimit());
+    for (RegionInfo region : scan.regions()) {
       response.addRegionMetas(region.meta());
-      response.addLeaders(leaderOf(region));
+      response.addLeaders(region.leaderHint());
       response.addRegions(describe(region, false));
     }
     return response.build();
-  }
-
-  private static Peer leaderOf(RegionInfo region) {
-    Peer leader = region.leader();
-    return leader == null ? Peer.getDefaultInstance() : leader;
   }
 
   private static Region describe(RegionInfo region, boolean needBuckets) {
     Region.Builder described =
         Region.newBuilder()
             .setRegion(region.meta())
-            .setLeader(leaderOf(region))
+            .setLeader(region.leaderHint())
             .addAllDownPeers(region.downPeers())
             .addAllPendingPeers(region.pendingPeers());
     Buckets buckets = region.flow().buckets();
@@ -118,30 +109,16 @@ final class RegionCalls {
   static BatchScanRegionsResponse batchScan(
       LeaderSession session, BatchScanRegionsRequest request) {
     checkOrdered(request.getRangesList());
-    RegionTree regions = regions(session).byKey();
-    List<RegionInfo> found = new ArrayList<>();
-    for (KeyRange range : request.getRangesList()) {
-      int left = request.getLimit() <= 0 ? 0 : request.getLimit() - found.size();
-      if (request.getLimit() > 0 && left == 0) {
-        break;
-      }
-      byte[] start = range.getStartKey().toByteArray();
-      byte[] end = range.getEndKey().toByteArray();
-      List<RegionInfo> part = regions.scan(start, end, left == 0 ? 0 : left + 1);
-      boolean cut = left > 0 && part.size() >= left;
-      if (request.getContainAllKeyRange()) {
-        checkCovered(range, part, cut);
-      }
-      for (RegionInfo region : part) {
-        boolean repeated = !found.isEmpty() && found.getLast() == region;
-        if (!repeated && (request.getLimit() <= 0 || found.size() < request.getLimit())) {
-          found.add(region);
-        }
-      }
+    RegionScan scan =
+        RegionScan.run(() -> regions(session), request.getRangesList(), request.getLimit());
+    RegionScan.Hole hole = scan.hole();
+    if (request.getContainAllKeyRange() && hole != null) {
+      throw gap(hole.range(), hole.start());
     }
     BatchScanRegionsResponse.Builder response =
         BatchScanRegionsResponse.newBuilder().setHeader(header(session));
-    found.forEach(region -> response.addRegions(describe(region, request.getNeedBuckets())));
+    scan.regions()
+        .forEach(region -> response.addRegions(describe(region, request.getNeedBuckets())));
     return response.build();
   }
 
@@ -165,27 +142,6 @@ final class RegionCalls {
     return ByteString.unsignedLexicographicalComparator().compare(a, b);
   }
 
-  /** Regions cut off by the limit do not count as a gap. */
-  private static void checkCovered(KeyRange range, List<RegionInfo> regions, boolean cut) {
-    byte[] reached = range.getStartKey().toByteArray();
-    boolean toLast = false;
-    for (int i = 0; i < regions.size(); i++) {
-      RegionInfo region = regions.get(i);
-      int order = Bytes.compare(region.startKey(), reached);
-      if (i == 0 ? order > 0 : order != 0) {
-        throw gap(range, reached);
-      }
-      reached = region.endKey();
-      toLast = reached.length == 0;
-    }
-    byte[] end = range.getEndKey().toByteArray();
-    boolean covered =
-        !regions.isEmpty() && (toLast || (end.length > 0 && Bytes.compare(reached, end) >= 0));
-    if (!covered && !cut) {
-      throw gap(range, reached);
-    }
-  }
-
   private static ClusterException gap(KeyRange range, byte[] at) {
     return new ClusterException(
         ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE,
@@ -198,37 +154,44 @@ final class RegionCalls {
 
   static QueryRegionResponse query(LeaderSession session, QueryRegionRequest request) {
     RegionImage image = regions(session);
-    RegionTree regions = image.byKey();
+    List<@Nullable RegionInfo> byKey = new ArrayList<>();
+    request.getKeysList().forEach(key -> byKey.add(image.find(key.toByteArray())));
+    request.getPrevKeysList().forEach(key -> byKey.add(image.findPrevious(key.toByteArray())));
     Map<Long, RegionInfo> found = new LinkedHashMap<>();
+    byKey.forEach(region -> keepNewest(found, region));
+    request.getIdsList().forEach(id -> keepNewest(found, image.region(id)));
     QueryRegionResponse.Builder response =
         QueryRegionResponse.newBuilder().setHeader(header(session));
-    for (ByteString key : request.getKeysList()) {
-      response.addKeyIdMap(put(found, regions.find(key.toByteArray())));
-    }
-    for (ByteString key : request.getPrevKeysList()) {
-      response.addPrevKeyIdMap(put(found, regions.previous(key.toByteArray())));
-    }
-    for (long id : request.getIdsList()) {
-      put(found, image.region(id));
+    for (int i = 0; i < byKey.size(); i++) {
+      RegionInfo region = byKey.get(i);
+      long id = region != null && found.get(region.id()) == region ? region.id() : 0;
+      if (i < request.getKeysCount()) {
+        response.addKeyIdMap(id);
+      } else {
+        response.addPrevKeyIdMap(id);
+      }
     }
     found.forEach(
         (id, region) -> response.putRegionsById(id, respond(region, request.getNeedBuckets())));
     return response.build();
   }
 
-  private static long put(Map<Long, RegionInfo> found, @Nullable RegionInfo region) {
-    if (region == null) {
-      return 0;
+  /**
+   * A response has room for one region per id. If a split makes two versions meet, the keys of the
+   * older one are answered as not found.
+   */
+  private static void keepNewest(Map<Long, RegionInfo> found, @Nullable RegionInfo region) {
+    if (region != null) {
+      found.merge(
+          region.id(), region, (a, b) -> a.epoch().getVersion() >= b.epoch().getVersion() ? a : b);
     }
-    found.merge(region.id(), region, RegionInfo::joined);
-    return region.id();
   }
 
   private static RegionResponse respond(RegionInfo region, boolean needBuckets) {
     RegionResponse.Builder described =
         RegionResponse.newBuilder()
             .setRegion(region.meta())
-            .setLeader(leaderOf(region))
+            .setLeader(region.leaderHint())
             .addAllDownPeers(region.downPeers())
             .addAllPendingPeers(region.pendingPeers());
     Buckets buckets = region.flow().buckets();

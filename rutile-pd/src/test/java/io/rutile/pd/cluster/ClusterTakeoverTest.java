@@ -175,6 +175,22 @@ class ClusterTakeoverTest {
   }
 
   @Test
+  void theBootstrapRegionDoesNotComeBackOnceItIsObsolete() {
+    reportRegion(PdHarness.region(2, "", "m", 2, 1));
+    cluster.housekeep();
+    takeOver();
+    assertThat(cluster.image().regions().size()).as("the map was not complete").isEqualTo(1);
+
+    reportRegion(PdHarness.region(2, "", "m", 2, 1));
+    assertThat(cluster.image().regions().find(new byte[] {'x'})).isNull();
+    reportRegion(PdHarness.region(5, "m", "", 2, 1));
+    cluster.housekeep();
+    takeOver();
+
+    assertThat(cluster.image().regions().size()).isZero();
+  }
+
+  @Test
   void theResolvedTimestampWaitsForStoresWhoseRegionsAreNotKnownYet() {
     takeOver();
     for (long id = 1; id <= 4; id++) {

@@ -8,11 +8,12 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -41,13 +42,13 @@ class RegionImageTest {
 
   private record Span(int start, int end, long version, long store) {}
 
-  /** Against a model that keeps intervals in a plain map, and for each key who had it last. */
+  /** Against a model that keeps intervals in a plain map; no answer is made up. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
   void agreesWithAModel(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Map<Long, Span> model = new TreeMap<>();
-    long[] lastHad = new long[KEYS];
+    Set<Region> reported = new HashSet<>();
     RegionImage image = RegionImage.EMPTY;
     for (int step = 0; step < 3_000; step++) {
       long id = random.nextInt(1, 15);
@@ -64,14 +65,13 @@ class RegionImageTest {
         model.remove(id);
         model.put(id, span);
         image = image.put(report);
-        Arrays.fill(lastHad, start, end, id);
+        reported.add(report.meta());
       } else if (random.nextInt(20) == 0) {
         model.clear();
         image = RegionImage.EMPTY;
-        Arrays.fill(lastHad, 0);
       }
       compare(image, model);
-      compare(image.byKey(), lastHad);
+      assertAnswersWereReported(image, reported);
     }
   }
 
@@ -115,10 +115,18 @@ class RegionImageTest {
     }
   }
 
-  private static void compare(RegionTree byKey, long[] lastHad) {
+  private static byte[] key(int key) {
+    return text(key).getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static void assertAnswersWereReported(RegionImage image, Set<Region> reported) {
     for (int key = 0; key < KEYS; key++) {
-      RegionInfo found = byKey.find(text(key).getBytes(StandardCharsets.UTF_8));
-      assertThat(found == null ? 0 : found.id()).as("key %d", key).isEqualTo(lastHad[key]);
+      RegionInfo found = image.find(key(key));
+      RegionInfo previous = image.findPrevious(key(key));
+      assertThat(found == null || (reported.contains(found.meta()) && found.contains(key(key))))
+          .as("key %d is in %s", key, found)
+          .isTrue();
+      assertThat(previous == null || reported.contains(previous.meta())).isTrue();
     }
   }
 
@@ -141,28 +149,33 @@ class RegionImageTest {
       if (image.staleness(report) == null) {
         image = image.put(report);
       }
-      byte[] reached = new byte[0];
-      for (RegionInfo region : image.byKey().scan(new byte[0], new byte[0], 0)) {
-        assertThat(region.startKey()).as("after %s", report).isEqualTo(reached);
-        reached = region.endKey();
+      for (int key = 0; key < KEYS; key++) {
+        assertThat(image.find(key(key))).as("key %d after %s", key, report).isNotNull();
       }
-      assertThat(reached).as("after %s", report).isEmpty();
     }
     assertThat(image.isComplete()).isTrue();
-    assertThat(image.byKey()).isSameAs(image.tree());
+    assertThat(image.remove(4).find(key(10))).as("nothing superseded is left").isNull();
   }
 
   @Test
-  void keysThatNobodyReportsLoseTheirRegionInTheEnd() {
-    RegionImage image =
-        RegionImage.EMPTY.put(region(1, 0, KEYS, 1, 1)).put(region(2, 10, 20, 2, 1));
-    OutdatedRanges earlier = image.outdated();
-    image = image.put(region(1, 30, KEYS, 2, 1)).withoutOutdated(earlier);
-    assertThat(image.byKey().scan(new byte[0], new byte[0], 0))
-        .as("the keys from 20 to 30 are outdated since the last report only")
-        .extracting(RegionInfo::id)
-        .containsExactly(2L, 1L, 1L);
-    assertThat(image.withoutOutdated(image.outdated()).byKey().size()).isEqualTo(2);
+  void aSupersededRegionExpires() {
+    RegionInfo whole = region(1, 0, KEYS, 1, 1);
+    RegionImage image = RegionImage.EMPTY.put(whole).put(region(2, 10, 20, 2, 1));
+
+    assertThat(image.expireSuperseded(SupersededRegions.NONE).find(key(25))).isSameAs(whole);
+    assertThat(image.expireSuperseded(image.superseded()).find(key(25))).isNull();
+  }
+
+  @Test
+  void anInheritedRegionGivesWayToAnyHeartbeatAndIsNotKept() {
+    RegionInfo inherited = RegionInfo.inherited(region(1, 0, KEYS, 9, 1).meta(), null);
+    RegionImage image = RegionImage.EMPTY.put(inherited);
+    RegionInfo recreated = region(2, 10, 20, 1, 1);
+
+    assertThat(image.isComplete()).isFalse();
+    assertThat(image.staleness(RegionInfo.inherited(recreated.meta(), null))).isNotNull();
+    assertThat(image.staleness(recreated)).isNull();
+    assertThat(image.put(recreated).find(key(25))).isNull();
   }
 
   @Test
@@ -177,7 +190,7 @@ class RegionImageTest {
 
     assertThat(tree.before(second).id()).isEqualTo(1);
     assertThat(tree.after(second)).as("a hole follows").isNull();
-    assertThat(tree.previous("k10".getBytes(StandardCharsets.UTF_8)).id()).isEqualTo(1);
+    assertThat(image.findPrevious(key(10)).id()).isEqualTo(1);
     assertThat(tree.scan(new byte[0], new byte[0], 0))
         .extracting(RegionInfo::id)
         .isEqualTo(List.of(1L, 2L, 3L));

@@ -171,11 +171,37 @@ public final class ClusterMutants {
             "io.rutile.txn.command.action.RollbackAction",
             "forbid",
             insteadOfCall("RollbackAction", "putRollback", code -> code.pop2().pop2().pop2())),
+        trimmedRegions(),
         new Mutant(
             "ids given by the placement driver are not stored",
             "io.rutile.pd.id.IdAllocator",
             "reserve",
             insteadOfCall("MetaKv", "put", code -> code.pop().pop().pop())));
+  }
+
+  /** PD answers with pieces of an old region under that region's id and epoch. */
+  static Mutant trimmedRegions() {
+    ClassDesc region = ClassDesc.of("io.rutile.pd.core.RegionInfo");
+    ClassDesc image = ClassDesc.of("io.rutile.pd.core.RegionImage");
+    ClassDesc key = ConstantDescs.CD_byte.arrayType();
+    return new Mutant(
+        "PD trims a region without changing its epoch",
+        "io.rutile.pd.core.RegionImage",
+        "find",
+        insteadOfCall(
+            "SupersededRegions",
+            "find",
+            code ->
+                code.invokevirtual(
+                        ClassDesc.of("io.rutile.pd.core.SupersededRegions"),
+                        "find",
+                        MethodTypeDesc.of(region, key))
+                    .aload(0)
+                    .aload(1)
+                    .invokestatic(
+                        ClassDesc.of(TrimmedRegions.class.getName()),
+                        "trim",
+                        MethodTypeDesc.of(region, region, image, key))));
   }
 
   /** Faults in the replication of two data centres, that {@link TwoSitesSim} must notice. */

@@ -182,8 +182,7 @@ final class SimGateway implements PdGateway, OrderSink {
   @Override
   public CompletionStage<Optional<Region>> regionByKey(byte[] key) {
     return atStart(session ->
-        Optional.ofNullable(session.cluster().image().regions().byKey().find(key))
-            .map(RegionInfo::meta));
+        Optional.ofNullable(session.cluster().image().regions().find(key)).map(RegionInfo::meta));
   }
 
   @Override

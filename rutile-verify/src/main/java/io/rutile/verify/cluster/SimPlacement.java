@@ -14,7 +14,6 @@ import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.LongTree;
-import io.rutile.pd.core.NoRegionStorage;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.heartbeat.OrderSink;
@@ -46,8 +45,9 @@ import org.jspecify.annotations.Nullable;
  * settings, turned on virtual time. Only PD's own replication is not simulated here: its store has
  * one member, in memory.
  *
- * <p>Its leader can be lost: then timestamps go on in the next term, but whatever else PD does
- * begins anew after a while with what is stored, and it knows regions by their heartbeats alone.
+ * <p>Its leader can be lost. Timestamps then continue in the next term, and after an outage a new
+ * session starts from the stored state and from the region map of the member that {@link
+ * SimPdMembers} elects. Every map that PD publishes passes the {@link EpochRangeChecker}.
  */
 final class SimPlacement implements SimDriver {
   private static final long CLUSTER_ID = 7;
@@ -74,6 +74,8 @@ final class SimPlacement implements SimDriver {
   private final PdConfig config;
   private final Probes probes;
   private final MemoryMetaStore store;
+  private final SimPdMembers members;
+  private final EpochRangeChecker ranges = new EpochRangeChecker();
   private final Surroundings surroundings;
   private final List<SimGateway> gateways = new ArrayList<>();
   private final SortedSet<Long> everReported = new TreeSet<>();
@@ -91,11 +93,12 @@ final class SimPlacement implements SimDriver {
     this.config = config;
     this.probes = probes;
     this.store = new MemoryMetaStore(clock);
+    this.members = new SimPdMembers(random.split(), probes);
     this.surroundings =
         new Surroundings(
             clock,
             new LocalRecords(
-                NoRegionStorage::new,
+                members::leaderRegions,
                 new HotHistory(hotHistory),
                 new OperatorJournal(new MetricRegistry()),
                 new TsoMetrics(new MetricRegistry(), clock)),
@@ -137,6 +140,7 @@ final class SimPlacement implements SimDriver {
     lastImage = lost.cluster().image();
     session = null;
     lost.close();
+    members.elect();
     oracle.stop();
     oracle = beginTerm();
     nextLeaderNanos = clock.monotonicNanos() + outageNanos;
@@ -148,6 +152,7 @@ final class SimPlacement implements SimDriver {
     if (now == null) {
       now = newSession();
       session = now;
+      ranges.check(image().regions());
       gateways.forEach(SimGateway::reconnected);
     }
     return now;
@@ -210,10 +215,12 @@ final class SimPlacement implements SimDriver {
     return known;
   }
 
-  /** The region that holds {@code key}; null when it, or its leader, is not known. */
+  /** What GetRegion tells a client about {@code key}; null when it names no region or no leader. */
   @Nullable RegionInfo locate(byte[] key) {
-    RegionInfo region = image().regions().byKey().find(key);
-    return region == null || region.leader() == null ? null : region;
+    RegionInfo region = image().regions().find(key);
+    return region == null || region.leaderHint().getId() == 0
+        ? null
+        : RegionInfo.ofMeta(region.meta(), region.leaderHint());
   }
 
   private ClusterImage image() {
@@ -242,7 +249,8 @@ final class SimPlacement implements SimDriver {
       return false;
     }
     nextTurnNanos = now + TURN_NANOS;
-    leading.cluster().loop().turn();
+    settle(leading);
+    members.sync(image().regions());
     if (now >= nextHousekeepingNanos) {
       nextHousekeepingNanos = now + HOUSEKEEPING_NANOS;
       leading.housekeep();
@@ -279,7 +287,12 @@ final class SimPlacement implements SimDriver {
   /** Lets the loop do what it was told. */
   void settle(LeaderSession leading) {
     if (leading.isBootstrapped()) {
+      RegionImage before = leading.cluster().image().regions();
       leading.cluster().loop().turn();
+      RegionImage after = leading.cluster().image().regions();
+      if (after != before) {
+        ranges.check(after);
+      }
     }
   }
 

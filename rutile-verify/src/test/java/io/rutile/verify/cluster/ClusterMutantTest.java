@@ -26,6 +26,12 @@ class ClusterMutantTest {
   }
 
   @Test
+  void twoRangesForOneEpochAreCaught() throws ReflectiveOperationException {
+    new SeedHunt(ClusterSim.class, ClusterViolation.class, UNDER_TEST, SEEDS_MAX, TROUBLE_SECONDS)
+        .catchAll("PdMutants", List.of(ClusterMutants.trimmedRegions()));
+  }
+
+  @Test
   void everyPlantedFaultOfTwoSitesIsCaught() throws ReflectiveOperationException {
     new SeedHunt(
             TwoSitesSim.class,

@@ -1,0 +1,50 @@
+package io.rutile.pd.cluster;
+
+import io.rutile.meta.MetaKv;
+import io.rutile.pd.core.RegionImage;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.Stored;
+import io.rutile.pd.meta.MetaPaths;
+import io.rutile.proto.metapb.Region;
+import java.util.List;
+
+/**
+ * The only regions in the replicated store: the bootstrap region, or the regions imported from the
+ * PD that ran the cluster before. A leader without a region map starts from them.
+ *
+ * <p>They are never updated, so they are deleted once heartbeats have described the whole key space
+ * and it no longer looks like them. Otherwise a member with an empty disk would bring them back
+ * years later.
+ *
+ * <p>Owned by: the housekeeping thread.
+ */
+final class SeedRegions {
+  private final MetaKv meta;
+  private final String prefix;
+  private List<Region> regions;
+
+  SeedRegions(MetaKv meta, MetaPaths paths) {
+    this.meta = meta;
+    this.prefix = paths.regionPrefix();
+    this.regions =
+        meta.prefix(prefix).stream().map(pair -> Stored.parse(Region.parser(), pair)).toList();
+  }
+
+  List<Region> regions() {
+    return regions;
+  }
+
+  void deleteIfObsolete(RegionImage map) {
+    if (!regions.isEmpty()
+        && map.isComplete()
+        && regions.stream().anyMatch(seed -> differs(seed, map))) {
+      meta.deletePrefix(prefix);
+      regions = List.of();
+    }
+  }
+
+  private static boolean differs(Region seed, RegionImage map) {
+    RegionInfo current = map.region(seed.getId());
+    return current == null || !current.meta().equals(seed);
+  }
+}

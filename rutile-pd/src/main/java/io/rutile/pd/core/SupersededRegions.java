@@ -1,0 +1,91 @@
+package io.rutile.pd.core;
+
+import io.rutile.base.bytes.Bytes;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Regions that have split, kept until heartbeats have accounted for all of their keys. Immutable.
+ *
+ * <p>The regions that come out of a split report one by one and in any order, so the map has a hole
+ * in between. A client that looks up a key in the hole would back off for up to half a second. It
+ * gets the region from before the split instead, and learns the new ones from the store's
+ * EpochNotMatch error.
+ *
+ * <p>A region is always kept whole. Clients cache regions by id and epoch, and client-go loses a
+ * key range for good if it sees two ranges under one epoch.
+ */
+public final class SupersededRegions {
+  public static final SupersededRegions NONE = new SupersededRegions(RegionTree.EMPTY);
+
+  /** These do not overlap each other, but they do overlap the current regions. */
+  private final RegionTree tree;
+
+  private SupersededRegions(RegionTree tree) {
+    this.tree = tree;
+  }
+
+  @Nullable RegionInfo find(byte[] key) {
+    return tree.find(key);
+  }
+
+  /** The region that ends where {@code region} starts, or null. */
+  @Nullable RegionInfo before(RegionInfo region) {
+    return tree.before(region);
+  }
+
+  /**
+   * Accounts for a new key range in the map.
+   *
+   * @param replaced the entries that were removed to make room for {@code fresh}
+   * @param current the map, including {@code fresh}
+   */
+  SupersededRegions update(RegionInfo fresh, List<RegionInfo> replaced, RegionTree current) {
+    RegionTree kept = tree;
+    for (RegionInfo old : tree.overlaps(fresh.startKey(), fresh.endKey())) {
+      if (hasNeighbors(fresh, old, current) && isCovered(old, current)) {
+        kept = kept.remove(old.startKey());
+      }
+    }
+    for (RegionInfo old : replaced) {
+      if (old.isReported() && !isCovered(old, current)) {
+        kept = add(kept, old);
+      }
+    }
+    return kept == tree ? this : new SupersededRegions(kept);
+  }
+
+  /** A cheap precondition of coverage, so that a split into n regions does not cost n walks. */
+  private static boolean hasNeighbors(RegionInfo fresh, RegionInfo old, RegionTree current) {
+    boolean first = Bytes.compare(fresh.startKey(), old.startKey()) <= 0;
+    boolean last = fresh.endKey().length == 0 || !old.endsAfter(fresh.endKey());
+    return (first || current.before(fresh) != null) && (last || current.after(fresh) != null);
+  }
+
+  private static boolean isCovered(RegionInfo old, RegionTree current) {
+    return current.firstHole(old.startKey(), old.endKey()) == null;
+  }
+
+  /** An ancestor that is still kept already answers for the keys of {@code old}. */
+  private static RegionTree add(RegionTree kept, RegionInfo old) {
+    RegionTree changed = kept;
+    for (RegionInfo other : kept.overlaps(old.startKey(), old.endKey())) {
+      if (other.encloses(old.startKey(), old.endKey())) {
+        return kept;
+      }
+      changed = changed.remove(other.startKey());
+    }
+    return changed.put(old);
+  }
+
+  /** Drops the regions that {@code earlier} already held. */
+  SupersededRegions without(SupersededRegions earlier) {
+    RegionTree kept = tree;
+    for (RegionInfo old : earlier.tree.overlaps(Bytes.EMPTY, Bytes.EMPTY)) {
+      if (tree.find(old.startKey()) == old) {
+        kept = kept.remove(old.startKey());
+      }
+    }
+    return kept == tree ? this : new SupersededRegions(kept);
+  }
+}

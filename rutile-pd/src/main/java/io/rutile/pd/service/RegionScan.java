@@ -1,0 +1,82 @@
+package io.rutile.pd.service;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.pd.core.RegionImage;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.pdpb.KeyRange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The regions of some key ranges, read from one image: in key order, never overlapping.
+ *
+ * @param hole the first hole before the scan ended, or null
+ */
+record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
+  /** Pauses between attempts double from 1 ms up to this, about 250 ms in all. */
+  private static final long MAX_PAUSE_MILLIS = 128;
+
+  /** Keys without a region, from {@code start} on, within a requested range. */
+  record Hole(KeyRange range, byte[] start) {}
+
+  /**
+   * Scans, and waits briefly if the result has a hole that a split has just opened. The remaining
+   * heartbeats usually arrive within milliseconds, whereas client-go backs off for at least 250 ms
+   * when it sees a hole. The region from before the split is no answer here, since it would overlap
+   * those that have reported. The caller is a virtual thread.
+   *
+   * @param ranges in key order, not overlapping
+   * @param limit the most regions to return; 0 or less for all
+   */
+  static RegionScan run(Supplier<RegionImage> images, List<KeyRange> ranges, int limit) {
+    for (long pauseMillis = 1; ; pauseMillis *= 2) {
+      RegionImage image = images.get();
+      RegionScan scan = of(image, ranges, limit > 0 ? limit : Integer.MAX_VALUE);
+      Hole hole = scan.hole;
+      if (hole == null || !image.awaitsSplitReport(hole.start) || pauseMillis > MAX_PAUSE_MILLIS) {
+        return scan;
+      }
+      LockSupport.parkNanos(pauseMillis * 1_000_000);
+    }
+  }
+
+  private static RegionScan of(RegionImage image, List<KeyRange> ranges, int limit) {
+    List<RegionInfo> found = new ArrayList<>();
+    Hole hole = null;
+    for (KeyRange range : ranges) {
+      if (found.size() == limit) {
+        break;
+      }
+      byte[] start = range.getStartKey().toByteArray();
+      byte[] end = range.getEndKey().toByteArray();
+      boolean continued = !found.isEmpty() && found.getLast().contains(start);
+      int wanted = limit - found.size() + (continued ? 1 : 0);
+      List<RegionInfo> regions = image.tree().scan(start, end, wanted);
+      found.addAll(continued && !regions.isEmpty() ? regions.subList(1, regions.size()) : regions);
+      byte[] missing = firstHole(regions, start, end, regions.size() == wanted);
+      if (hole == null && missing != null) {
+        hole = new Hole(range, missing);
+      }
+    }
+    return new RegionScan(found, hole);
+  }
+
+  /** What the limit has cut off is not a hole. */
+  private static byte @Nullable [] firstHole(
+      List<RegionInfo> regions, byte[] start, byte[] end, boolean limited) {
+    byte[] reached = start;
+    for (RegionInfo region : regions) {
+      if (Bytes.compare(region.startKey(), reached) > 0) {
+        return reached;
+      }
+      reached = region.endKey();
+    }
+    boolean atEnd =
+        !regions.isEmpty()
+            && (reached.length == 0 || (end.length > 0 && Bytes.compare(reached, end) >= 0));
+    return atEnd || limited ? null : reached;
+  }
+}

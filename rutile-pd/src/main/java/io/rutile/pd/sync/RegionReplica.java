@@ -1,0 +1,111 @@
+package io.rutile.pd.sync;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.pd.core.RegionImage;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.RegionStorage;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.SyncRegionResponse;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One member's copy of the region map. While the member follows, the leader's pages update it;
+ * while it leads, the cluster loop has the map and writes through to disk. Leaders of regions are
+ * kept in memory only.
+ *
+ * <p>A page never replaces a newer region, so a leader that starts with a stale map does not spread
+ * it.
+ *
+ * <p>Guarded by {@code this}. The lock is uncontended except around a change of leader.
+ */
+public final class RegionReplica implements RegionStorage {
+  private final RegionStorage disk;
+
+  /** Null while the map is only on disk or with the cluster loop. */
+  private @Nullable RegionImage image;
+
+  /** Whether {@link #image} is still as the cluster loop left it, with heartbeat data. */
+  private boolean released;
+
+  /**
+   * @param disk closed with this replica
+   */
+  public RegionReplica(RegionStorage disk) {
+    this.disk = disk;
+  }
+
+  /** Applies a page of the leader's {@link RegionFeed}. */
+  public synchronized void apply(SyncRegionResponse page) {
+    RegionImage map = load();
+    try {
+      for (int i = 0; i < page.getRegionsCount(); i++) {
+        Region meta = page.getRegions(i);
+        RegionInfo region = RegionInfo.inherited(meta, page.getRegionLeaders(i));
+        if (meta.getPeersCount() == 0) {
+          map = map.remove(meta.getId());
+          disk.delete(meta.getId());
+        } else if (map.staleness(region) == null) {
+          map = disk.put(map, region);
+        }
+      }
+    } finally {
+      image = map;
+    }
+    disk.flush();
+  }
+
+  /** Hands the map over; the replica does not hold a second copy meanwhile. */
+  @Override
+  public synchronized RegionImage load() {
+    RegionImage map = image;
+    image = null;
+    if (map == null) {
+      map = disk.load();
+    } else if (released) {
+      map = withoutHeartbeats(map);
+    }
+    released = false;
+    return map;
+  }
+
+  private static RegionImage withoutHeartbeats(RegionImage map) {
+    RegionImage inherited = RegionImage.EMPTY;
+    for (RegionInfo region : map.tree().overlaps(Bytes.EMPTY, Bytes.EMPTY)) {
+      inherited = inherited.put(RegionInfo.inherited(region.meta(), region.leaderHint()));
+    }
+    return inherited;
+  }
+
+  /** Takes constant time, because the caller may have to start serving timestamps next. */
+  @Override
+  public synchronized void release(RegionImage last) {
+    image = last;
+    released = true;
+    disk.flush();
+  }
+
+  /** The number of regions held for the next leadership; 0 while this member leads. */
+  public synchronized int size() {
+    return image == null ? 0 : image.size();
+  }
+
+  @Override
+  public synchronized void save(Region region) {
+    disk.save(region);
+  }
+
+  @Override
+  public synchronized void delete(long regionId) {
+    disk.delete(regionId);
+  }
+
+  @Override
+  public synchronized void flush() {
+    disk.flush();
+  }
+
+  @Override
+  public synchronized void close() {
+    disk.close();
+  }
+}

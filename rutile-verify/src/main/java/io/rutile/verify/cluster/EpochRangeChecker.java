@@ -1,0 +1,43 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.pd.core.RegionImage;
+import io.rutile.pd.core.RegionInfo;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that PD never gives two key ranges for one region id and epoch version, over a whole run
+ * and across leaders. Clients cache regions by id and epoch.
+ */
+final class EpochRangeChecker {
+  private record Version(long regionId, long version) {}
+
+  private final Map<Version, RegionInfo> answered = new HashMap<>();
+
+  /** Checks what PD would answer for the first key of every region and of every hole. */
+  void check(RegionImage map) {
+    checkLookups(map, Bytes.EMPTY);
+    for (RegionInfo region : map.tree().overlaps(Bytes.EMPTY, Bytes.EMPTY)) {
+      checkAnswer(region);
+      checkLookups(map, region.endKey());
+    }
+  }
+
+  private void checkLookups(RegionImage map, byte[] key) {
+    checkAnswer(map.find(key));
+    checkAnswer(map.findPrevious(key));
+  }
+
+  private void checkAnswer(@Nullable RegionInfo region) {
+    if (region == null) {
+      return;
+    }
+    RegionInfo first =
+        answered.putIfAbsent(new Version(region.id(), region.epoch().getVersion()), region);
+    if (first != null && !first.hasSameRange(region)) {
+      throw new ClusterViolation("PD gave two ranges for one epoch: " + first + " and " + region);
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.pd.core.NoRegionStorage;
+import io.rutile.pd.core.RegionImage;
+import io.rutile.pd.core.RegionStorage;
+import io.rutile.pd.sync.RegionFeed;
+import io.rutile.pd.sync.RegionReplica;
+import io.rutile.proto.pdpb.SyncRegionResponse;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * The region maps of three simulated PD members, kept in step by the production {@link RegionFeed}
+ * and {@link RegionReplica}. One follower keeps up; the other hears from the leader only now and
+ * then. The next leader is one of those two, the old leader, or a new member with an empty disk.
+ */
+final class SimPdMembers {
+  /** The lagging follower gets a page in one of this many rounds. */
+  private static final int LAG_ROUNDS = 300;
+
+  private final SplittableRandom random;
+  private final Probes probes;
+  private Member leader = new Member();
+  private Member prompt = new Member();
+  private Member lagging = new Member();
+
+  private static final class Member {
+    final RegionReplica replica = new RegionReplica(new NoRegionStorage());
+    RegionFeed feed = new RegionFeed();
+
+    void receive(RegionImage map) {
+      SyncRegionResponse page = feed.next(map);
+      if (page != null) {
+        replica.apply(page);
+      }
+    }
+  }
+
+  SimPdMembers(SplittableRandom random, Probes probes) {
+    this.random = random;
+    this.probes = probes;
+  }
+
+  /** The region map of the member that leads, or is about to. */
+  RegionStorage leaderRegions() {
+    return leader.replica;
+  }
+
+  /** One round of region sync. */
+  void sync(RegionImage leaderMap) {
+    prompt.receive(leaderMap);
+    if (random.nextInt(LAG_ROUNDS) == 0) {
+      lagging.receive(leaderMap);
+    }
+  }
+
+  /** Chooses the next leader. Every follower then opens a new stream. */
+  void elect() {
+    Member old = leader;
+    switch (random.nextInt(4)) {
+      case 0 -> {
+        probes.hit("PD leader with a synced map");
+        leader = prompt;
+        prompt = old;
+      }
+      case 1 -> {
+        probes.hit("PD leader with a lagging map");
+        leader = lagging;
+        lagging = old;
+      }
+      case 2 -> {
+        probes.hit("PD leader with an empty map");
+        leader = new Member();
+      }
+      default -> probes.hit("PD leader re-elected");
+    }
+    List.of(prompt, lagging).forEach(follower -> follower.feed = new RegionFeed());
+  }
+}
