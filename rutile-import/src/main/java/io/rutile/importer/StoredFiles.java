@@ -92,6 +92,14 @@ public final class StoredFiles implements ImportedFiles {
     }
   }
 
+  /**
+   * Whether any file is waiting for its ingest or is being ingested. A file stays staged until its
+   * whole ingest command has been applied, across restarts too.
+   */
+  public boolean hasStaged() {
+    return !folder.waiting().isEmpty();
+  }
+
   @Override
   public void release(List<SSTMeta> files) {
     files.forEach(file -> remove(folder.file(file)));

@@ -1,6 +1,14 @@
 package io.rutile.server.node;
 
+import io.rutile.importer.StoredFiles;
 import io.rutile.client.pd.PdClient;
+import io.rutile.importer.Admission;
+import io.rutile.proto.importsstpb.SwitchMode;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.txn.gc.OrphanSweep;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.store.RegionStatus;
@@ -17,6 +25,9 @@ import java.util.List;
  * points, the regions of this store, and the configuration as it changes. Stateless.
  */
 final class GcWiring {
+  /** What tells GC that a bulk load is in progress. */
+  record Imports(StoredFiles files, Admission admission) {}
+
   private GcWiring() {}
 
   /**
@@ -24,8 +35,9 @@ final class GcWiring {
    * @return the collector, which follows the configuration
    */
   static GcWorker start(
-      TxnStorage storage, Store store, VersionFilter filter, PdClient pd, LiveConfig live) {
-    boolean keyspaces = live.current().storage().api() == APIVersion.V2;
+      TxnStorage storage, Store store, VersionFilter filter, Imports imports, PdClient pd, LiveConfig live) {
+    APIVersion api = live.current().storage().api();
+    boolean keyspaces = api == APIVersion.V2;
     GcWorker worker =
         storage.startGc(
             () -> led(store),
@@ -36,12 +48,21 @@ final class GcWiring {
                     : pd.getGcSafePoint().thenApply(SafePoints::ofCluster),
             filter,
             live.current().gc());
+    worker.pauseWhile(() -> imports.admission().mode() == SwitchMode.Import);
+    worker.startOrphanSweep(
+        new OrphanSweep.Host(
+            api, LocalKeys.orphanSweep(), data -> imports.files().hasStaged() || isApplyingSnapshot(data)));
     live.onChange(config -> worker.setSettings(config.gc()));
     storage
         .startTtlChecker(() -> led(store), live.current().storage().ttlCheckPollInterval())
         .ifPresent(checker ->
             live.onChange(config -> checker.setInterval(config.storage().ttlCheckPollInterval())));
     return worker;
+  }
+
+  private static boolean isApplyingSnapshot(EngineReader data) {
+    return LocalRecords.regionStates(data).stream()
+        .anyMatch(state -> state.getState() == PeerState.Applying);
   }
 
   private static List<LocalRegions.LocalRegion> local(Store store) {

@@ -215,7 +215,6 @@ public final class StoreNode implements AutoCloseable {
     }
     hooks.bind(storage.concurrency());
     leadership.bind(storage);
-    hooks.bindCollection(GcWiring.start(storage, store, data.filter(), pd, live));
     resolvedTs.start(
         new ResolvedTs.Parts(
             store,
@@ -249,6 +248,8 @@ public final class StoreNode implements AutoCloseable {
                 clock,
                 wire.timers(),
                 metrics));
+    var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
+    hooks.bindCollection(GcWiring.start(storage, store, data.filter(), imports, pd, live));
     serve(server, store, storage, data, wire, movement);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
     serving.set(store);

@@ -24,6 +24,11 @@ public final class LocalKeys {
     return new byte[] {LOCAL, 0x02};
   }
 
+  /** Progress of GC's sweep of orphan values. TiKV uses no key with this second byte. */
+  public static byte[] orphanSweep() {
+    return new byte[] {LOCAL, 0x7f};
+  }
+
   public static byte[] applyState(long regionId) {
     return regionKey(RAFT_PREFIX, regionId, APPLY_SUFFIX);
   }

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  */
 @FunctionalInterface
 public interface GarbageSweep {
+  /** Size at which a batch of deletions is written. */
+  long MAX_BATCH_BYTES = 512 << 10;
+
   /**
    * What counts as garbage, and how much of it one batch may take.
    *
@@ -39,7 +42,7 @@ public interface GarbageSweep {
       byte @Nullable [] next,
       long scanned,
       long removed,
-      long dueAt) {}
+      long dueAt) implements LocalRemover.Removal {}
 
   /**
    * Looks at the region from {@code from} on, an encoded key within it.

@@ -23,40 +23,41 @@ final class GcMetrics {
   final CompatCounter.Child filterRuns;
   final CompatCounter.Child filtered;
   final CompatCounter.Child filteredLocks;
-  final CompatCounter.Child deletedRows;
-  final CompatCounter.Child deletedRowsHandled;
-  final CompatCounter.Child deletedRowsWasted;
-  final CompatCounter.Child orphans;
+  final CompatCounter.Child reportedRows;
+  final CompatCounter.Child reportedRowsHandled;
+  final CompatCounter.Child reportedRowsWasted;
+  final CompatCounter.Child orphansFound;
+  final CompatCounter.Child orphansCleaned;
   final Histogram.Child compactions;
 
   GcMetrics(MetricRegistry registry) {
     safePoint =
         registry.gauge(
-            "tikv_gcworker_autogc_safe_point", "The safe point that is being worked up to");
+            "tikv_gcworker_autogc_safe_point", "Safe point used for auto GC");
     working =
         registry
-            .gauge("tikv_gcworker_autogc_status", "Whether a round is under way", "state")
+            .gauge("tikv_gcworker_autogc_status", "Whether a GC round is running", "state")
             .labels("working");
     Gauge regions =
         registry.gauge(
             "tikv_gcworker_autogc_processed_regions",
-            "Regions of the present or last round",
+            "Regions processed in the current or last GC round",
             "type");
     processed = regions.labels("scan");
     skipped = regions.labels("skip");
-    tasks = registry.counter("tikv_gcworker_gc_tasks_vec", "Regions taken up", "task").labels("gc");
+    tasks = registry.counter("tikv_gcworker_gc_tasks_vec", "GC tasks started, one per region", "task").labels("gc");
     failures =
         registry
-            .counter("tikv_gcworker_gc_task_fail_vec", "Regions that could not be finished", "task")
+            .counter("tikv_gcworker_gc_task_fail_vec", "GC tasks that failed", "task")
             .labels("gc");
     CompatCounter records =
         registry.counter(
-            "tikv_gcworker_gc_keys", "Records looked at and removed", "key_mode", "cf", "tag");
+            "tikv_gcworker_gc_keys", "Write records scanned and deleted by GC", "key_mode", "cf", "tag");
     scannedRecords = records.labels(MODE, "write", "total");
     removedRecords = records.labels(MODE, "write", "deleted");
     regionSeconds =
         registry
-            .histogram("tikv_gcworker_gc_task_duration_vec", "Time for a region", SECONDS, "task")
+            .histogram("tikv_gcworker_gc_task_duration_vec", "Duration of GC for one region", SECONDS, "task")
             .labels("gc");
     filterRuns =
         ofMode(registry, "tikv_gc_compaction_filter_perform", "Compactions that collect garbage");
@@ -66,29 +67,29 @@ final class GcMetrics {
             registry,
             "tikv_gc_compaction_mvcc_rollback",
             "Lock and Rollback records that compactions drop");
-    deletedRows =
+    reportedRows =
         ofMode(
             registry,
             "tikv_gc_compaction_filter_mvcc_deletion_met",
-            "Deleted rows that compactions met");
-    deletedRowsHandled =
+            "Keys that the compaction filter handed to the GC worker");
+    reportedRowsHandled =
         ofMode(
             registry,
             "tikv_gc_compaction_filter_mvcc_deletion_handled",
-            "Deleted rows that were looked at and removed");
-    deletedRowsWasted =
+            "Keys from the compaction filter that were collected");
+    reportedRowsWasted =
         ofMode(
             registry,
             "tikv_gc_compaction_filter_mvcc_deletion_wasted",
-            "Deleted rows that stay for now, because there was nothing to remove or no time");
-    orphans =
-        registry
-            .counter(
-                "tikv_gc_compaction_filter_orphan_versions",
-                "Values whose record was dropped and that were not deleted",
-                "key_mode",
-                "tag")
-            .labels(MODE, "generated");
+            "Keys from the compaction filter that had no garbage or were deferred to a scan");
+    CompatCounter orphans =
+        registry.counter(
+            "tikv_gc_compaction_filter_orphan_versions",
+            "Values without a write record that the orphan sweep found and deleted",
+            "key_mode",
+            "tag");
+    orphansFound = orphans.labels(MODE, "generated");
+    orphansCleaned = orphans.labels(MODE, "cleaned");
     compactions =
         registry
             .histogram(

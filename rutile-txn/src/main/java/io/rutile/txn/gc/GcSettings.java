@@ -9,7 +9,7 @@ import java.time.Duration;
 @Section("gc")
 public record GcSettings(
     @Setting(
-            about = "Keys from which one write removes old versions.",
+            about = "Maximum number of keys whose old versions are deleted in one write batch.",
             byDefault = "512",
             min = "1",
             max = "65536",
@@ -17,45 +17,88 @@ public record GcSettings(
         int batchKeys,
     @Setting(
             key = "max-write-bytes-per-sec",
-            about = "Bytes of such writes a second; 0 for no limit.",
+            about = "Maximum bytes per second that GC writes; 0 means no limit.",
             byDefault = "0",
             bytes = true,
             online = true)
         long maxWriteBytesPerSecond,
     @Setting(
             key = "enable-compaction-filter",
-            about = "Whether old versions are dropped by compactions instead of writes.",
+            about = "Whether compactions drop old versions. If false, GC scans and deletes them.",
             byDefault = "true",
             online = true)
         boolean compactionFilter,
+    @Setting(
+            about =
+                "A negative value pauses GC of transactional data, which a point-in-time restore"
+                    + " requires. All other values are equivalent.",
+            byDefault = "1.1",
+            online = true)
+        double ratioThreshold,
+    @Setting(
+            about =
+                "Whether to scan the default CF once for values that earlier releases orphaned."
+                    + " Turn it off and on again to repeat the scan.",
+            byDefault = "true",
+            online = true)
+        boolean sweepOrphanValues,
     CompactAt compactAt,
-    @Setting(about = "How often the safe point is asked for.", byDefault = "10s", internal = true)
+    @Setting(
+            about = "How often the safe point is fetched from PD.",
+            byDefault = "10s",
+            internal = true)
         Duration pollInterval) {
 
-  /** A region is compacted when both are reached. */
+  /** A region is compacted when its garbage reaches any of these thresholds. */
   @Section("gc.auto-compaction")
   public record CompactAt(
       @Setting(
               key = "redundant-rows-threshold",
-              about = "Records of a region that nobody can see any more.",
+              about = "Number of obsolete MVCC versions at which a region is compacted.",
               byDefault = "50000",
               min = "1",
               online = true)
           long rows,
       @Setting(
               key = "redundant-rows-percent-threshold",
-              about = "Their share of all records.",
+              about = "Percentage of obsolete MVCC versions at which a region is compacted.",
               byDefault = "20",
               min = "1",
               max = "100",
               online = true)
-          int percent) {
-    boolean isReached(long garbage, long records) {
-      return garbage > 0 && garbage >= rows && garbage * 100.0 >= (double) records * percent;
+          int percent,
+      @Setting(
+              key = "redundant-bytes-threshold",
+              about = "Estimated size of obsolete values at which a region is compacted.",
+              byDefault = "32MiB",
+              min = "1",
+              bytes = true,
+              online = true)
+          long bytes) {
+    /** Whether {@code garbage} out of {@code total} entries is worth a compaction. */
+    boolean isReached(long garbage, long total, long garbageBytes) {
+      return garbage > 0
+          && (garbage >= rows
+              || garbage * 100.0 >= (double) total * percent
+              || garbageBytes >= bytes);
+    }
+
+    /** The same where sizes are known instead of counts. */
+    boolean isReachedByBytes(long garbageBytes, long totalBytes) {
+      return garbageBytes > 0
+          && (garbageBytes >= bytes || garbageBytes * 100.0 >= (double) totalBytes * percent);
     }
   }
 
   public static GcSettings defaults() {
     return ConfigRecords.defaults(GcSettings.class);
+  }
+
+  /**
+   * A log restore writes old versions out of order, and values before their write records. BR
+   * therefore pauses GC on every store for its duration, by this setting.
+   */
+  boolean isPaused() {
+    return ratioThreshold < 0;
   }
 }

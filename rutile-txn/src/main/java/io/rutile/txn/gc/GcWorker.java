@@ -4,7 +4,9 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.KvEngine;
+import java.util.function.BooleanSupplier;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
 import io.rutile.region.ReadGuard;
@@ -52,7 +54,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class GcWorker implements CollectionLimit, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GcWorker.class);
-  private static final long MAX_BATCH_BYTES = 512 << 10;
   private static final long MAX_BATCH_SCANNED = 200_000;
 
   /** The regions that this store leads now, in any order. */
@@ -112,41 +113,43 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   private record Collected(long upTo, int foreignData) {}
 
   private final Parts parts;
-  private final WriteLimiter limiter;
+  private final RateLimiter limiter;
   private final GcMetrics metrics;
+  private final LocalRemover remover;
   private final LocalCollection local;
   private final Map<Long, Mark> marks = new HashMap<>();
   private final AtomicInteger foreignData = new AtomicInteger();
   private volatile @Nullable Collected collected;
   private volatile GcSettings settings;
+  private volatile BooleanSupplier restoring = () -> false;
   private volatile boolean closed;
   private volatile Timers.Timeout nextPoll = () -> false;
 
   public GcWorker(Parts parts, GcSettings settings) {
     this.parts = parts;
     this.settings = settings;
-    this.limiter = new WriteLimiter(settings.maxWriteBytesPerSecond());
+    this.limiter = new RateLimiter(() -> this.settings.maxWriteBytesPerSecond(), parts.clock());
     this.metrics = new GcMetrics(parts.metrics());
-    LocalRemover remover =
-        new LocalRemover(
-            parts.engine(),
-            parts.worker(),
-            limiter,
-            parts.clock(),
-            parts.timers(),
-            metrics,
-            () -> closed);
+    this.remover =
+        new LocalRemover(parts.engine(), parts.worker(), limiter, parts.timers());
     this.local =
         new LocalCollection(
-            parts.engine(),
-            parts.local(),
-            remover,
-            parts.clock(),
-            metrics,
-            () -> this.settings,
-            () -> closed);
-    parts.filter().bind(remover, metrics);
-    parts.filter().setOn(settings.compactionFilter());
+            parts.engine(), remover, parts.clock(), metrics, () -> this.settings, this::isStopped);
+    parts.filter().bind(local.reportedRows(), metrics);
+    parts.filter().setOn(settings.compactionFilter() && !settings.isPaused());
+  }
+
+  private boolean isStopped() {
+    return closed || settings.isPaused() || restoring.getAsBoolean();
+  }
+
+  /**
+   * Deletes no transactional garbage while the condition holds. A restore writes old versions out
+   * of order, so a Delete that seems to hide nothing may yet have to, and a value may still be
+   * waiting for its write record.
+   */
+  public void pauseWhile(BooleanSupplier condition) {
+    restoring = condition;
   }
 
   /** Begins to watch the safe point. */
@@ -154,11 +157,17 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     poll();
   }
 
+  /** Starts or resumes the one-time sweep of values that earlier releases orphaned. */
+  public void startOrphanSweep(OrphanSweep.Host host) {
+    new OrphanSweep(
+            parts.engine(), parts.safePoints(), host, remover, metrics, () -> settings, this::isStopped)
+        .start(() -> closed);
+  }
+
   /** Changes what can change while it runs: everything. */
   public void setSettings(GcSettings changed) {
     settings = changed;
-    limiter.setBytesPerSecond(changed.maxWriteBytesPerSecond());
-    parts.filter().setOn(changed.compactionFilter());
+    parts.filter().setOn(changed.compactionFilter() && !changed.isPaused());
   }
 
   @Override
@@ -182,7 +191,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
         .newest()
         .whenComplete((safePoints, failure) -> {
           if (safePoints == null) {
-            LOG.debug("the safe point is not known", failure);
+            LOG.debug("failed to get the GC safe point from PD", failure);
             pollLater();
           } else if (!parts.worker().offer(Priority.LOW, () -> beginRound(safePoints, before))) {
             pollLater();
@@ -206,7 +215,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     collected = new Collected(newest, foreignBefore); // before anything is removed for it
     parts.filter().setSafePoints(safePoints);
     metrics.working.set(1);
-    local.round(safePoints, () -> beginReplicated(safePoints));
+    local.round(parts.local().all(), safePoints, () -> beginReplicated(safePoints));
   }
 
   private void beginReplicated(SafePoints safePoints) {
@@ -321,7 +330,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
         advance(batch);
         return;
       }
-      long wait = limiter.reserve(batch.bytes(), parts.clock().monotonicNanos());
+      long wait = limiter.reserveOnCredit(batch.bytes());
       if (wait <= 0) {
         write(batch, term);
       } else {
@@ -336,7 +345,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
           safePoint,
           TimeUnit.MILLISECONDS.toSeconds(parts.clock().wallMillis()),
           settings.batchKeys(),
-          MAX_BATCH_BYTES,
+          GarbageSweep.MAX_BATCH_BYTES,
           MAX_BATCH_SCANNED);
     }
 
@@ -389,9 +398,9 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
       metrics.failures.increment();
       Throwable cause = ReadExecutor.cause(failure);
       if (cause instanceof RegionErrorException) {
-        LOG.debug("garbage of region {} is left for later: {}", region.id(), cause.getMessage());
+        LOG.atDebug().addKeyValue("region_id", region.id()).log("GC deferred: {}", cause.getMessage());
       } else {
-        LOG.warn("garbage of region {} cannot be collected", region.id(), cause);
+        LOG.atWarn().addKeyValue("region_id", region.id()).setCause(cause).log("GC failed, will retry");
       }
       nextRegion(rest);
     }

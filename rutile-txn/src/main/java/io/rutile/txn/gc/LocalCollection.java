@@ -6,13 +6,13 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.region.Modify;
+import io.rutile.txn.gc.LocalRegions.LocalRegion;
+import io.rutile.txn.gc.SurveySchedule.History;
+import io.rutile.txn.gc.SurveySchedule.Mark;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -21,236 +21,215 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects garbage of transactions in all regions that have a peer on this store, leader or not,
- * each time the safe point has moved. Nothing of it is replicated ({@link LocalRemover} says why).
+ * Collects transactional garbage in every region that has a peer on this store, leader or not.
+ * Nothing is replicated ({@link LocalRemover} says why); {@link SurveySchedule} picks the regions.
  *
- * <p>With the compaction filter a region is surveyed ({@link VersionSurvey}), and where enough is
- * garbage its range is compacted, on which the filter drops it; everywhere else it goes as the
- * engine compacts by itself. Without the filter a region is swept ({@link VersionSweep}) and what
- * it finds deleted.
- *
- * <p>Regions are left alone as long as there is nothing to do, for certain: nothing was applied to
- * them since the last look, and the safe point has not reached the first timestamp at which a
- * record becomes garbage (sweep) or there can be enough of it (survey). A survey is also put off
- * until so much was applied that it costs at most {@value #RECORDS_PER_ENTRY} records an entry;
- * that is no loss, since what it looks for is old versions in mass.
+ * <p>With the compaction filter, a region is surveyed ({@link VersionSurvey}). If it has enough
+ * garbage, the worker deletes what the filter cannot drop, compacts the write CF for the rest, and
+ * compacts the default CF to free the space of the deleted values. Smaller amounts wait for the
+ * engine's own compactions. Without the filter, a region is swept ({@link VersionSweep}) and all
+ * its garbage deleted.
  *
  * <p>Threads: rounds and their steps are tasks of the worker, one after the other; a step blocks it
- * for one batch or one compaction.
+ * for one batch or one region's compactions.
  */
 final class LocalCollection {
   private static final Logger LOG = LoggerFactory.getLogger(LocalCollection.class);
-  private static final long MAX_BATCH_BYTES = 512 << 10;
   private static final long MAX_BATCH_SCANNED = 100_000;
-  private static final int RECORDS_PER_ENTRY = 20;
-  private static final long FEW_ENTRIES = 1000;
-
-  /**
-   * What was learnt when a region was last looked at.
-   *
-   * @param surveyed rather than swept
-   * @param index applied index from which on it may be different, -1 for any
-   * @param dueAt the least safe point at which there may be something to do although it is not
-   */
-  private record Mark(boolean surveyed, long safePoint, long index, long records, long dueAt) {}
 
   private final KvEngine engine;
-  private final LocalRegions regions;
   private final LocalRemover remover;
   private final Clock clock;
   private final GcMetrics metrics;
   private final Supplier<GcSettings> settings;
-  private final BooleanSupplier closed;
-  private final Map<Long, Mark> marks = new HashMap<>();
+  private final BooleanSupplier stopped;
+  private final SurveySchedule schedule = new SurveySchedule();
+  private final ReportedRows reportedRows;
 
+  /**
+   * @param stopped whether GC is paused or closed
+   */
   LocalCollection(
       KvEngine engine,
-      LocalRegions regions,
       LocalRemover remover,
       Clock clock,
       GcMetrics metrics,
       Supplier<GcSettings> settings,
-      BooleanSupplier closed) {
+      BooleanSupplier stopped) {
     this.engine = engine;
-    this.regions = regions;
     this.remover = remover;
     this.clock = clock;
     this.metrics = metrics;
     this.settings = settings;
-    this.closed = closed;
+    this.stopped = stopped;
+    this.reportedRows =
+        new ReportedRows(remover, metrics, stopped, this::onRemoved, ReportedRows.MAX_QUEUED_BYTES);
   }
 
-  /** Looks at what is due; called on the worker, which runs {@code done} after the last region. */
-  void round(SafePoints safePoints, Runnable done) {
-    Deque<Look> due = new ArrayDeque<>();
-    Set<Long> present = new HashSet<>();
-    List<LocalRegions.LocalRegion> all = regions.all();
-    boolean survey = settings.get().compactionFilter();
-    for (LocalRegions.LocalRegion region : all) {
-      present.add(region.id());
-      long safePoint = safePoints.within(region.start(), region.end());
-      if (safePoint != TimeStamp.ZERO && isDue(region, safePoint, survey)) {
-        due.add(survey ? new Survey(region, safePoint) : new Sweep(region, safePoint));
-      }
+  /** Where the compaction filter reports. */
+  ReportedRows reportedRows() {
+    return reportedRows;
+  }
+
+  /** Scans the regions that are due; called on the worker, which then runs {@code done}. */
+  void round(List<LocalRegion> regions, SafePoints safePoints, Runnable done) {
+    GcSettings current = settings.get();
+    schedule.update(regions, reportedRows.takeMissed());
+    Deque<Task> due = new ArrayDeque<>();
+    for (History history : schedule.due(safePoints, current)) {
+      due.add(new Task(history, safePoints, current.compactionFilter()));
     }
-    marks.keySet().retainAll(present);
     metrics.processed.set(0);
-    metrics.skipped.set(all.size() - due.size());
+    metrics.skipped.set(regions.size() - due.size());
     next(due, done);
   }
 
-  private boolean isDue(LocalRegions.LocalRegion region, long safePoint, boolean survey) {
-    Mark mark = marks.get(region.id());
-    if (mark == null || mark.surveyed() != survey) {
-      return true;
-    }
-    if (Long.compareUnsigned(safePoint, mark.safePoint()) <= 0) {
-      return false;
-    }
-    if (Long.compareUnsigned(safePoint, mark.dueAt()) >= 0) {
-      return true;
-    }
-    long entries = region.appliedIndex() - mark.index();
-    return survey
-        ? entries >= Math.max(FEW_ENTRIES, mark.records() / RECORDS_PER_ENTRY)
-        : entries != 0;
-  }
-
-  private void next(Deque<Look> due, Runnable done) {
-    Look look = closed.getAsBoolean() ? null : due.poll();
-    if (look == null) {
+  private void next(Deque<Task> due, Runnable done) {
+    Task task = stopped.getAsBoolean() ? null : due.poll();
+    if (task == null) {
       done.run();
       return;
     }
     metrics.tasks.increment();
-    look.begin(() -> next(due, done));
+    task.begin(() -> next(due, done));
   }
 
-  /** One region's part of a round. Owned by the task that runs it. */
-  private abstract class Look {
-    final LocalRegions.LocalRegion region;
-    final long safePoint;
-    final byte[] end;
-    private byte[] from;
+  private void onRemoved(GarbageSweep.Batch batch) {
+    metrics.scannedRecords.add(batch.scanned());
+    metrics.removedRecords.add(batch.removed());
+    for (Modify modify : batch.modifies()) {
+      if (modify instanceof Modify.Delete delete && delete.cf() == Cf.DEFAULT) {
+        schedule.onValueDeleted(delete.key());
+      }
+    }
+  }
+
+  /** One region's share of a round. A task that does not finish is due again in the next one. */
+  private final class Task {
+    private final History history;
+    private final LocalRegion region;
+    private final long safePoint;
+    private final byte[] start;
+    private final byte[] end;
+    private final @Nullable VersionSurvey survey;
     private Runnable done = () -> {};
     private long startedNanos;
-
-    Look(LocalRegions.LocalRegion region, long safePoint) {
-      this.region = region;
-      this.safePoint = safePoint;
-      this.from = KeyCodec.dataKey(region.start());
-      this.end = KeyCodec.dataEndKey(region.end());
-    }
-
-    final void begin(Runnable after) {
-      done = after;
-      startedNanos = clock.monotonicNanos();
-      go();
-    }
-
-    /** One step, then the next one or the end. */
-    private void go() {
-      byte[] next = null;
-      long written = 0;
-      try {
-        if (!closed.getAsBoolean()) {
-          Step step = step(from);
-          next = step.next();
-          written = step.written();
-          if (next == null) {
-            marks.put(region.id(), finish());
-            metrics.processed.add(1);
-            metrics.regionSeconds.observeNanos(clock.monotonicNanos() - startedNanos);
-          }
-        }
-      } catch (RuntimeException e) {
-        metrics.failures.increment();
-        LOG.warn("garbage of region {} cannot be collected", region.id(), e);
-      }
-      if (next == null) {
-        remover.afterWriting(written, done);
-      } else {
-        from = next;
-        remover.afterWriting(written, this::go);
-      }
-    }
-
-    abstract Step step(byte[] begin);
-
-    abstract Mark finish();
-  }
-
-  /**
-   * @param next where to go on, null at the end of the region
-   * @param written bytes
-   */
-  private record Step(byte @Nullable [] next, long written) {}
-
-  private final class Sweep extends Look {
     private boolean wrote;
     private long dueAt = TimeStamp.MAX;
 
-    Sweep(LocalRegions.LocalRegion region, long safePoint) {
-      super(region, safePoint);
+    Task(History history, SafePoints safePoints, boolean surveys) {
+      this.history = history;
+      this.region = history.region();
+      this.safePoint = safePoints.within(region.start(), region.end());
+      this.start = KeyCodec.dataKey(region.start());
+      this.end = KeyCodec.dataEndKey(region.end());
+      this.survey = surveys ? new VersionSurvey(safePoint) : null;
     }
 
-    @Override
-    Step step(byte[] begin) {
+    void begin(Runnable after) {
+      done = after;
+      startedNanos = clock.monotonicNanos();
+      history.mark = null;
+      VersionSurvey counts = survey;
+      then(0, counts == null ? () -> sweep(start) : () -> survey(counts, start));
+    }
+
+    /** Queues the next step, behind the write limit for the bytes just written. */
+    private void then(long writtenBytes, Runnable step) {
+      remover.afterWriting(writtenBytes, () -> run(step));
+    }
+
+    private void run(Runnable step) {
+      try {
+        if (!stopped.getAsBoolean()) {
+          step.run();
+          return;
+        }
+      } catch (RuntimeException e) {
+        metrics.failures.increment();
+        LOG.atWarn().addKeyValue("region_id", region.id()).setCause(e).log("GC failed, will retry");
+      }
+      done.run();
+    }
+
+    private void survey(VersionSurvey counts, byte[] from) {
+      long before = counts.records();
+      byte[] next;
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        next = counts.look(snapshot, from, end, MAX_BATCH_SCANNED);
+      }
+      metrics.scannedRecords.add(counts.records() - before);
+      if (next != null) {
+        then(0, () -> survey(counts, next));
+      } else if (counts.hasLeftovers()
+          && (history.missedRows || counts.reaches(settings.get().compactAt()))) {
+        then(0, () -> sweep(start));
+      } else {
+        compact(counts);
+      }
+    }
+
+    private void sweep(byte[] from) {
       GarbageSweep.Aim aim =
           new GarbageSweep.Aim(
               safePoint,
               TimeUnit.MILLISECONDS.toSeconds(clock.wallMillis()),
               settings.get().batchKeys(),
-              MAX_BATCH_BYTES,
+              GarbageSweep.MAX_BATCH_BYTES,
               MAX_BATCH_SCANNED);
       GarbageSweep.Batch batch =
-          remover.remove(snapshot -> VersionSweep.next(snapshot, begin, end, aim));
+          remover.remove(snapshot ->
+              survey == null
+                  ? VersionSweep.next(snapshot, from, end, aim)
+                  : VersionSweep.nextLeftovers(snapshot, from, end, aim));
+      onRemoved(batch);
       wrote |= !batch.modifies().isEmpty();
       dueAt = Long.compareUnsigned(batch.dueAt(), dueAt) < 0 ? batch.dueAt() : dueAt;
-      return new Step(batch.next(), batch.bytes());
+      byte[] next = batch.next();
+      then(batch.bytes(), next == null ? this::afterSweep : () -> sweep(next));
     }
 
-    /** What a sweep that removed something says of what stays is not complete. */
-    @Override
-    Mark finish() {
-      return new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt);
-    }
-  }
-
-  private final class Survey extends Look {
-    private final VersionSurvey survey;
-
-    Survey(LocalRegions.LocalRegion region, long safePoint) {
-      super(region, safePoint);
-      survey = new VersionSurvey(safePoint);
-    }
-
-    @Override
-    Step step(byte[] begin) {
-      long before = survey.records();
-      try (EngineSnapshot snapshot = engine.snapshot()) {
-        byte[] next = survey.look(snapshot, begin, end, MAX_BATCH_SCANNED);
-        metrics.scannedRecords.add(survey.records() - before);
-        return new Step(next, 0);
+    private void afterSweep() {
+      if (survey != null) {
+        compact(survey);
+      } else {
+        // A sweep skips the remaining versions of the keys it collects, so its forecast is partial.
+        finish(new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt));
       }
     }
 
-    @Override
-    Mark finish() {
-      GcSettings.CompactAt enough = settings.get().compactAt();
-      long dropped = 0;
-      if (enough.isReached(survey.garbage(), survey.records())) {
-        long began = clock.monotonicNanos();
-        engine.compactRange(Cf.WRITE, KeyCodec.dataKey(region.start()), end, true);
-        metrics.compactions.observeNanos(clock.monotonicNanos() - began);
-        dropped = survey.garbage();
+    private void compact(VersionSurvey counts) {
+      GcSettings.CompactAt thresholds = settings.get().compactAt();
+      boolean reached = counts.reaches(thresholds);
+      if (reached) {
+        compact(Cf.WRITE);
       }
-      return new Mark(
-          true,
-          safePoint,
-          region.appliedIndex(),
-          survey.records() - dropped,
-          survey.worthAt(enough, dropped));
+      history.liveValues = counts.liveValues();
+      if (counts.meanValueBytes() > 0) {
+        history.meanValueBytes = counts.meanValueBytes();
+      }
+      if (history.hasSpaceToReclaim(thresholds)) {
+        compact(Cf.DEFAULT);
+        history.deletedValues = 0;
+      }
+      long records = counts.records() - (reached ? counts.garbage() : 0);
+      long worthAt = counts.worthAt(thresholds, reached);
+      finish(new Mark(true, safePoint, region.appliedIndex(), records, worthAt));
+    }
+
+    /** Only the filter needs the last level rewritten; deletions are merged into it anyway. */
+    private void compact(Cf cf) {
+      long began = clock.monotonicNanos();
+      engine.compactRange(cf, start, end, cf == Cf.WRITE);
+      metrics.compactions.observeNanos(clock.monotonicNanos() - began);
+    }
+
+    private void finish(Mark mark) {
+      history.mark = mark;
+      history.missedRows = false;
+      metrics.processed.add(1);
+      metrics.regionSeconds.observeNanos(clock.monotonicNanos() - startedNanos);
+      remover.after(0, done);
     }
   }
 }

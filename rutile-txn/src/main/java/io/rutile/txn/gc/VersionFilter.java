@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * which it has seen a newer one at or below the safe point. That newer one stays, and hides the
  * dropped one from every such reader, whatever lies in other files.
  *
- * <p>A Delete that is the newest at or below the safe point hides what may lie in other files, so
- * it stays, and the row is reported: {@link LocalRemover} looks at all of it and removes the Delete
- * last. Long values stand in another family and are reported, too, when their record is dropped.
- * They are deleted although the compaction is not in force yet: a crash before leaves a garbage
- * record without its value, which only a reader below the safe point could miss.
+ * <p>Two kinds of garbage are kept, and their rows reported to {@link ReportedRows}. A Delete that
+ * is the newest version at or below the safe point may hide versions in other files. A Put whose
+ * value is in the default CF is the only reference to that value: a compaction cannot drop both
+ * atomically, so dropping the record would leak the value whenever its deletion failed or the
+ * process died first. The worker deletes record and value in one batch instead.
  *
  * <p>Threads: any. The engine's background threads call {@link #begin} and the runs, each of which
  * one thread owns; nothing here blocks them.
@@ -36,28 +36,18 @@ public final class VersionFilter implements CompactionFilter {
   /** Encoded keys consist of groups of eight bytes and a marker, behind the prefix on disk. */
   private static final int GROUP = 9;
 
-  /** Takes what only a look beyond the compaction can finish. Must not block. */
+  /** Receives the rows that a compaction cannot finish. Must not block. */
+  @FunctionalInterface
   interface Leftovers {
-    /** Values, by their keys on disk, whose records are dropped. */
-    void values(List<byte[]> keys);
-
-    /** Rows, by their keys on disk, whose newest change at or below their safe point deletes. */
-    void deletedRows(List<byte[]> rows, SafePoints inForce);
-
-    /** For a filter that nobody stands behind yet: it lets everything stay. */
-    Leftovers NONE =
-        new Leftovers() {
-          @Override
-          public void values(List<byte[]> keys) {}
-
-          @Override
-          public void deletedRows(List<byte[]> rows, SafePoints inForce) {}
-        };
+    /**
+     * @param rows on-disk keys without timestamp, ascending, at least one
+     */
+    void report(List<byte[]> rows, SafePoints inForce);
   }
 
   private volatile boolean on;
   private volatile @Nullable SafePoints safePoints;
-  private volatile Leftovers leftovers = Leftovers.NONE;
+  private volatile Leftovers leftovers = (rows, inForce) -> {};
   private volatile @Nullable GcMetrics metrics;
 
   /** From here on it may collect; what is left to do goes to {@code sink}. */
@@ -87,8 +77,22 @@ public final class VersionFilter implements CompactionFilter {
   }
 
   /** Whether a key in the write family has the form of a version, as raw keys there have not. */
-  private static boolean isVersion(byte[] key, int rowLength) {
+  static boolean isVersion(byte[] key, int rowLength) {
     return rowLength > GROUP && (rowLength - 1) % GROUP == 0 && key[0] == KeyCodec.DATA_PREFIX;
+  }
+
+  /**
+   * Whether a record at or below the safe point is garbage that a compaction must keep.
+   *
+   * @param newest whether no newer Put or Delete of its row is at or below the safe point
+   */
+  static boolean needsWorker(WriteRef write, boolean newest) {
+    return newest ? write.type() == WriteType.DELETE : hasLongValue(write);
+  }
+
+  /** Whether the record refers to a value in the default CF. */
+  static boolean hasLongValue(WriteRef write) {
+    return write.type() == WriteType.PUT && !write.hasShortValue();
   }
 
   private final class Pass implements Run {
@@ -101,8 +105,8 @@ public final class VersionFilter implements CompactionFilter {
     private boolean hidden;
     private long dropped;
     private long droppedLocks;
-    private List<byte[]> values = new ArrayList<>();
-    private List<byte[]> deletedRows = new ArrayList<>();
+    private boolean reported;
+    private List<byte[]> rows = new ArrayList<>();
 
     Pass(SafePoints inForce, GcMetrics counts) {
       this.inForce = inForce;
@@ -122,6 +126,7 @@ public final class VersionFilter implements CompactionFilter {
         row = next;
         safePoint = inForce.withinRow(next);
         hidden = false;
+        reported = false;
       } else if (timestamp == lastTimestamp) {
         return false; // An older state of the same record, kept for some snapshot.
       }
@@ -140,43 +145,36 @@ public final class VersionFilter implements CompactionFilter {
         droppedLocks++;
         return true;
       }
-      if (!hidden) {
-        hidden = true;
-        if (type == WriteType.DELETE) {
-          deletedRows.add(key);
-          if (deletedRows.size() >= REPORT_MAX) {
-            reportRows();
-          }
-        }
+      boolean newest = !hidden;
+      hidden = true;
+      if (needsWorker(write, newest)) {
+        report(key);
         return false;
       }
-      dropped++;
-      if (type == WriteType.PUT && !write.hasShortValue()) {
-        values.add(KeyCodec.appendTimestamp(key, write.startTs()));
-        if (values.size() >= REPORT_MAX) {
-          reportValues();
+      dropped += newest ? 0 : 1;
+      return !newest;
+    }
+
+    private void report(byte[] key) {
+      if (!reported) {
+        reported = true;
+        rows.add(key);
+        if (rows.size() >= REPORT_MAX) {
+          flushRows();
         }
       }
-      return true;
     }
 
-    private void reportValues() {
-      leftovers.values(values);
-      values = new ArrayList<>();
-    }
-
-    private void reportRows() {
-      leftovers.deletedRows(deletedRows, inForce);
-      deletedRows = new ArrayList<>();
+    private void flushRows() {
+      List<byte[]> full = rows;
+      rows = new ArrayList<>();
+      leftovers.report(full, inForce);
     }
 
     @Override
     public void end() {
-      if (!values.isEmpty()) {
-        reportValues();
-      }
-      if (!deletedRows.isEmpty()) {
-        reportRows();
+      if (!rows.isEmpty()) {
+        flushRows();
       }
       counts.filtered.add(dropped + droppedLocks);
       counts.filteredLocks.add(droppedLocks);

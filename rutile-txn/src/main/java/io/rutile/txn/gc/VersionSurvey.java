@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts, over a range of the write family, what a compaction could drop at a safe point and, in
  * powers of two, when the rest will be garbage. One pass over the records, in as many steps as the
- * caller likes; values are not read. Owned by one thread.
+ * caller likes. The size of obsolete values is estimated from a logarithmic number of samples.
+ * Owned by one thread.
  */
 final class VersionSurvey {
   /** A survey must not push what clients read out of the block cache. */
@@ -23,9 +24,20 @@ final class VersionSurvey {
   private final WriteRef write = new WriteRef();
   private long records;
   private long garbage;
+  private long leftovers;
+  private long values;
+  private long garbageValues;
+
+  // Values that are garbage now or will be, and the samples taken of them.
+  private long supersededValues;
+  private long samples;
+  private long sampledBytes;
 
   /** Records that will be garbage, by the bit length of how far that is above the safe point. */
   private final long[] later = new long[Long.SIZE + 1];
+
+  /** Those of them that have a value in the default CF. */
+  private final long[] laterValues = new long[Long.SIZE + 1];
 
   // The row under way: the last Put or Delete above the safe point, and whether one at or below it
   // was seen.
@@ -50,47 +62,80 @@ final class VersionSurvey {
         if (seen++ == maxRecords) {
           return key;
         }
-        count(key, write.parse(writes.value()).type());
+        count(reader, key, write.parse(writes.value()).type());
       }
     }
     return null;
   }
 
-  private void count(byte[] key, WriteType type) {
+  private void count(EngineReader reader, byte[] key, WriteType type) {
     byte[] current = row;
     if (current == null || !KeyCodec.isVersionOf(key, current)) {
-      row = KeyCodec.truncateTimestamp(key);
+      current = KeyCodec.truncateTimestamp(key);
+      row = current;
       newerChange = 0;
       hidden = false;
     }
     records++;
+    if (VersionFilter.hasLongValue(write)) {
+      countValue(reader, current);
+    }
     long ts = KeyCodec.timestamp(key);
     if (Long.compareUnsigned(ts, safePoint) > 0) {
-      countNewer(type, ts);
-    } else if (!type.changesValue() || hidden) {
+      due(type == WriteType.PUT ? newerChange : ts);
+      newerChange = type.changesValue() ? ts : newerChange;
+      return;
+    }
+    if (hidden || type != WriteType.PUT) {
       garbage++;
+      leftovers += VersionFilter.needsWorker(write, !hidden) ? 1 : 0;
     } else {
-      hidden = true;
-      if (type == WriteType.DELETE) {
-        garbage++;
-      } else {
-        due(newerChange);
-      }
+      due(newerChange);
+    }
+    hidden |= type.changesValue();
+  }
+
+  private void countValue(EngineReader reader, byte[] encodedKey) {
+    values++;
+    garbageValues += hidden ? 1 : 0;
+    if ((hidden || newerChange != 0) && Long.bitCount(++supersededValues) == 1) {
+      byte[] value = reader.get(Cf.DEFAULT, KeyCodec.appendTimestamp(encodedKey, write.startTs()));
+      samples++;
+      sampledBytes += value == null ? 0 : value.length;
     }
   }
 
-  /** A record above the safe point: what will have it go, if anything does. */
-  private void countNewer(WriteType type, long ts) {
-    due(type == WriteType.PUT ? newerChange : ts);
-    if (type.changesValue()) {
-      newerChange = ts;
-    }
-  }
-
+  /** The current record becomes garbage at this safe point; 0 for never. */
   private void due(long timestamp) {
     if (timestamp != 0) {
-      later[Long.SIZE - Long.numberOfLeadingZeros(timestamp - safePoint)]++;
+      int bits = Long.SIZE - Long.numberOfLeadingZeros(timestamp - safePoint);
+      later[bits]++;
+      laterValues[bits] += VersionFilter.hasLongValue(write) ? 1 : 0;
     }
+  }
+
+  private long bytesOf(long valueCount) {
+    return samples == 0 ? 0 : valueCount * (sampledBytes / samples);
+  }
+
+  /** Whether some garbage needs the worker, because a compaction would keep it. */
+  boolean hasLeftovers() {
+    return leftovers > 0;
+  }
+
+  /** Whether the region has enough garbage for a compaction of the write CF. */
+  boolean reaches(GcSettings.CompactAt thresholds) {
+    return thresholds.isReached(garbage, records, bytesOf(garbageValues));
+  }
+
+  /** Values that readers at or above the safe point can still see. */
+  long liveValues() {
+    return values - garbageValues;
+  }
+
+  /** The estimated size of an obsolete value; 0 if there was none to sample. */
+  long meanValueBytes() {
+    return bytesOf(1);
   }
 
   /** Records seen. */
@@ -107,13 +152,16 @@ final class VersionSurvey {
    * A safe point below which the garbage does not reach that much, unless something is written;
    * {@link TimeStamp#MAX} when it never will.
    *
-   * @param dropped garbage of now that is gone meanwhile
+   * @param collected whether the present garbage has been removed since the survey
    */
-  long worthAt(GcSettings.CompactAt enough, long dropped) {
-    long sum = garbage - dropped;
+  long worthAt(GcSettings.CompactAt enough, boolean collected) {
+    long total = collected ? records - garbage : records;
+    long sum = collected ? 0 : garbage;
+    long valueSum = collected ? 0 : garbageValues;
     for (int bits = 1; bits <= Long.SIZE; bits++) {
       sum += later[bits];
-      if (enough.isReached(sum, records - dropped)) {
+      valueSum += laterValues[bits];
+      if (enough.isReached(sum, total, bytesOf(valueSum))) {
         return safePoint + (1L << (bits - 1));
       }
     }

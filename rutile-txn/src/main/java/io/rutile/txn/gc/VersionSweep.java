@@ -32,13 +32,20 @@ final class VersionSweep {
    */
   static GarbageSweep.Batch next(
       EngineReader reader, byte[] from, byte[] end, GarbageSweep.Aim aim) {
-    return new Run(reader, aim).within(from, end);
+    return new Run(reader, aim, false).within(from, end);
+  }
+
+  /** The same, but only of keys with garbage that {@link VersionFilter} cannot drop. */
+  static GarbageSweep.Batch nextLeftovers(
+      EngineReader reader, byte[] from, byte[] end, GarbageSweep.Aim aim) {
+    return new Run(reader, aim, true).within(from, end);
   }
 
   /** The state of one batch. Owned by one thread. */
   private static final class Run {
     private final EngineReader reader;
     private final GarbageSweep.Aim aim;
+    private final boolean onlyLeftovers;
     private final TxnChanges changes = new TxnChanges();
     private final WriteRef write = new WriteRef();
     private long scanned;
@@ -46,7 +53,8 @@ final class VersionSweep {
     private int keys;
     private long dueAt = TimeStamp.MAX;
 
-    Run(EngineReader reader, GarbageSweep.Aim aim) {
+    Run(EngineReader reader, GarbageSweep.Aim aim, boolean onlyLeftovers) {
+      this.onlyLeftovers = onlyLeftovers;
       this.reader = reader;
       this.aim = aim;
     }
@@ -92,7 +100,8 @@ final class VersionSweep {
         long ts = KeyCodec.timestamp(at);
         WriteType type = write.parse(writes.value()).type();
         boolean old = Long.compareUnsigned(ts, aim.safePoint()) <= 0;
-        if (old && (kept || type != WriteType.PUT)) {
+        boolean garbage = old && (kept || type != WriteType.PUT);
+        if (garbage && (!onlyLeftovers || VersionFilter.needsWorker(write, !kept))) {
           boolean complete = collect(key);
           writes.seek(Bytes.next(KeyCodec.appendTimestamp(key, 0)));
           return complete;

@@ -133,7 +133,7 @@ class GcWorkerTest {
   private static GcSettings settings(int batchKeys, long bytesPerSecond) {
     GcSettings defaults = GcSettings.defaults();
     return new GcSettings(
-        batchKeys, bytesPerSecond, false, defaults.compactAt(), defaults.pollInterval());
+        batchKeys, bytesPerSecond, false, 1.1, true, defaults.compactAt(), defaults.pollInterval());
   }
 
   private GcWorker start(GcSettings settings) {

@@ -6,6 +6,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.testing.Seeds;
+import io.rutile.engine.api.Cf;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.txn.testing.CompactingEngine;
 import io.rutile.txn.testing.QueuePool;
@@ -24,7 +25,8 @@ import org.junit.jupiter.api.Test;
 /** A store that collects by itself, with the compaction filter and without. */
 class LocalCollectionTest {
   private static final Duration POLL = Duration.ofSeconds(10);
-  private static final GcSettings.CompactAt SOON = new GcSettings.CompactAt(20, 10);
+  private static final GcSettings.CompactAt SOON = new GcSettings.CompactAt(20, 10, 1 << 20);
+  private static final GcSettings.CompactAt NEVER = new GcSettings.CompactAt(1_000_000, 100, 1 << 30);
 
   private final MemoryKvEngine memory = new MemoryKvEngine();
   private final VersionFilter filter = new VersionFilter();
@@ -41,7 +43,7 @@ class LocalCollectionTest {
   }
 
   private static GcSettings settings(boolean filter, GcSettings.CompactAt compactAt) {
-    return new GcSettings(4, 0, filter, compactAt, POLL);
+    return new GcSettings(4, 0, filter, 1.1, true, compactAt, POLL);
   }
 
   private GcWorker start(GcSettings settings) {
@@ -103,14 +105,13 @@ class LocalCollectionTest {
   }
 
   @Test
-  void aRegionThatCannotHaveEnoughGarbageIsSurveyedOnceUntilMuchIsWritten() {
+  void aRegionThatCannotHaveEnoughGarbageIsSurveyedAgainOnlyAfterAWrite() {
     history.addKeys(new Random(5), 30);
-    GcWorker worker = start(settings(true, new GcSettings.CompactAt(1_000_000, 20)));
+    GcWorker worker = start(settings(true, NEVER));
     poll(100);
     double surveyed = sample("tikv_gcworker_gc_keys", "total");
     assertThat(surveyed).isPositive();
     poll(VersionHistory.END_TS);
-    appliedIndex += 999;
     poll(VersionHistory.END_TS + 1);
     assertThat(sample("tikv_gcworker_gc_keys", "total")).isEqualTo(surveyed);
     appliedIndex++;
@@ -125,17 +126,17 @@ class LocalCollectionTest {
   void theForecastOfASurveyIsNeverLate(long seed) {
     Random random = new Random(seed);
     history.addKeys(random, 10);
-    GcSettings.CompactAt enough = new GcSettings.CompactAt(1 + random.nextInt(40), 10);
+    GcSettings.CompactAt enough = new GcSettings.CompactAt(1 + random.nextInt(40), 10 + random.nextInt(90), 1 << 20);
     long at = random.nextInt(200);
     VersionSurvey survey = survey(at);
     assertThat(survey.garbage()).isEqualTo(history.garbageAt(at));
-    if (enough.isReached(survey.garbage(), survey.records())) {
+    if (survey.reaches(enough)) {
       return;
     }
-    long worthAt = survey.worthAt(enough, 0);
+    long worthAt = survey.worthAt(enough, false);
     for (long later = at + 1; later <= VersionHistory.END_TS; later++) {
       VersionSurvey then = survey(later);
-      if (enough.isReached(then.garbage(), then.records())) {
+      if (then.reaches(enough)) {
         assertThat(Long.compareUnsigned(worthAt, later)).isLessThanOrEqualTo(0);
         return;
       }
@@ -149,6 +150,50 @@ class LocalCollectionTest {
       from = survey.look(memory, from, Bytes.EMPTY, 7);
     }
     return survey;
+  }
+
+  @Test
+  void anyOneThresholdIsEnough() {
+    GcSettings.CompactAt thresholds = new GcSettings.CompactAt(1000, 20, 1 << 20);
+    assertThat(thresholds.isReached(999, 5000, (1 << 20) - 1)).isFalse();
+    assertThat(thresholds.isReached(1000, 1_000_000, 0)).isTrue();
+    assertThat(thresholds.isReached(2, 10, 0)).isTrue();
+    assertThat(thresholds.isReached(1, 1_000_000, 1 << 20)).isTrue();
+    assertThat(thresholds.isReached(0, 0, 0)).isFalse();
+  }
+
+  @Test
+  void aRestorePausesGcByImportModeOrByANegativeRatio() {
+    history.addKeys(new Random(3), 30);
+    long garbage = history.garbageAt(200);
+    GcWorker worker = start(new GcSettings(4, 0, true, -1, true, SOON, POLL));
+    poll(200);
+    engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
+    assertThat(history.garbageAt(200)).isEqualTo(garbage);
+    worker.pauseWhile(() -> true);
+    worker.setSettings(settings(true, SOON));
+    poll(200);
+    assertThat(history.garbageAt(200)).isEqualTo(garbage);
+    worker.pauseWhile(() -> false);
+    poll(200);
+    assertThat(history.garbageAt(200)).isZero();
+    worker.close();
+  }
+
+  @Test
+  void rowsThatWereReportedButNotCollectedAreSweptBelowEveryThreshold() {
+    history.addKeys(new Random(4), 30);
+    GcWorker worker = start(settings(true, NEVER));
+    poll(200);
+    worker.pauseWhile(() -> true);
+    engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
+    history.checkNoOrphans();
+    assertThat(history.garbageAt(200)).isPositive();
+    worker.pauseWhile(() -> false);
+    poll(200);
+    assertThat(history.garbageAt(200)).isZero();
+    history.checkNoOrphans();
+    worker.close();
   }
 
   @Test

@@ -10,6 +10,8 @@ import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
@@ -43,20 +45,15 @@ class VersionFilterTest {
   /** Reports wait here until the test has them worked off. */
   private final class Reports implements VersionFilter.Leftovers {
     final List<Runnable> waiting = Collections.synchronizedList(new ArrayList<>());
-    private final LocalRemover remover;
+    private final ReportedRows collector;
 
-    Reports(LocalRemover remover) {
-      this.remover = remover;
+    Reports(ReportedRows collector) {
+      this.collector = collector;
     }
 
     @Override
-    public void values(List<byte[]> keys) {
-      waiting.add(() -> remover.values(keys));
-    }
-
-    @Override
-    public void deletedRows(List<byte[]> rows, SafePoints inForce) {
-      waiting.add(() -> remover.deletedRows(rows, inForce));
+    public void report(List<byte[]> rows, SafePoints inForce) {
+      waiting.add(() -> collector.report(rows, inForce));
     }
 
     void workOff(Random random) {
@@ -70,9 +67,11 @@ class VersionFilterTest {
     }
   }
 
-  private LocalRemover remover(io.rutile.engine.api.KvEngine engine, GcMetrics counts) {
-    return new LocalRemover(
-        engine, new QueuePool(), new WriteLimiter(0), timers, timers, counts, () -> false);
+  private ReportedRows remover(KvEngine engine, GcMetrics counts) {
+    LocalRemover remover =
+        new LocalRemover(engine, new QueuePool(), new RateLimiter(() -> 0, timers), timers);
+    return new ReportedRows(
+        remover, counts, () -> false, batch -> {}, ReportedRows.MAX_QUEUED_BYTES);
   }
 
   @Seeds(60)
@@ -94,7 +93,10 @@ class VersionFilterTest {
         for (int compaction = random.nextInt(6); compaction >= 0; compaction--) {
           compactSome(engine, random);
           assertThat(history.readFrom(safePoint)).as("safe point %s", safePoint).isEqualTo(before);
-          if (random.nextBoolean()) {
+          history.checkNoOrphans();
+          if (random.nextInt(4) == 0) {
+            reports.waiting.clear(); // a crash
+          } else if (random.nextBoolean()) {
             reports.workOff(random);
             assertThat(history.readFrom(safePoint)).as("reports").isEqualTo(before);
           }

@@ -21,15 +21,17 @@ public final class CompactingEngine extends ForwardingEngine {
     this.filter = filter;
   }
 
-  /** Ranges that were compacted on demand. */
+  /** Ranges of the write CF that were compacted on demand. */
   public int compactions() {
     return compactions;
   }
 
   @Override
   public void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost) {
-    compactions++;
-    compact(start, end, key -> true);
+    if (cf == Cf.WRITE) {
+      compactions++;
+      compact(start, end, key -> true);
+    }
   }
 
   /** Compacts the write records of a range that lie in some files; returns how many it dropped. */

@@ -16,7 +16,7 @@ final class SimGarbage {
   private static final long CALLS_NANOS = 60 * SimWorld.SECOND;
 
   /** Any garbage is enough for a compaction. */
-  private static final GcSettings.CompactAt AT_ONCE = new GcSettings.CompactAt(1, 1);
+  private static final GcSettings.CompactAt AT_ONCE = new GcSettings.CompactAt(1, 1, 1);
 
   private static final int BATCH_KEYS = 2;
 
@@ -46,7 +46,7 @@ final class SimGarbage {
   /** How a store collects. */
   GcSettings settings(int store) {
     boolean filter = way == Way.COMPACTIONS || (way == Way.MIXED && store % 2 == 0);
-    return new GcSettings(BATCH_KEYS, 0, filter, AT_ONCE, pollInterval);
+    return new GcSettings(BATCH_KEYS, 0, filter, 1.1, false, AT_ONCE, pollInterval);
   }
 
   SafePoints inForce() {

@@ -1,0 +1,248 @@
+package io.rutile.txn.gc;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the values that earlier releases orphaned, in one rate-limited pass over the default CF
+ * ({@link OrphanScan}). Progress is stored in the engine, so a restart resumes the pass and a
+ * finished pass is not repeated. A store that first starts empty, or before the cluster has a safe
+ * point, has no orphans and is finished at once.
+ *
+ * <p>A bulk load writes old values before their write records, which makes them look orphaned for a
+ * while. So nothing is deleted while an SST import or a Raft snapshot is incomplete ({@link
+ * Host#isLoading}), or while a restore has paused GC ({@link GcWorker#pauseWhile}, {@link GcSettings#isPaused}). Both are
+ * checked after the batch's engine snapshot is taken and while ingestion is locked out: a load that
+ * the snapshot shows in part is detected, and one that starts later is not in the batch.
+ *
+ * <p>Owned by: the GC worker.
+ */
+public final class OrphanSweep {
+  private static final Logger LOG = LoggerFactory.getLogger(OrphanSweep.class);
+  private static final long READ_BYTES_PER_SECOND = 32 << 20;
+
+  /** How much is read between two checkpoints, each of which may compact that range. */
+  private static final long CHECKPOINT_BYTES = 256 << 20;
+
+  /** A restart forgets import mode, and a running restore renews it within five minutes. */
+  static final Duration RESUME_DELAY = Duration.ofMinutes(6);
+
+  private static final byte[] DATA_START = {KeyCodec.DATA_PREFIX};
+  private static final byte[] DATA_END = {KeyCodec.DATA_END};
+
+  /**
+   * The store that is swept.
+   *
+   * @param progressKey where in the raft CF the progress is kept
+   * @param isLoading whether an import or a Raft snapshot may be incomplete in an engine snapshot
+   *     that was just taken
+   */
+  public record Host(APIVersion api, byte[] progressKey, Predicate<EngineReader> isLoading) {}
+
+  /**
+   * The stored progress: eight bytes of horizon, then the key.
+   *
+   * @param horizon the safe point when the pass began; every orphan is older
+   * @param next the first on-disk key that is not done
+   */
+  private record Checkpoint(long horizon, byte[] next) {
+    static Checkpoint decode(byte[] stored) {
+      return new Checkpoint(
+          Numbers.getLong(stored, 0), Arrays.copyOfRange(stored, Long.BYTES, stored.length));
+    }
+
+    byte[] encode() {
+      return Bytes.concat(Numbers.longBytes(horizon), next);
+    }
+
+    boolean isFinished() {
+      return Arrays.equals(next, DATA_END);
+    }
+  }
+
+  private final KvEngine engine;
+  private final SafePoints.Source safePoints;
+  private final Host host;
+  private final LocalRemover remover;
+  private final GcMetrics metrics;
+  private final Supplier<GcSettings> settings;
+  private final BooleanSupplier stopped;
+  private BooleanSupplier closed = () -> false;
+
+  // Since the last checkpoint.
+  private byte[] position = Bytes.EMPTY;
+  private long readBytes;
+  private long deletedBytes;
+
+  OrphanSweep(
+      KvEngine engine,
+      SafePoints.Source safePoints,
+      Host host,
+      LocalRemover remover,
+      GcMetrics metrics,
+      Supplier<GcSettings> settings,
+      BooleanSupplier stopped) {
+    this.engine = engine;
+    this.safePoints = safePoints;
+    this.host = host;
+    this.remover = remover;
+    this.metrics = metrics;
+    this.settings = settings;
+    this.stopped = stopped;
+  }
+
+  /** Runs until {@code isClosed}. */
+  void start(BooleanSupplier isClosed) {
+    closed = isClosed;
+    byte[] stored = engine.get(Cf.RAFT, host.progressKey());
+    boolean resumes = stored != null && !Checkpoint.decode(stored).isFinished();
+    remover.after(resumes ? RESUME_DELAY.toNanos() : 0, () -> run(this::poll));
+  }
+
+  private void pollLater() {
+    remover.after(settings.get().pollInterval().toNanos(), () -> run(this::poll));
+  }
+
+  private void run(Runnable step) {
+    if (closed.getAsBoolean()) {
+      return;
+    }
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      LOG.warn("orphan value sweep failed, will retry", e);
+      pollLater();
+    }
+  }
+
+  private void poll() {
+    byte[] stored = engine.get(Cf.RAFT, host.progressKey());
+    if (!settings.get().sweepOrphanValues()) {
+      if (stored != null) {
+        forgetProgress();
+      }
+      pollLater();
+    } else if (stored != null && Checkpoint.decode(stored).isFinished()) {
+      pollLater();
+    } else {
+      safePoints
+          .newest()
+          .whenComplete((current, failure) -> {
+            if (current == null) {
+              pollLater();
+            } else {
+              remover.after(0, () -> run(() -> step(current)));
+            }
+          });
+    }
+  }
+
+  private void step(SafePoints current) {
+    if (!settings.get().sweepOrphanValues() || stopped.getAsBoolean()) {
+      pollLater();
+      return;
+    }
+    Checkpoint checkpoint = loadOrBegin(current);
+    if (checkpoint.isFinished()) {
+      pollLater();
+      return;
+    }
+    byte[] from = position.length == 0 ? checkpoint.next() : position;
+    OrphanScan.Batch batch = remover.remove(snapshot -> scan(snapshot, from, checkpoint, current));
+    if (Arrays.equals(batch.next(), from)) {
+      pollLater();
+      return;
+    }
+    metrics.orphansFound.add(batch.modifies().size());
+    metrics.orphansCleaned.add(batch.modifies().size());
+    readBytes += batch.readBytes();
+    deletedBytes += batch.orphanBytes();
+    position = batch.next() == null ? DATA_END : batch.next();
+    if (batch.next() == null || readBytes >= CHECKPOINT_BYTES) {
+      advance(checkpoint);
+    }
+    long pause = TimeUnit.SECONDS.toNanos(batch.readBytes()) / READ_BYTES_PER_SECOND;
+    remover.afterWriting(batch.writtenBytes(), () -> remover.after(pause, () -> run(() -> step(current))));
+  }
+
+  /** A batch that makes no progress if a bulk load may account for its orphans. */
+  private OrphanScan.Batch scan(
+      EngineReader snapshot, byte[] from, Checkpoint checkpoint, SafePoints current) {
+    OrphanScan.Batch batch =
+        new OrphanScan(
+                snapshot, host.api(), row -> Math.min(checkpoint.horizon(), current.withinRow(row)))
+            .from(from);
+    boolean blocked =
+        !batch.modifies().isEmpty()
+            && (stopped.getAsBoolean() || host.isLoading().test(snapshot));
+    return blocked ? new OrphanScan.Batch(List.of(), 0, 0, from) : batch;
+  }
+
+  private Checkpoint loadOrBegin(SafePoints current) {
+    byte[] stored = engine.get(Cf.RAFT, host.progressKey());
+    if (stored != null) {
+      return Checkpoint.decode(stored);
+    }
+    long horizon = current.newest();
+    Checkpoint first = new Checkpoint(horizon, horizon == TimeStamp.ZERO ? DATA_END : DATA_START);
+    save(first);
+    if (!first.isFinished()) {
+      LOG.atInfo().addKeyValue("safe_point", horizon).log("orphan value sweep started");
+    }
+    return first;
+  }
+
+  /** Frees the space deleted since the last checkpoint, if worthwhile, and writes a new one. */
+  private void advance(Checkpoint last) {
+    GcSettings.CompactAt thresholds = settings.get().compactAt();
+    if (thresholds.isReachedByBytes(deletedBytes, readBytes)) {
+      engine.compactRange(Cf.DEFAULT, last.next(), position, false);
+    }
+    Checkpoint reached = new Checkpoint(last.horizon(), position);
+    save(reached);
+    if (deletedBytes > 0) {
+      LOG.atInfo().addKeyValue("bytes", deletedBytes).log("deleted orphan values");
+    }
+    if (reached.isFinished()) {
+      LOG.info("orphan value sweep finished");
+    }
+    resetPosition();
+  }
+
+  private void save(Checkpoint checkpoint) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(Cf.RAFT, host.progressKey(), checkpoint.encode());
+      engine.write(batch, true);
+    }
+  }
+
+  private void forgetProgress() {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.delete(Cf.RAFT, host.progressKey());
+      engine.write(batch, true);
+    }
+    resetPosition();
+  }
+
+  private void resetPosition() {
+    position = Bytes.EMPTY;
+    readBytes = 0;
+    deletedBytes = 0;
+  }
+}

@@ -1,0 +1,148 @@
+package io.rutile.txn.gc;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.engine.api.KeyRange;
+import io.rutile.txn.gc.LocalRegions.LocalRegion;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which regions {@link LocalCollection} scans in a round.
+ *
+ * <p>A region is skipped while there is certainly nothing to do: nothing was applied to it since
+ * its last scan, and the safe point has not reached the timestamp that this scan predicted.
+ *
+ * <p>A survey of a changed region is due at once if it costs at most {@value #RECORDS_PER_ENTRY}
+ * records per applied entry. A single entry can delete thousands of rows, though, so the other
+ * changed regions are surveyed too, least recent first, within {@value #RECORDS_PER_ROUND} records
+ * per round on average.
+ *
+ * <p>Owned by: the GC worker.
+ */
+final class SurveySchedule {
+  private static final int RECORDS_PER_ENTRY = 20;
+  private static final long RECORDS_PER_ROUND = 200_000;
+
+  /** What opening a survey costs, in records. */
+  private static final long SURVEY_OVERHEAD = 100;
+
+  /**
+   * The result of a region's last scan.
+   *
+   * @param surveyed rather than swept
+   * @param index applied index at which it was accurate, -1 for none
+   * @param dueAt the least safe point at which there may be work without further writes
+   */
+  record Mark(boolean surveyed, long safePoint, long index, long records, long dueAt) {}
+
+  /** What is known about one region. */
+  static final class History {
+    private LocalRegion region;
+
+    /** Null while the region has to be scanned whatever the safe point is. */
+    @Nullable Mark mark;
+
+    /** Whether rows that a compaction reported here are still uncollected. */
+    boolean missedRows;
+
+    /** Values that GC deleted since the default CF was last compacted here. */
+    long deletedValues;
+
+    /** From the last survey: values still in use, and the size of an obsolete one. */
+    long liveValues;
+
+    long meanValueBytes;
+
+    private History(LocalRegion region) {
+      this.region = region;
+    }
+
+    LocalRegion region() {
+      return region;
+    }
+
+    /** Whether enough values were deleted to compact the default CF. */
+    boolean hasSpaceToReclaim(GcSettings.CompactAt thresholds) {
+      return thresholds.isReached(
+          deletedValues, deletedValues + liveValues, deletedValues * meanValueBytes);
+    }
+  }
+
+  private Map<Long, History> byId = new HashMap<>();
+  private final TreeMap<byte[], History> byStart = new TreeMap<>(Bytes.ORDER);
+  private long credit;
+
+  /** Follows splits, merges and moves; called before each round. */
+  void update(List<LocalRegion> regions, @Nullable KeyRange missed) {
+    Map<Long, History> known = byId;
+    byId = new HashMap<>();
+    byStart.clear();
+    for (LocalRegion region : regions) {
+      History history = known.getOrDefault(region.id(), new History(region));
+      history.region = region;
+      byte[] start = KeyCodec.dataKey(region.start());
+      byte[] end = KeyCodec.dataEndKey(region.end());
+      if (missed != null && Bytes.overlap(start, end, missed.start(), missed.end())) {
+        history.missedRows = true;
+        history.mark = null;
+      }
+      byId.put(region.id(), history);
+      byStart.put(start, history);
+    }
+  }
+
+  /** GC deleted the value under this on-disk key; only a compaction will free its space. */
+  void onValueDeleted(byte[] key) {
+    Map.Entry<byte[], History> region = byStart.floorEntry(key);
+    if (region != null) {
+      region.getValue().deletedValues++;
+    }
+  }
+
+  /** The regions to scan in this round. */
+  List<History> due(SafePoints safePoints, GcSettings settings) {
+    boolean survey = settings.compactionFilter();
+    List<History> due = new ArrayList<>();
+    List<Map.Entry<Mark, History>> changed = new ArrayList<>();
+    for (History history : byStart.values()) {
+      LocalRegion region = history.region;
+      long safePoint = safePoints.within(region.start(), region.end());
+      Mark mark = history.mark;
+      if (safePoint == TimeStamp.ZERO) {
+        continue;
+      }
+      if (mark == null || mark.surveyed() != survey || (survey && history.hasSpaceToReclaim(settings.compactAt()))) {
+        due.add(history);
+      } else if (Long.compareUnsigned(safePoint, mark.safePoint()) > 0) {
+        long entries = region.appliedIndex() - mark.index();
+        if (Long.compareUnsigned(safePoint, mark.dueAt()) >= 0
+            || (entries != 0 && (!survey || entries * RECORDS_PER_ENTRY >= mark.records()))) {
+          due.add(history);
+        } else if (entries != 0) {
+          changed.add(Map.entry(mark, history));
+        }
+      }
+    }
+    addWithinBudget(changed, due);
+    return due;
+  }
+
+  private void addWithinBudget(List<Map.Entry<Mark, History>> changed, List<History> due) {
+    credit = Math.min(credit + RECORDS_PER_ROUND, RECORDS_PER_ROUND);
+    changed.sort(Comparator.comparingLong(entry -> entry.getKey().safePoint()));
+    for (Map.Entry<Mark, History> entry : changed) {
+      if (credit <= 0) {
+        return;
+      }
+      credit -= entry.getKey().records() + SURVEY_OVERHEAD;
+      due.add(entry.getValue());
+    }
+  }
+}

@@ -1,0 +1,174 @@
+package io.rutile.txn.gc;
+
+import static io.rutile.txn.gc.GcFixture.T0;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.rocks.RocksConfig;
+import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.txn.pool.Priority;
+import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.pool.TaskPools;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** GC on RocksDB with a real worker thread, judged by the size of the SST files. */
+class SpaceReclaimTest {
+  private final VersionFilter filter = new VersionFilter();
+  private final Random random = new Random(1);
+
+  @TempDir private Path directory;
+  private RocksKvEngine engine;
+  private GcFixture store;
+  private TaskPool pool;
+  private GcWorker worker;
+
+  @BeforeEach
+  void open() {
+    engine = RocksKvEngine.open(directory, RocksConfig.small(), filter);
+    store = new GcFixture(engine);
+    pool = TaskPools.threads(Clock.system(), new MetricRegistry()).create("gc", 1, 16);
+    worker = store.newWorker(filter, pool);
+  }
+
+  @AfterEach
+  void close() {
+    worker.close();
+    pool.close();
+    engine.close();
+  }
+
+  @Test
+  void overwrittenAndDeletedRowsGiveTheirSpaceBack() throws IOException {
+    fillTwiceAndThin(5000, 400);
+    long before = sstBytes();
+    store.safePoint = T0 + 100;
+    worker.start();
+    awaitSpace(500, before / 10);
+  }
+
+  @Test
+  void aFewLargeRowsAmongManySmallOnesAreCollectedByBytes() throws IOException {
+    GcSettings usual = GcSettings.defaults();
+    GcSettings.CompactAt oneMegabyte = new GcSettings.CompactAt(50_000, 20, 1 << 20);
+    worker.setSettings(new GcSettings(512, 0, true, 1.1, true, oneMegabyte, usual.pollInterval()));
+    write(1000, (batch, i) -> GcFixture.put(batch, row(i), T0, value(i < 10 ? 300_000 : 300)));
+    write(10, (batch, i) -> delete(batch, i));
+    store.safePoint = T0 + 100;
+    worker.start();
+    awaitSpace(990, 600_000);
+  }
+
+  @Test
+  void theSweepFreesTheSpaceOfOrphans() throws IOException {
+    write(500, (batch, i) -> GcFixture.put(batch, row(i * 10), T0 + 10, value(400)));
+    write(5000, (batch, i) -> batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row(i), T0), value(400)));
+    long before = sstBytes();
+    store.safePoint = T0 + 100;
+    worker.startOrphanSweep(new OrphanSweep.Host(APIVersion.V1, new byte[] {1}, data -> false));
+    awaitSpace(500, before / 5);
+  }
+
+  /** 1.1 million dead values are reported while the worker cannot take any of them. */
+  @Test
+  @Tag("night")
+  void aCompactionThatOverflowsTheQueueLeaksNothing() throws IOException {
+    worker.start();
+    int rows = 600_000;
+    fillTwiceAndThin(rows, 40);
+    long before = sstBytes();
+    CompletableFuture<Void> compacted = new CompletableFuture<>();
+    pool.resume(
+        Priority.LOW,
+        () -> {
+          filter.setSafePoints(SafePoints.ofCluster(T0 + 100));
+          engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
+          compacted.complete(null);
+        });
+    compacted.join();
+    store.safePoint = T0 + 100;
+    awaitSpace(rows / 10, before / 10);
+  }
+
+  private void awaitSpace(long liveRows, long maxBytes) {
+    await()
+        .atMost(Duration.ofMinutes(3))
+        .pollInSameThread()
+        .untilAsserted(() -> {
+          store.advanceOnePoll();
+          assertThat(sstBytes()).isLessThan(maxBytes);
+          assertThat(store.count(Cf.DEFAULT)).isEqualTo(liveRows);
+          assertThat(store.count(Cf.WRITE)).isEqualTo(liveRows);
+        });
+  }
+
+  private void fillTwiceAndThin(int rows, int valueBytes) {
+    write(rows, (batch, i) -> GcFixture.put(batch, row(i), T0, value(valueBytes)));
+    write(rows, (batch, i) -> GcFixture.put(batch, row(i), T0 + 10, value(valueBytes)));
+    write(
+        rows,
+        (batch, i) -> {
+          if (i % 10 != 0) {
+            delete(batch, i);
+          }
+        });
+  }
+
+  private static void delete(WriteBatch batch, int i) {
+    GcFixture.commit(batch, row(i), new Write(WriteType.DELETE, T0 + 20, null));
+  }
+
+  private void write(int rows, ObjIntConsumer<WriteBatch> change) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      for (int i = 0; i < rows; i++) {
+        change.accept(batch, i);
+        if (batch.count() >= 1000) {
+          engine.write(batch, false);
+          batch.clear();
+        }
+      }
+      engine.write(batch, false);
+    }
+    engine.flush(Cf.DEFAULT);
+    engine.flush(Cf.WRITE);
+  }
+
+  private static byte[] row(int i) {
+    return GcFixture.row("row" + (10_000_000 + i));
+  }
+
+  private byte[] value(int length) {
+    byte[] value = new byte[length];
+    random.nextBytes(value);
+    return value;
+  }
+
+  private long sstBytes() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .filter(file -> file.toString().endsWith(".sst"))
+          .mapToLong(file -> file.toFile().length())
+          .sum();
+    }
+  }
+}
