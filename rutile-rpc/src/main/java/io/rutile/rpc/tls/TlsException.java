@@ -6,6 +6,10 @@ import io.rutile.base.error.RutileException;
 
 /** Certificate files that cannot be used. The message names them. */
 public final class TlsException extends RutileException {
+  public TlsException(String message) {
+    super(ErrorCodes.SERVER_TLS, ErrorCategory.CALLER, message);
+  }
+
   public TlsException(String message, Throwable cause) {
     super(ErrorCodes.SERVER_TLS, ErrorCategory.CALLER, message, cause);
   }

@@ -54,7 +54,7 @@ public final class TlsIdentity implements AutoCloseable {
   }
 
   /**
-   * @throws TlsException when a file is missing or malformed
+   * @throws TlsException when a file is missing or malformed, or the key is not the certificate's
    */
   public static TlsIdentity load(TlsFiles files) {
     return load(files, RELOAD_MILLIS);
@@ -62,7 +62,7 @@ public final class TlsIdentity implements AutoCloseable {
 
   /**
    * @param reloadMillis how often to look at the files
-   * @throws TlsException when a file is missing or malformed
+   * @throws TlsException when a file is missing or malformed, or the key is not the certificate's
    */
   public static TlsIdentity load(TlsFiles files, long reloadMillis) {
     ScheduledExecutorService reloader =
@@ -97,10 +97,13 @@ public final class TlsIdentity implements AutoCloseable {
       SSLContext httpClient = SSLContext.getInstance("TLS");
       httpClient.init(new KeyManager[] {key}, new TrustManager[] {trust}, null);
       return new TlsIdentity(files, reloader, server, pages, client, httpClient);
+    } catch (TlsException e) {
+      reloader.shutdownNow();
+      throw e;
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       reloader.shutdownNow();
       throw new TlsException(
-          "cannot use the certificate files "
+          "failed to set up TLS with "
               + files.cert()
               + ", "
               + files.key()

@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,39 +34,52 @@ final class TlsReload implements Runnable {
     this.trust = trust;
   }
 
-  /** Reads all files. */
+  /**
+   * Reads and checks all three files before it puts any of them to use.
+   *
+   * @throws TlsException when a file is unusable or the key does not match the certificate
+   */
   void load() throws IOException, GeneralSecurityException {
     List<Object> versions = versions();
-    key.updateIdentityCredentials(files.cert().toFile(), files.key().toFile());
-    trust.updateTrustCredentials(files.ca().toFile());
+    X509Certificate[] chain = CertificateFile.read("certificate", files.cert());
+    PrivateKey privateKey = PrivateKeyFile.read(files.key(), chain, files.cert());
+    trust.updateTrustCredentials(CertificateFile.read("CA certificate", files.ca()));
+    key.updateIdentityCredentials(chain, privateKey);
     loaded = versions;
   }
 
-  /** Reads the files when they have changed; the old ones stay in use while they cannot be read. */
+  /** Reloads the files if they have changed; the old ones stay in use until the new ones work. */
   @Override
   public void run() {
     try {
       if (!versions().equals(loaded)) {
         load();
         complaint = "";
-        LOG.info("certificates were read again: {}, {}", files.cert(), files.ca());
+        LOG.atInfo().addKeyValue("path", files.cert()).log("reloaded TLS certificates");
       }
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       if (!String.valueOf(e.getMessage()).equals(complaint)) {
         complaint = String.valueOf(e.getMessage());
-        LOG.warn("cannot read the certificates {} again, the old ones stay", files.cert(), e);
+        LOG.atWarn()
+            .addKeyValue("path", files.cert())
+            .log("failed to reload TLS certificates, keeping the previous ones: {}", complaint);
       }
     }
   }
 
   /** What changes when somebody writes or replaces a file. */
-  private List<Object> versions() throws IOException {
+  private List<Object> versions() {
     return List.of(version(files.cert()), version(files.key()), version(files.ca()));
   }
 
-  private static List<Object> version(Path file) throws IOException {
-    BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-    Object inode = attributes.fileKey();
-    return List.of(attributes.lastModifiedTime(), attributes.size(), inode == null ? file : inode);
+  /** Empty for a file that is not accessible; reading it then says why. */
+  private static List<Object> version(Path file) {
+    try {
+      BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+      Object inode = attributes.fileKey();
+      return List.of(attributes.lastModifiedTime(), attributes.size(), inode == null ? file : inode);
+    } catch (IOException e) {
+      return List.of();
+    }
   }
 }
