@@ -102,6 +102,11 @@ public final class Router {
 
   /** Runs the handler of a request; whatever goes wrong becomes an answer. */
   public HttpResponse handle(HttpRequest request) {
+    // Proxying handlers append the target to a server's URL, where it must not extend the host.
+    String target = request.header(HttpRequest.TARGET);
+    if (target != null && !target.startsWith("/")) {
+      return HttpResponse.text(400, "the request target must start with /");
+    }
     try {
       List<String> values = new ArrayList<>();
       Node node = find(root, parts(request.path()), 0, values);

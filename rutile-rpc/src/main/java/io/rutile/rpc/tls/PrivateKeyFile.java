@@ -2,6 +2,7 @@ package io.rutile.rpc.tls;
 
 import io.rutile.base.bytes.Bytes;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
@@ -9,14 +10,10 @@ import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
-import java.security.SignatureException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAKey;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.io.IOException;
-import java.math.BigInteger;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +35,8 @@ final class PrivateKeyFile {
   private static final byte[] VERSION_0 = HexFormat.of().parseHex("020100");
 
   /** OID 1.2.840.113549.1.1.1 and its NULL parameters. */
-  private static final byte[] RSA_ENCRYPTION = HexFormat.of().parseHex("06092a864886f70d0101010500");
+  private static final byte[] RSA_ENCRYPTION =
+      HexFormat.of().parseHex("06092a864886f70d0101010500");
 
   /** OID 1.2.840.10045.2.1, whose parameter is the curve. */
   private static final byte[] EC_PUBLIC_KEY = HexFormat.of().parseHex("06072a8648ce3d0201");

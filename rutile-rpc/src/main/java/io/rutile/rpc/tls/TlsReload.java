@@ -77,7 +77,8 @@ final class TlsReload implements Runnable {
     try {
       BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
       Object inode = attributes.fileKey();
-      return List.of(attributes.lastModifiedTime(), attributes.size(), inode == null ? file : inode);
+      return List.of(
+          attributes.lastModifiedTime(), attributes.size(), inode == null ? file : inode);
     } catch (IOException e) {
       return List.of();
     }

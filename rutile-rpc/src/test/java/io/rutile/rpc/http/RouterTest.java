@@ -28,6 +28,14 @@ class RouterTest {
               });
 
   @Test
+  void refusesATargetThatIsNotAnAbsolutePath() {
+    Map<String, String> headers = Map.of(HttpRequest.TARGET, "files%2Fa");
+    HttpRequest request =
+        new HttpRequest("GET", "files/a", Map.of(), Map.of(), headers, new byte[0]);
+    assertThat(router.handle(request).status()).isEqualTo(400);
+  }
+
+  @Test
   void findsFixedNamedAndTrailingParts() {
     assertThat(body("GET", "/stores")).isEqualTo("all");
     assertThat(body("GET", "/stores/")).isEqualTo("all");

@@ -1,20 +1,20 @@
 package io.rutile.server.node;
 
-import io.rutile.importer.StoredFiles;
 import io.rutile.client.pd.PdClient;
-import io.rutile.importer.Admission;
-import io.rutile.proto.importsstpb.SwitchMode;
 import io.rutile.engine.api.EngineReader;
-import io.rutile.proto.raftserverpb.PeerState;
-import io.rutile.store.region.LocalKeys;
-import io.rutile.store.region.LocalRecords;
-import io.rutile.txn.gc.OrphanSweep;
+import io.rutile.importer.Admission;
+import io.rutile.importer.StoredFiles;
+import io.rutile.proto.importsstpb.SwitchMode;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
+import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.LocalRecords;
 import io.rutile.txn.gc.GcWorker;
 import io.rutile.txn.gc.LocalRegions;
+import io.rutile.txn.gc.OrphanSweep;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.storage.TxnStorage;
@@ -35,7 +35,12 @@ final class GcWiring {
    * @return the collector, which follows the configuration
    */
   static GcWorker start(
-      TxnStorage storage, Store store, VersionFilter filter, Imports imports, PdClient pd, LiveConfig live) {
+      TxnStorage storage,
+      Store store,
+      VersionFilter filter,
+      Imports imports,
+      PdClient pd,
+      LiveConfig live) {
     APIVersion api = live.current().storage().api();
     boolean keyspaces = api == APIVersion.V2;
     GcWorker worker =
@@ -51,7 +56,9 @@ final class GcWiring {
     worker.pauseWhile(() -> imports.admission().mode() == SwitchMode.Import);
     worker.startOrphanSweep(
         new OrphanSweep.Host(
-            api, LocalKeys.orphanSweep(), data -> imports.files().hasStaged() || isApplyingSnapshot(data)));
+            api,
+            LocalKeys.orphanSweep(),
+            data -> imports.files().hasStaged() || isApplyingSnapshot(data)));
     live.onChange(config -> worker.setSettings(config.gc()));
     storage
         .startTtlChecker(() -> led(store), live.current().storage().ttlCheckPollInterval())

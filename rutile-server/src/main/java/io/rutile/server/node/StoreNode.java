@@ -40,6 +40,7 @@ import io.rutile.server.metrics.DiskMetrics;
 import io.rutile.server.metrics.PdMetrics;
 import io.rutile.server.metrics.StoreReadings;
 import io.rutile.server.resolvedts.ResolvedTs;
+import io.rutile.server.service.KnownStores;
 import io.rutile.server.service.SlowLog;
 import io.rutile.server.service.StoreServices;
 import io.rutile.server.status.DashboardRoutes;
@@ -182,7 +183,8 @@ public final class StoreNode implements AutoCloseable {
     StartReport.log(live);
     Path directory = Files.createDirectories(Path.of(config.storage().dataDir()));
     Wire wire = openWire();
-    OnePortServer server = listen(wire);
+    KnownStores knownStores = new KnownStores(clock, wire.timers());
+    OnePortServer server = listen(wire, knownStores);
     Readiness readiness = new Readiness();
     AtomicReference<@Nullable Store> serving = new AtomicReference<>();
     openStatusPort(wire, readiness, serving);
@@ -251,6 +253,7 @@ public final class StoreNode implements AutoCloseable {
     var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
     hooks.bindCollection(GcWiring.start(storage, store, data.filter(), imports, pd, live));
     serve(server, store, storage, data, wire, movement);
+    knownStores.bind(gateway::allStores);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
     serving.set(store);
     LOG.atInfo()
@@ -424,7 +427,7 @@ public final class StoreNode implements AutoCloseable {
     return slow;
   }
 
-  private OnePortServer listen(Wire wire) {
+  private OnePortServer listen(Wire wire, KnownStores knownStores) {
     Endpoint endpoint = Endpoint.of(config.server().addr(), config.server().advertiseAddr());
     OnePortServer server =
         OnePortServer.builder()
@@ -437,7 +440,10 @@ public final class StoreNode implements AutoCloseable {
             .notServingYet()
             .interceptor(
                 StoreServices.forwarding(
-                    endpoint.advertisedAt(endpoint.port()), wire.channels(), FORWARD_CONNECTIONS))
+                    endpoint.advertisedAt(endpoint.port()),
+                    knownStores,
+                    wire.channels(),
+                    FORWARD_CONNECTIONS))
             .start();
     address = endpoint.advertisedAt(server.port());
     live.onChange(changed -> memory.setLimitBytes(changed.grpc().memoryQuotaBytes()));

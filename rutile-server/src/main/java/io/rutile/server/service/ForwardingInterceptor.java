@@ -1,24 +1,38 @@
 package io.rutile.server.service;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.server.CallProxy;
+import io.rutile.rpc.server.DeferredListener;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Proxies calls for another store: a client that cannot reach a store asks one that it can reach,
  * naming the target in the metadata key {@code tikv-forwarded-host}.
  *
- * <p>Thread-safe; calls to one target are spread over a bounded number of connections.
+ * <p>The onward call carries this store's certificate, so only client calls of {@code tikvpb.Tikv}
+ * are forwarded, and only to {@link KnownStores}. All other calls ignore the key, as in TiKV. The
+ * key is removed from the onward call, so a call takes at most one hop.
+ *
+ * <p>Thread-safe and non-blocking; calls to one target share a bounded number of connections.
  */
 final class ForwardingInterceptor implements ServerInterceptor {
   static final Metadata.Key<String> FORWARDED_HOST =
       Metadata.Key.of("tikv-forwarded-host", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final Set<String> BETWEEN_STORES =
+      Set.of("Raft", "BatchRaft", "Snapshot", "TabletSnapshot", "CheckLeader");
+
   private final String ownAddress;
+  private final KnownStores stores;
   private final ChannelPool channels;
   private final int connectionsPerAddress;
   private final AtomicInteger turns = new AtomicInteger();
@@ -27,8 +41,10 @@ final class ForwardingInterceptor implements ServerInterceptor {
    * @param ownAddress where clients reach this store; calls forwarded to it are served here
    * @param connectionsPerAddress TiKV's {@code server.forward-max-connections-per-address}
    */
-  ForwardingInterceptor(String ownAddress, ChannelPool channels, int connectionsPerAddress) {
+  ForwardingInterceptor(
+      String ownAddress, KnownStores stores, ChannelPool channels, int connectionsPerAddress) {
     this.ownAddress = ownAddress;
+    this.stores = stores;
     this.channels = channels;
     this.connectionsPerAddress = connectionsPerAddress;
   }
@@ -36,12 +52,50 @@ final class ForwardingInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    String target = headers.get(FORWARDED_HOST);
-    if (target == null || ChannelPool.withoutScheme(target).equals(ownAddress)) {
+    String host = headers.get(FORWARDED_HOST);
+    String target = host == null ? "" : ChannelPool.withoutScheme(host);
+    if (target.isEmpty()
+        || target.equals(ownAddress)
+        || !isForwardable(call.getMethodDescriptor())) {
       return next.startCall(call, headers);
     }
     headers.removeAll(FORWARDED_HOST);
+    DeferredListener<Q> listener = new DeferredListener<>();
+    Context context = Context.current(); // carries the deadline to the onward call
+    stores
+        .contains(target)
+        .whenComplete((known, failure) -> {
+          if (failure != null) {
+            refuse(call, Status.UNAVAILABLE, target, "the store list is not available from PD");
+          } else if (!known) {
+            refuse(call, Status.INVALID_ARGUMENT, target, "it is not a store of this cluster");
+          } else {
+            context.run(() -> listener.handTo(forward(call, headers, target)));
+          }
+        });
+    return listener;
+  }
+
+  private static boolean isForwardable(MethodDescriptor<?, ?> method) {
+    String name = method.getBareMethodName();
+    return TikvGrpc.SERVICE_NAME.equals(method.getServiceName())
+        && name != null
+        && !BETWEEN_STORES.contains(name);
+  }
+
+  private <Q, R> ServerCall.Listener<Q> forward(
+      ServerCall<Q, R> call, Metadata headers, String target) {
     int connection = Math.floorMod(turns.getAndIncrement(), connectionsPerAddress);
-    return CallProxy.start(call, headers, channels.channel(target, connection));
+    try {
+      return CallProxy.start(call, headers, channels.channel(target, connection));
+    } catch (IllegalArgumentException e) {
+      refuse(call, Status.INVALID_ARGUMENT, target, "the address is malformed");
+      return new ServerCall.Listener<>() {};
+    }
+  }
+
+  private static void refuse(ServerCall<?, ?> call, Status status, String target, String reason) {
+    call.close(
+        status.withDescription("cannot forward to " + target + ": " + reason), new Metadata());
   }
 }

@@ -143,8 +143,8 @@ public final class StoreServices implements AutoCloseable {
    * @param connectionsPerAddress connections kept to one target
    */
   public static ServerInterceptor forwarding(
-      String ownAddress, ChannelPool channels, int connectionsPerAddress) {
-    return new ForwardingInterceptor(ownAddress, channels, connectionsPerAddress);
+      String ownAddress, KnownStores stores, ChannelPool channels, int connectionsPerAddress) {
+    return new ForwardingInterceptor(ownAddress, stores, channels, connectionsPerAddress);
   }
 
   @Override

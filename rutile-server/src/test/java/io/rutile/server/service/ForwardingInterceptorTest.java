@@ -1,20 +1,28 @@
 package io.rutile.server.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
-import io.grpc.ServerInterceptors;
+import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.ThreadTimers;
+import io.rutile.proto.debugpb.DebugGrpc;
+import io.rutile.proto.debugpb.GetStoreInfoRequest;
+import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
 import io.rutile.proto.kvrpcpb.RawGetResponse;
+import io.rutile.proto.metapb.Store;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.TikvGrpc;
@@ -23,7 +31,9 @@ import io.rutile.rpc.channel.ChannelPool;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,14 +41,27 @@ import org.junit.jupiter.api.Test;
 
 class ForwardingInterceptorTest {
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final ThreadTimers timers = new ThreadTimers("test-timer");
+  private final KnownStores stores = new KnownStores(Clock.system(), timers);
+  private final List<Store> members = new CopyOnWriteArrayList<>();
+  private final AtomicInteger farConnections = new AtomicInteger();
   private Server near;
   private Server far;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() throws Exception {
-    far = server(new Named("far"), null);
-    near = server(new Named("near"), channels);
+    far =
+        listener().addTransportFilter(new Counting()).addService(new Named("far")).build().start();
+    near =
+        listener()
+            .addService(new Named("near"))
+            .addService(new DebugGrpc.DebugImplBase() {})
+            .intercept(new ForwardingInterceptor("near:1", stores, channels, 2))
+            .build()
+            .start();
+    members.add(Store.newBuilder().setAddress(address(far)).build());
+    stores.bind(() -> CompletableFuture.supplyAsync(() -> List.copyOf(members)));
     channel = NettyChannelBuilder.forTarget(address(near)).usePlaintext().build();
   }
 
@@ -46,6 +69,7 @@ class ForwardingInterceptorTest {
   void stop() throws Exception {
     channel.shutdownNow();
     channels.close();
+    timers.close();
     near.shutdownNow().awaitTermination();
     far.shutdownNow().awaitTermination();
   }
@@ -61,6 +85,41 @@ class ForwardingInterceptorTest {
   void aCallForAnotherStoreIsAnsweredByThatStore() {
     assertThat(to(address(far)).rawGet(RawGetRequest.getDefaultInstance()).getError())
         .isEqualTo("far");
+  }
+
+  @Test
+  void aServerIsNotContactedUntilItJoinsTheCluster() {
+    Store joining = members.removeFirst();
+    assertThatThrownBy(() -> to(address(far)).rawGet(RawGetRequest.getDefaultInstance()))
+        .hasMessageContainingAll("INVALID_ARGUMENT", "not a store of this cluster");
+    assertThat(farConnections).hasValue(0);
+    members.add(joining);
+    for (int i = 0; i < 10; i++) {
+      assertThat(to(address(far)).rawGet(RawGetRequest.getDefaultInstance()).getError())
+          .isEqualTo("far");
+    }
+    assertThat(farConnections).hasValue(2);
+  }
+
+  @Test
+  void otherServicesAndCallsBetweenStoresAreNotForwarded() {
+    var debug =
+        DebugGrpc.newBlockingStub(channel)
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(header(address(far))));
+    assertThatThrownBy(() -> debug.getStoreInfo(GetStoreInfoRequest.getDefaultInstance()))
+        .hasMessageContaining("UNIMPLEMENTED");
+    assertThatThrownBy(() -> to(address(far)).checkLeader(CheckLeaderRequest.getDefaultInstance()))
+        .hasMessageContaining("UNIMPLEMENTED");
+    assertThat(farConnections).hasValue(0);
+  }
+
+  @Test
+  void aCallForwardedToTheSameStoreEndsThere() {
+    members.add(Store.newBuilder().setAddress(address(near)).build());
+    for (String target : List.of("", "near:1", address(near))) {
+      assertThat(to(target).rawGet(RawGetRequest.getDefaultInstance()).getError())
+          .isEqualTo("near");
+    }
   }
 
   @Test
@@ -118,17 +177,17 @@ class ForwardingInterceptorTest {
     return header;
   }
 
-  private static Server server(TikvGrpc.TikvImplBase service, ChannelPool channels)
-      throws Exception {
+  private static NettyServerBuilder listener() {
     return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-        .directExecutor()
-        .addService(
-            channels == null
-                ? service.bindService()
-                : ServerInterceptors.intercept(
-                    service, new ForwardingInterceptor("near:1", channels, 2)))
-        .build()
-        .start();
+        .directExecutor();
+  }
+
+  private final class Counting extends ServerTransportFilter {
+    @Override
+    public Attributes transportReady(Attributes attributes) {
+      farConnections.incrementAndGet();
+      return attributes;
+    }
   }
 
   private static String address(Server server) {

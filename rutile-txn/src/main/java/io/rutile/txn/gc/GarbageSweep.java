@@ -42,7 +42,8 @@ public interface GarbageSweep {
       byte @Nullable [] next,
       long scanned,
       long removed,
-      long dueAt) implements LocalRemover.Removal {}
+      long dueAt)
+      implements LocalRemover.Removal {}
 
   /**
    * Looks at the region from {@code from} on, an encoded key within it.

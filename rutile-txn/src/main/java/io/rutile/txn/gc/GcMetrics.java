@@ -31,9 +31,7 @@ final class GcMetrics {
   final Histogram.Child compactions;
 
   GcMetrics(MetricRegistry registry) {
-    safePoint =
-        registry.gauge(
-            "tikv_gcworker_autogc_safe_point", "Safe point used for auto GC");
+    safePoint = registry.gauge("tikv_gcworker_autogc_safe_point", "Safe point used for auto GC");
     working =
         registry
             .gauge("tikv_gcworker_autogc_status", "Whether a GC round is running", "state")
@@ -45,19 +43,30 @@ final class GcMetrics {
             "type");
     processed = regions.labels("scan");
     skipped = regions.labels("skip");
-    tasks = registry.counter("tikv_gcworker_gc_tasks_vec", "GC tasks started, one per region", "task").labels("gc");
+    tasks =
+        registry
+            .counter("tikv_gcworker_gc_tasks_vec", "GC tasks started, one per region", "task")
+            .labels("gc");
     failures =
         registry
             .counter("tikv_gcworker_gc_task_fail_vec", "GC tasks that failed", "task")
             .labels("gc");
     CompatCounter records =
         registry.counter(
-            "tikv_gcworker_gc_keys", "Write records scanned and deleted by GC", "key_mode", "cf", "tag");
+            "tikv_gcworker_gc_keys",
+            "Write records scanned and deleted by GC",
+            "key_mode",
+            "cf",
+            "tag");
     scannedRecords = records.labels(MODE, "write", "total");
     removedRecords = records.labels(MODE, "write", "deleted");
     regionSeconds =
         registry
-            .histogram("tikv_gcworker_gc_task_duration_vec", "Duration of GC for one region", SECONDS, "task")
+            .histogram(
+                "tikv_gcworker_gc_task_duration_vec",
+                "Duration of GC for one region",
+                SECONDS,
+                "task")
             .labels("gc");
     filterRuns =
         ofMode(registry, "tikv_gc_compaction_filter_perform", "Compactions that collect garbage");

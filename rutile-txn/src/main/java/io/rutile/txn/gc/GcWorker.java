@@ -6,7 +6,6 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.KvEngine;
-import java.util.function.BooleanSupplier;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
 import io.rutile.region.ReadGuard;
@@ -30,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -130,8 +130,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     this.settings = settings;
     this.limiter = new RateLimiter(() -> this.settings.maxWriteBytesPerSecond(), parts.clock());
     this.metrics = new GcMetrics(parts.metrics());
-    this.remover =
-        new LocalRemover(parts.engine(), parts.worker(), limiter, parts.timers());
+    this.remover = new LocalRemover(parts.engine(), parts.worker(), limiter, parts.timers());
     this.local =
         new LocalCollection(
             parts.engine(), remover, parts.clock(), metrics, () -> this.settings, this::isStopped);
@@ -160,7 +159,13 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   /** Starts or resumes the one-time sweep of values that earlier releases orphaned. */
   public void startOrphanSweep(OrphanSweep.Host host) {
     new OrphanSweep(
-            parts.engine(), parts.safePoints(), host, remover, metrics, () -> settings, this::isStopped)
+            parts.engine(),
+            parts.safePoints(),
+            host,
+            remover,
+            metrics,
+            () -> settings,
+            this::isStopped)
         .start(() -> closed);
   }
 
@@ -398,9 +403,14 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
       metrics.failures.increment();
       Throwable cause = ReadExecutor.cause(failure);
       if (cause instanceof RegionErrorException) {
-        LOG.atDebug().addKeyValue("region_id", region.id()).log("GC deferred: {}", cause.getMessage());
+        LOG.atDebug()
+            .addKeyValue("region_id", region.id())
+            .log("GC deferred: {}", cause.getMessage());
       } else {
-        LOG.atWarn().addKeyValue("region_id", region.id()).setCause(cause).log("GC failed, will retry");
+        LOG.atWarn()
+            .addKeyValue("region_id", region.id())
+            .setCause(cause)
+            .log("GC failed, will retry");
       }
       nextRegion(rest);
     }

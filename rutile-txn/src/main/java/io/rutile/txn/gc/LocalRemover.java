@@ -1,7 +1,7 @@
 package io.rutile.txn.gc;
 
-import io.rutile.base.rate.RateLimiter;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;

@@ -27,9 +27,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A bulk load writes old values before their write records, which makes them look orphaned for a
  * while. So nothing is deleted while an SST import or a Raft snapshot is incomplete ({@link
- * Host#isLoading}), or while a restore has paused GC ({@link GcWorker#pauseWhile}, {@link GcSettings#isPaused}). Both are
- * checked after the batch's engine snapshot is taken and while ingestion is locked out: a load that
- * the snapshot shows in part is detected, and one that starts later is not in the batch.
+ * Host#isLoading}), or while a restore has paused GC ({@link GcWorker#pauseWhile}, {@link
+ * GcSettings#isPaused}). Both are checked after the batch's engine snapshot is taken and while
+ * ingestion is locked out: a load that the snapshot shows in part is detected, and one that starts
+ * later is not in the batch.
  *
  * <p>Owned by: the GC worker.
  */
@@ -178,7 +179,8 @@ public final class OrphanSweep {
       advance(checkpoint);
     }
     long pause = TimeUnit.SECONDS.toNanos(batch.readBytes()) / READ_BYTES_PER_SECOND;
-    remover.afterWriting(batch.writtenBytes(), () -> remover.after(pause, () -> run(() -> step(current))));
+    remover.afterWriting(
+        batch.writtenBytes(), () -> remover.after(pause, () -> run(() -> step(current))));
   }
 
   /** A batch that makes no progress if a bulk load may account for its orphans. */
@@ -189,8 +191,7 @@ public final class OrphanSweep {
                 snapshot, host.api(), row -> Math.min(checkpoint.horizon(), current.withinRow(row)))
             .from(from);
     boolean blocked =
-        !batch.modifies().isEmpty()
-            && (stopped.getAsBoolean() || host.isLoading().test(snapshot));
+        !batch.modifies().isEmpty() && (stopped.getAsBoolean() || host.isLoading().test(snapshot));
     return blocked ? new OrphanScan.Batch(List.of(), 0, 0, from) : batch;
   }
 

@@ -147,7 +147,9 @@ final class ReportedRows implements VersionFilter.Leftovers {
     onRemoved.accept(batch);
     byte[] next = batch.next();
     List<byte[]> rest =
-        report.rows().stream().filter(row -> next != null && Bytes.compare(row, next) >= 0).toList();
+        report.rows().stream()
+            .filter(row -> next != null && Bytes.compare(row, next) >= 0)
+            .toList();
     (batch.removed() > 0 ? metrics.reportedRowsHandled : metrics.reportedRowsWasted)
         .add(report.rows().size() - rest.size());
     remover.afterWriting(

@@ -118,7 +118,9 @@ final class SurveySchedule {
       if (safePoint == TimeStamp.ZERO) {
         continue;
       }
-      if (mark == null || mark.surveyed() != survey || (survey && history.hasSpaceToReclaim(settings.compactAt()))) {
+      if (mark == null
+          || mark.surveyed() != survey
+          || (survey && history.hasSpaceToReclaim(settings.compactAt()))) {
         due.add(history);
       } else if (Long.compareUnsigned(safePoint, mark.safePoint()) > 0) {
         long entries = region.appliedIndex() - mark.index();

@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 class LocalCollectionTest {
   private static final Duration POLL = Duration.ofSeconds(10);
   private static final GcSettings.CompactAt SOON = new GcSettings.CompactAt(20, 10, 1 << 20);
-  private static final GcSettings.CompactAt NEVER = new GcSettings.CompactAt(1_000_000, 100, 1 << 30);
+  private static final GcSettings.CompactAt NEVER =
+      new GcSettings.CompactAt(1_000_000, 100, 1 << 30);
 
   private final MemoryKvEngine memory = new MemoryKvEngine();
   private final VersionFilter filter = new VersionFilter();
@@ -126,7 +127,8 @@ class LocalCollectionTest {
   void theForecastOfASurveyIsNeverLate(long seed) {
     Random random = new Random(seed);
     history.addKeys(random, 10);
-    GcSettings.CompactAt enough = new GcSettings.CompactAt(1 + random.nextInt(40), 10 + random.nextInt(90), 1 << 20);
+    GcSettings.CompactAt enough =
+        new GcSettings.CompactAt(1 + random.nextInt(40), 10 + random.nextInt(90), 1 << 20);
     long at = random.nextInt(200);
     VersionSurvey survey = survey(at);
     assertThat(survey.garbage()).isEqualTo(history.garbageAt(at));

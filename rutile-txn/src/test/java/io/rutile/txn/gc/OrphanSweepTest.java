@@ -73,7 +73,8 @@ class OrphanSweepTest {
     byte[] ofDeletedRow = value(row("deleted"), T0);
     byte[] overwritten = value(row("updated"), T0);
     byte[] current = value(row("updated"), T0 + 10);
-    write(batch -> GcFixture.commit(batch, row("updated"), new Write(WriteType.PUT, T0 + 10, null)));
+    write(
+        batch -> GcFixture.commit(batch, row("updated"), new Write(WriteType.PUT, T0 + 10, null)));
     byte[] belowLock = value(row("locked"), T0);
     byte[] prewritten = value(row("locked"), T0 + 10);
     byte[] lock = Lock.builder(LockType.PUT, new byte[] {'p'}, T0 + 10).build().encode();
@@ -99,7 +100,8 @@ class OrphanSweepTest {
       long startTs = T0 + 2L * i;
       value(row("hot"), startTs);
       if (i % 2 == 0) {
-        write(batch -> GcFixture.commit(batch, row("hot"), new Write(WriteType.PUT, startTs, null)));
+        write(
+            batch -> GcFixture.commit(batch, row("hot"), new Write(WriteType.PUT, startTs, null)));
       }
     }
     sweep(APIVersion.V1);
@@ -199,8 +201,7 @@ class OrphanSweepTest {
         batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row("k" + i), T0), new byte[1 << 20]);
       }
     });
-    OrphanScan.Batch batch =
-        new OrphanScan(engine, APIVersion.V1, row -> T0 + 1).from(Bytes.EMPTY);
+    OrphanScan.Batch batch = new OrphanScan(engine, APIVersion.V1, row -> T0 + 1).from(Bytes.EMPTY);
     assertThat(batch.modifies()).hasSize(4);
     assertThat(batch.next()).isEqualTo(KeyCodec.appendTimestamp(row("k4"), T0));
   }

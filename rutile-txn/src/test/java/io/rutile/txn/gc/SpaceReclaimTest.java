@@ -82,7 +82,9 @@ class SpaceReclaimTest {
   @Test
   void theSweepFreesTheSpaceOfOrphans() throws IOException {
     write(500, (batch, i) -> GcFixture.put(batch, row(i * 10), T0 + 10, value(400)));
-    write(5000, (batch, i) -> batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row(i), T0), value(400)));
+    write(
+        5000,
+        (batch, i) -> batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row(i), T0), value(400)));
     long before = sstBytes();
     store.safePoint = T0 + 100;
     worker.startOrphanSweep(new OrphanSweep.Host(APIVersion.V1, new byte[] {1}, data -> false));

@@ -1,0 +1,110 @@
+package io.rutile.server.service;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Timers;
+import io.rutile.proto.metapb.Store;
+import io.rutile.proto.metapb.StoreState;
+import io.rutile.rpc.channel.ChannelPool;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells whether an address belongs to a store of this cluster, according to PD.
+ *
+ * <p>A known address is answered from the cache, even when PD is unreachable, since forwarding
+ * exists for network partitions; an old cache is refreshed in the background. An unknown address
+ * waits for a lookup that starts after the question, so a store that just joined is found. All
+ * waiting callers share that lookup, and lookups run one at a time with a pause between them.
+ *
+ * <p>Safe for use by any thread; never blocks.
+ */
+public final class KnownStores {
+  static final long LOOKUP_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private final Clock clock;
+  private final Timers timers;
+  private volatile Supplier<CompletionStage<List<Store>>> source =
+      () -> CompletableFuture.failedFuture(new IllegalStateException("the store is starting"));
+
+  // Guarded by this.
+  private Set<String> addresses = Set.of();
+  private long refreshedNanos;
+  private boolean busy;
+  private @Nullable CompletableFuture<Set<String>> nextLookup;
+
+  public KnownStores(Clock clock, Timers timers) {
+    this.clock = clock;
+    this.timers = timers;
+  }
+
+  /** Connects to PD, which a store does only after it has opened its port. */
+  public void bind(Supplier<CompletionStage<List<Store>>> allStores) {
+    source = allStores;
+  }
+
+  /** Fails if the address is not cached and PD cannot be asked. */
+  CompletableFuture<Boolean> contains(String address) {
+    CompletableFuture<Boolean> answer;
+    synchronized (this) {
+      boolean known = addresses.contains(address);
+      if (known && clock.monotonicNanos() - refreshedNanos < MAX_AGE_NANOS) {
+        return CompletableFuture.completedFuture(true);
+      }
+      if (nextLookup == null) {
+        nextLookup = new CompletableFuture<>();
+      }
+      answer =
+          known
+              ? CompletableFuture.completedFuture(true)
+              : nextLookup.thenApply(found -> found.contains(address));
+      if (busy) {
+        return answer;
+      }
+      busy = true;
+    }
+    lookUp();
+    return answer;
+  }
+
+  private void lookUp() {
+    CompletableFuture<Set<String>> waiting = takeNextLookup();
+    if (waiting == null) {
+      return;
+    }
+    CompletableFuture.completedStage(source)
+        .thenCompose(Supplier::get)
+        .thenApply(this::remember)
+        .whenComplete((found, failure) -> {
+          timers.after(LOOKUP_PAUSE_NANOS, this::lookUp);
+          if (failure == null) {
+            waiting.complete(found);
+          } else {
+            waiting.completeExceptionally(failure);
+          }
+        });
+  }
+
+  private synchronized @Nullable CompletableFuture<Set<String>> takeNextLookup() {
+    CompletableFuture<Set<String>> waiting = nextLookup;
+    nextLookup = null;
+    busy = waiting != null;
+    return waiting;
+  }
+
+  private synchronized Set<String> remember(List<Store> stores) {
+    addresses =
+        stores.stream()
+            .filter(store -> store.getState() != StoreState.Tombstone)
+            .map(store -> ChannelPool.withoutScheme(store.getAddress()))
+            .collect(Collectors.toUnmodifiableSet());
+    refreshedNanos = clock.monotonicNanos();
+    return addresses;
+  }
+}
