@@ -1,21 +1,16 @@
 package io.rutile.store;
 
-import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.api.RaftLogBatch;
-import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
-import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotInstaller;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -36,7 +31,7 @@ final class SnapshotRecovery {
 
   void run() {
     RaftLogBatch batch = log.newBatch();
-    for (RegionLocalState state : states()) {
+    for (RegionLocalState state : LocalRecords.regionStates(engine)) {
       recover(state, batch);
     }
     if (!batch.isEmpty()) {
@@ -51,13 +46,10 @@ final class SnapshotRecovery {
         && (log.lastIndex(regionId) > 0 || log.state(regionId) != null)) {
       batch.remove(regionId);
     }
-    byte[] stored = engine.get(Cf.RAFT, LocalKeys.applyState(regionId));
-    if (state.getState() == PeerState.Tombstone || stored == null) {
+    RaftApplyState applied = LocalRecords.applyState(engine, regionId);
+    if (state.getState() == PeerState.Tombstone || applied == null) {
       return;
     }
-    RaftApplyState applied =
-        LocalRecords.parse(
-            RaftApplyState.parser(), stored, "the apply state of region " + regionId);
     if (state.getState() == PeerState.Applying) {
       SnapshotInstaller.resume(
           engine,
@@ -82,24 +74,5 @@ final class SnapshotRecovery {
     }
     String what = "entry " + truncated.getIndex() + " of region " + regionId;
     return LocalRecords.parse(Entry.parser(), entry, what).getTerm() == truncated.getTerm();
-  }
-
-  private List<RegionLocalState> states() {
-    List<RegionLocalState> states = new ArrayList<>();
-    try (EngineIterator it =
-        engine.iterator(
-            Cf.RAFT,
-            LocalKeys.regionStatesStart(),
-            LocalKeys.regionStatesEnd(),
-            ReadOptions.DEFAULT)) {
-      for (it.seekToFirst(); it.valid(); it.next()) {
-        states.add(
-            LocalRecords.parse(
-                RegionLocalState.parser(),
-                it.value(),
-                "the state of region " + LocalKeys.regionOf(it.key())));
-      }
-    }
-    return states;
   }
 }

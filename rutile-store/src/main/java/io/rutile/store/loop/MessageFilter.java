@@ -1,6 +1,5 @@
 package io.rutile.store.loop;
 
-import io.rutile.engine.api.Cf;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.metapb.Region;
@@ -12,7 +11,6 @@ import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.Epochs;
-import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.snapshot.SnapshotFiles;
@@ -130,8 +128,7 @@ final class MessageFilter {
   }
 
   private @Nullable RegionLocalState stored(long regionId) {
-    byte[] bytes = store.engine().get(Cf.RAFT, LocalKeys.regionState(regionId));
-    return bytes == null ? null : LocalRecords.parse(RegionLocalState.parser(), bytes, "a region");
+    return LocalRecords.regionState(store.engine(), regionId);
   }
 
   /** Says at which epoch a peer was removed from here, and by which merge, if it was one. */

@@ -48,12 +48,11 @@ final class PeerBurial {
   }
 
   private static Region newest(KvEngine engine, RegionImage image) {
-    byte[] stored = engine.get(Cf.RAFT, LocalKeys.regionState(image.id()));
+    RegionLocalState stored = LocalRecords.regionState(engine, image.id());
     if (stored == null) {
       return image.region();
     }
-    Region applied =
-        LocalRecords.parse(RegionLocalState.parser(), stored, "a region state").getRegion();
+    Region applied = stored.getRegion();
     return applied.getRegionEpoch().getVersion() > image.version() ? applied : image.region();
   }
 }

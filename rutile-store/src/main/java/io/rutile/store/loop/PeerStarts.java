@@ -1,11 +1,8 @@
 package io.rutile.store.loop;
 
 import io.rutile.base.error.CorruptionException;
-import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
-import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.PeerState;
@@ -15,12 +12,10 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.peer.PeerStart;
 import io.rutile.store.region.InitialStates;
-import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -43,34 +38,14 @@ public final class PeerStarts {
 
   /** States of all regions that have a living peer here, by region id. */
   public List<RegionLocalState> stored() {
-    List<RegionLocalState> states = new ArrayList<>();
-    try (EngineIterator it =
-        engine.iterator(
-            Cf.RAFT,
-            LocalKeys.regionStatesStart(),
-            LocalKeys.regionStatesEnd(),
-            ReadOptions.DEFAULT)) {
-      for (it.seekToFirst(); it.valid(); it.next()) {
-        RegionLocalState state =
-            LocalRecords.parse(
-                RegionLocalState.parser(),
-                it.value(),
-                "the state of region " + LocalKeys.regionOf(it.key()));
-        if (state.getState() != PeerState.Tombstone) {
-          states.add(state);
-        }
-      }
-    }
-    return states;
+    return LocalRecords.regionStates(engine).stream()
+        .filter(state -> state.getState() != PeerState.Tombstone)
+        .toList();
   }
 
   /** State of a region that has a living peer here, null when it has none. */
   @Nullable RegionLocalState stored(long regionId) {
-    byte[] bytes = engine.get(Cf.RAFT, LocalKeys.regionState(regionId));
-    RegionLocalState state =
-        bytes == null
-            ? null
-            : LocalRecords.parse(RegionLocalState.parser(), bytes, "a region state");
+    RegionLocalState state = LocalRecords.regionState(engine, regionId);
     return state == null || state.getState() == PeerState.Tombstone ? null : state;
   }
 
@@ -137,13 +112,12 @@ public final class PeerStarts {
   }
 
   private RaftApplyState applyState(long regionId) {
-    byte[] stored = engine.get(Cf.RAFT, LocalKeys.applyState(regionId));
+    RaftApplyState stored = LocalRecords.applyState(engine, regionId);
     if (stored == null) {
       throw new CorruptionException(
           "KV:Raftstore:Corruption", "region " + regionId + " has no apply state");
     }
-    return LocalRecords.parse(
-        RaftApplyState.parser(), stored, "the apply state of region " + regionId);
+    return stored;
   }
 
   private RaftLocalState raftState(long regionId) {

@@ -1,8 +1,5 @@
 package io.rutile.store.peer;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.rutile.base.error.CorruptionException;
-import io.rutile.engine.api.Cf;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
@@ -22,7 +19,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.region.Epochs;
-import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionHandle;
 import java.util.HashSet;
@@ -207,17 +204,8 @@ final class PeerMerge {
   }
 
   private @Nullable RegionLocalState buried(long regionId) {
-    byte[] stored = replica.store().engine().get(Cf.RAFT, LocalKeys.regionState(regionId));
-    if (stored == null) {
-      return null;
-    }
-    try {
-      RegionLocalState found = RegionLocalState.parseFrom(stored);
-      return found.getState() == PeerState.Tombstone ? found : null;
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException(
-          "KV:Raftstore:Corruption", "state of region " + regionId + " cannot be decoded", e);
-    }
+    RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), regionId);
+    return stored != null && stored.getState() == PeerState.Tombstone ? stored : null;
   }
 
   /** Shows the end of the log to the target, if its leader is on this store. */

@@ -12,7 +12,6 @@ import io.rutile.region.HotRow;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.store.region.DataKeys;
-import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.ReadRange;
 import io.rutile.store.region.ReadView;
@@ -179,10 +178,8 @@ public final class ClampedSnapshot implements RegionSnapshot {
 
   @Override
   public long lastIndex() {
-    byte[] state = shared.snapshot().get(Cf.RAFT, LocalKeys.applyState(image.id()));
-    return state == null
-        ? dataVersion
-        : LocalRecords.parse(RaftApplyState.parser(), state, "an apply state").getAppliedIndex();
+    RaftApplyState state = LocalRecords.applyState(shared.snapshot(), image.id());
+    return state == null ? dataVersion : state.getAppliedIndex();
   }
 
   @Override

@@ -7,11 +7,13 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** The store's own records as messages. Stateless. */
+/** Reads the store's own records from the raft CF. Stateless. */
 public final class LocalRecords {
   private LocalRecords() {}
 
@@ -29,6 +31,20 @@ public final class LocalRecords {
       }
     }
     return states;
+  }
+
+  /** The stored state of a region, which may be a tombstone; null if it was never here. */
+  public static @Nullable RegionLocalState regionState(EngineReader engine, long regionId) {
+    byte[] stored = engine.get(Cf.RAFT, LocalKeys.regionState(regionId));
+    return stored == null ? null : parseRegionState(regionId, stored);
+  }
+
+  /** How far a region has applied its log; null if it has no data here. */
+  public static @Nullable RaftApplyState applyState(EngineReader engine, long regionId) {
+    byte[] stored = engine.get(Cf.RAFT, LocalKeys.applyState(regionId));
+    return stored == null
+        ? null
+        : parse(RaftApplyState.parser(), stored, "the apply state of region " + regionId);
   }
 
   private static RegionLocalState parseRegionState(long regionId, byte[] stored) {

@@ -5,10 +5,8 @@ import com.google.protobuf.Parser;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
-import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
@@ -20,7 +18,6 @@ import io.rutile.proto.raftserverpb.StoreIdent;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,22 +57,7 @@ public final class StoreRecords {
 
   /** States of all regions, those that left as well, by id. */
   public List<RegionLocalState> regions() {
-    List<RegionLocalState> states = new ArrayList<>();
-    try (EngineIterator it =
-        engine.iterator(
-            Cf.RAFT,
-            LocalKeys.regionStatesStart(),
-            LocalKeys.regionStatesEnd(),
-            ReadOptions.DEFAULT)) {
-      for (it.seekToFirst(); it.valid(); it.next()) {
-        states.add(
-            LocalRecords.parse(
-                RegionLocalState.parser(),
-                it.value(),
-                "the state of region " + LocalKeys.regionOf(it.key())));
-      }
-    }
-    return states;
+    return LocalRecords.regionStates(engine);
   }
 
   public RegionRecords region(long regionId) {
@@ -83,17 +65,9 @@ public final class StoreRecords {
         parsed(RaftLocalState.parser(), log.state(regionId), "the Raft state", regionId);
     return new RegionRecords(
         regionId,
-        parsed(
-            RegionLocalState.parser(),
-            engine.get(Cf.RAFT, LocalKeys.regionState(regionId)),
-            "the state",
-            regionId),
+        LocalRecords.regionState(engine, regionId),
         raft == null ? null : raft.toBuilder().setLastIndex(log.lastIndex(regionId)).build(),
-        parsed(
-            RaftApplyState.parser(),
-            engine.get(Cf.RAFT, LocalKeys.applyState(regionId)),
-            "the apply state",
-            regionId));
+        LocalRecords.applyState(engine, regionId));
   }
 
   private static <M extends Message> @Nullable M parsed(

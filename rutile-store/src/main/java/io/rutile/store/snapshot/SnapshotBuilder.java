@@ -1,8 +1,5 @@
 package io.rutile.store.snapshot;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
-import io.rutile.base.error.CorruptionException;
 import io.rutile.base.flight.FlightEvents;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
@@ -23,7 +20,7 @@ import io.rutile.proto.raftserverpb.SnapshotCFFile;
 import io.rutile.proto.raftserverpb.SnapshotMeta;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.region.DataKeys;
-import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.LocalRecords;
 import java.nio.file.Path;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -52,14 +49,9 @@ public final class SnapshotBuilder {
     FlightEvents.Snapshot event = new FlightEvents.Snapshot();
     event.begin();
     try (EngineSnapshot frozen = engine.snapshot()) {
-      byte[] stateBytes = frozen.get(Cf.RAFT, LocalKeys.regionState(regionId));
-      byte[] applyBytes = frozen.get(Cf.RAFT, LocalKeys.applyState(regionId));
-      if (stateBytes == null || applyBytes == null) {
-        return null;
-      }
-      RegionLocalState state = parse(RegionLocalState.parser(), stateBytes);
-      RaftApplyState applied = parse(RaftApplyState.parser(), applyBytes);
-      if (state.getState() != PeerState.Normal) {
+      RegionLocalState state = LocalRecords.regionState(frozen, regionId);
+      RaftApplyState applied = LocalRecords.applyState(frozen, regionId);
+      if (state == null || applied == null || state.getState() != PeerState.Normal) {
         return null;
       }
       Region region = state.getRegion();
@@ -141,14 +133,5 @@ public final class SnapshotBuilder {
       writer.finish();
     }
     return true;
-  }
-
-  private static <M> M parse(Parser<M> parser, byte[] bytes) {
-    try {
-      return parser.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException(
-          "KV:Raftstore:Corruption", "a region's state cannot be decoded", e);
-    }
   }
 }
