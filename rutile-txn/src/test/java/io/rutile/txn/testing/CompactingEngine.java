@@ -7,6 +7,10 @@ import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.txn.record.WriteRef;
+import io.rutile.txn.record.WriteType;
 import java.util.function.Predicate;
 
 /** An engine whose compactions ask a filter, as RocksDB's do; of any part of the records. */
@@ -45,12 +49,24 @@ public final class CompactingEngine extends ForwardingEngine {
       for (boolean valid = records.seekToFirst(); valid; valid = records.next()) {
         byte[] key = records.key();
         if (inFiles.test(key) && run.looksAt(key) && run.drops(records.value())) {
+          checkNoOrphan(key, records.value());
           dropped.delete(Cf.WRITE, key);
         }
       }
       run.end();
       engine.write(dropped, false);
       return dropped.count();
+    }
+  }
+
+  /** The process may die right after any compaction, so none may leave a value without a record. */
+  private void checkNoOrphan(byte[] key, byte[] record) {
+    WriteRef write = new WriteRef().parse(record);
+    byte[] valueKey = KeyCodec.appendTimestamp(KeyCodec.truncateTimestamp(key), write.startTs());
+    if (write.type() == WriteType.PUT
+        && !write.hasShortValue()
+        && engine.get(Cf.DEFAULT, valueKey) != null) {
+      throw new AssertionError("a compaction orphans the value " + Bytes.hex(valueKey));
     }
   }
 }

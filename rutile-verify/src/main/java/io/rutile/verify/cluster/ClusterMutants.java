@@ -123,6 +123,11 @@ public final class ClusterMutants {
                         .ifThenElse(
                             Opcode.IF_ACMPEQ, CodeBuilder::iconst_1, CodeBuilder::iconst_0))),
         new Mutant(
+            "compactions drop the only reference to a long value",
+            "io.rutile.txn.gc.VersionFilter",
+            "hasLongValue",
+            replaceBody(code -> code.iconst_0().ireturn())),
+        new Mutant(
             "sweeps go beyond the safe point",
             "io.rutile.txn.gc.SafePoints",
             "within",
