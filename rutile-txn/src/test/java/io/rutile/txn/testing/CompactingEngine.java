@@ -1,5 +1,7 @@
 package io.rutile.txn.testing;
 
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.EngineIterator;
@@ -7,8 +9,6 @@ import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
-import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 import java.util.function.Predicate;
