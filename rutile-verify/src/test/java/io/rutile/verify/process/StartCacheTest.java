@@ -10,8 +10,11 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,6 +74,35 @@ class StartCacheTest {
     Files.setLastModifiedTime(jars().getFirst(), FileTime.from(BUILT.plusSeconds(secondsLater)));
 
     assertThat(flagsOfJava()).doesNotContain("tools.aot");
+  }
+
+  /** Java would run it on any CPU, whichever instructions the training machine had. */
+  @ParameterizedTest
+  @ValueSource(strings = {"playground", "tikv-server", "pd-server", "pd-ctl"})
+  void noCommandWritesOrLoadsMachineCode(String command) throws Exception {
+    // With -version the JVM exits before it loads any of our classes.
+    assertThat(run("-XX:+PrintCommandLineFlags -version", List.of(command)).text())
+        .contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+  }
+
+  @Test
+  @Tag("night")
+  void aTrainedCacheHoldsNoMachineCode() throws Exception {
+    assertThat(machineCodeLoadedAfterTraining("-XX:+AOTAdapterCaching"))
+        .as("Java's default")
+        .isTrue();
+    assertThat(machineCodeLoadedAfterTraining("")).isFalse();
+  }
+
+  private boolean machineCodeLoadedAfterTraining(String options) throws Exception {
+    Path cache = directory.resolve("trained.aot");
+    Files.deleteIfExists(cache);
+    List<String> version = List.of("--version");
+    assertThat(run(options + " -XX:AOTCacheOutput=" + cache, version).exitCode()).isZero();
+    String loadAll = "-XX:AOTMode=on -XX:+AOTAdapterCaching -Xlog:aot+codecache+init=debug";
+    Output loaded = run(loadAll + " -XX:AOTCache=" + cache, version);
+    assertThat(loaded.exitCode()).as(loaded.text()).isZero();
+    return Pattern.compile("Loaded [1-9]\\d* AOT code entries").matcher(loaded.text()).find();
   }
 
   private String flagsOfJava() throws IOException, InterruptedException {
