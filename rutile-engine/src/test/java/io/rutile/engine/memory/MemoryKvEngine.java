@@ -7,6 +7,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineMetric;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EngineStatistics;
+import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstCompression;
@@ -83,6 +84,11 @@ public final class MemoryKvEngine implements KvEngine {
   public byte @Nullable [] get(Cf cf, byte[] key) {
     requireOpen();
     return read(current, cf, key);
+  }
+
+  @Override
+  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    return PoisoningCursor.over(iterator(cf, lower, upper, options));
   }
 
   @Override
@@ -283,6 +289,11 @@ public final class MemoryKvEngine implements KvEngine {
     public byte @Nullable [] get(Cf cf, byte[] key) {
       requireOpen();
       return read(state, cf, key);
+    }
+
+    @Override
+    public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+      return PoisoningCursor.over(iterator(cf, lower, upper, options));
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
+import io.rutile.engine.memory.PoisoningCursor;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.proto.kvrpcpb.IsolationLevel;
@@ -65,7 +66,10 @@ class NewestRowsTest {
         }
       }
       for (int scan = 0; scan < 200; scan++) {
-        compare(engine, random, "seed " + seed + " scan " + scan);
+        compare(
+            onDisk ? PoisoningCursor.around(engine) : engine,
+            random,
+            "seed " + seed + " scan " + scan);
       }
     }
   }
@@ -86,7 +90,7 @@ class NewestRowsTest {
       }
       try (EngineSnapshot snapshot = engine.snapshot()) {
         for (int scan = 0; scan < 8; scan++) {
-          compare(snapshot, random, "seed " + seed + " scan " + scan);
+          compare(PoisoningCursor.around(snapshot), random, "seed " + seed + " scan " + scan);
         }
       }
     }
