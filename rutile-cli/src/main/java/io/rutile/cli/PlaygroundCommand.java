@@ -2,6 +2,7 @@ package io.rutile.cli;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
 import io.rutile.base.log.LogConfig;
 import io.rutile.base.log.Logging;
 import io.rutile.base.thread.Fatal;
@@ -12,9 +13,7 @@ import io.rutile.server.config.Machine;
 import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.node.StoreNode;
-import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -215,16 +214,12 @@ final class PlaygroundCommand implements Callable<Integer> {
     if (given != null) {
       return given;
     }
-    try {
-      Path temporary = Files.createTempDirectory("rutile-playground-");
-      process.opened(() -> Directories.delete(temporary));
-      out.println(
-          "Data is in " + temporary + " and will be removed at the end (--data-dir keeps it).");
-      out.flush();
-      return temporary;
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot make a temporary directory", e);
-    }
+    Path temporary = TempDirectory.create("rutile-playground-");
+    process.opened(() -> Directories.delete(temporary));
+    out.println(
+        "Data is in " + temporary + " and will be removed at the end (--data-dir keeps it).");
+    out.flush();
+    return temporary;
   }
 
   private static void printEndpoints(

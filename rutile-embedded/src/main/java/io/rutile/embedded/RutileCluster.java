@@ -1,6 +1,7 @@
 package io.rutile.embedded;
 
 import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
 import io.rutile.base.thread.Fatal;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
@@ -8,9 +9,6 @@ import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.node.StoreNode;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,11 +45,7 @@ public final class RutileCluster implements AutoCloseable {
 
   private RutileCluster(Map<String, String> settings) {
     this.settings = settings;
-    try {
-      this.directory = Files.createTempDirectory("rutile-embedded-");
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot make a temporary directory", e);
-    }
+    this.directory = TempDirectory.create("rutile-embedded-");
     this.pd = PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), HOST, 0));
   }
 

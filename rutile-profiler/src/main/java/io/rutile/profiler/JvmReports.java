@@ -25,7 +25,7 @@ public final class JvmReports {
   /** Every thread with its stack; from Java 21 on virtual ones too. */
   public static String threads() {
     try {
-      Path directory = Files.createTempDirectory("rutile-threads");
+      Path directory = Files.createTempDirectory(WorkDirectory.path(), "rutile-threads");
       Path file = directory.resolve("dump");
       try {
         command("threadDumpToFile", file.toAbsolutePath().toString());
@@ -36,8 +36,11 @@ public final class JvmReports {
         Files.deleteIfExists(file);
         Files.delete(directory);
       }
-    } catch (IOException | JMException e) {
-      throw ProfilerException.failed("cannot list the threads", e);
+    } catch (IOException e) {
+      throw ProfilerException.failed(
+          "failed to write the thread dump (" + WorkDirectory.advice() + ")", e);
+    } catch (JMException e) {
+      throw ProfilerException.failed("failed to dump the threads", e);
     }
   }
 

@@ -82,7 +82,7 @@ public final class ProfilerGuard implements AutoCloseable {
     }
     @Nullable Path recording = null;
     try {
-      Path file = Files.createTempFile("rutile-profile", ".jfr");
+      Path file = Files.createTempFile(WorkDirectory.path(), "rutile-profile", ".jfr");
       recording = file;
       AsyncProfiler profiler =
           onPlatformThread(() -> {
@@ -93,7 +93,8 @@ public final class ProfilerGuard implements AutoCloseable {
       return new ProfilerGuard(profiler, event, file);
     } catch (IOException e) {
       release(recording);
-      throw ProfilerException.failed("cannot record a profile", e);
+      throw ProfilerException.failed(
+          "failed to create the recording file (" + WorkDirectory.advice() + ")", e);
     } catch (RuntimeException e) {
       release(recording);
       throw e;
@@ -162,7 +163,8 @@ public final class ProfilerGuard implements AutoCloseable {
     try {
       return AsyncProfiler.getInstance();
     } catch (IllegalStateException | UnsatisfiedLinkError e) {
-      throw ProfilerException.failed("no profiler for this platform", e);
+      throw ProfilerException.failed(
+          "failed to load async-profiler (" + WorkDirectory.advice() + ")", e);
     }
   }
 

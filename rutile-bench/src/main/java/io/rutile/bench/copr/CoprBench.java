@@ -3,6 +3,7 @@ package io.rutile.bench.copr;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.coprocessor.exec.Query;
 import io.rutile.coprocessor.scan.KeyRange;
@@ -21,7 +22,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -65,7 +65,7 @@ public final class CoprBench implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    Path directory = Files.createTempDirectory("rutile-bench-copr");
+    Path directory = TempDirectory.create("rutile-bench-copr");
     try (RocksKvEngine engine =
         RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(CACHE_BYTES))) {
       SampleTable.fill(engine, rows);

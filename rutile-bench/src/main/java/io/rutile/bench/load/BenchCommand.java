@@ -1,6 +1,7 @@
 package io.rutile.bench.load;
 
 import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.copr.CoprBench;
 import io.rutile.bench.copr.TidbCalls;
 import io.rutile.bench.raft.RaftBench;
@@ -249,7 +250,7 @@ public final class BenchCommand implements Callable<Integer> {
   private Path limitDirectory() throws IOException {
     Path parent = limitDirectory;
     if (parent == null) {
-      return Files.createTempDirectory("rutile-bench");
+      return TempDirectory.create("rutile-bench");
     }
     Files.createDirectories(parent);
     return Files.createTempDirectory(parent, "rutile-bench");

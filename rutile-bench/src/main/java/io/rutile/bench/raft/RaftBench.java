@@ -2,6 +2,7 @@ package io.rutile.bench.raft;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -86,7 +87,7 @@ public final class RaftBench implements Callable<Integer> {
   public Integer call() throws IOException {
     PrintWriter out =
         spec == null ? new PrintWriter(System.out, true) : spec.commandLine().getOut();
-    Path directory = Files.createTempDirectory("rutile-bench-raft");
+    Path directory = TempDirectory.create("rutile-bench-raft");
     try (RaftCluster cluster = new RaftCluster(directory, stores, machine, config())) {
       cluster.populate(regions);
       boolean whole = true;

@@ -1,0 +1,25 @@
+package io.rutile.profiler;
+
+import java.nio.file.Path;
+
+/**
+ * Where temporary files go: the directory that async-profiler unpacks its native library into, so
+ * that one setting moves everything off a read-only or {@code noexec} temporary directory.
+ */
+final class WorkDirectory {
+  private static final String PROPERTY = "one.profiler.extractPath";
+
+  private WorkDirectory() {}
+
+  static Path path() {
+    return Path.of(System.getProperty(PROPERTY, System.getProperty("java.io.tmpdir")));
+  }
+
+  /** What to tell a user whose directory may be the cause of a failure. */
+  static String advice() {
+    return path()
+        + " must be writable and not mounted noexec; -D"
+        + PROPERTY
+        + " names another directory";
+  }
+}
