@@ -136,9 +136,21 @@ final class ImportFolder {
   /** Removes a folder with copies of objects, or the objects whose names begin so. */
   void clear(String prefix) {
     Path copies = LocalFolder.inside(directory, prefix);
+    String top = directory.toAbsolutePath().normalize().relativize(copies).getName(0).toString();
+    // A committed ingest command may still need what is in the directory itself.
+    if (top.isEmpty()
+        || isImportFile(top)
+        || List.of(unfinished, links).contains(directory.resolve(top))) {
+      throw ImportException.badFormat(
+          "the prefix \"" + prefix + "\" covers files in use by imports");
+    }
     if (Files.exists(copies)) {
       Directories.delete(copies);
     }
+  }
+
+  static boolean isImportFile(String name) {
+    return NAME.matcher(name).matches();
   }
 
   /** All whole files. Others in the folder are nobody's business. */

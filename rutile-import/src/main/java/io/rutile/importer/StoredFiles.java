@@ -33,6 +33,11 @@ public final class StoredFiles implements ImportedFiles {
     this.folder = new ImportFolder(directory);
   }
 
+  /** Whether a file of that name in the import directory is an SST that waits to be ingested. */
+  public static boolean isImportFile(String name) {
+    return ImportFolder.isImportFile(name);
+  }
+
   ImportFolder folder() {
     return folder;
   }

@@ -143,6 +143,9 @@ class StoredFilesTest {
     for (String prefix : List.of("", "..", "a/../../b", "/tmp")) {
       assertThatThrownBy(() -> files.folder().clear(prefix)).hasMessageContaining("InvalidSSTPath");
     }
+    for (String inUse : List.of(".", "v1/..", ".temp", ".clone/0.sst")) {
+      assertThatThrownBy(() -> files.folder().clear(inUse)).hasMessageContaining("in use");
+    }
     files.folder().clear("v1/backup");
   }
 }

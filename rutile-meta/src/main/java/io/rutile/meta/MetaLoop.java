@@ -114,7 +114,9 @@ final class MetaLoop implements AutoCloseable {
 
   static MessageFile<MetaSnapshot> snapshotFile(MetaStoreOptions options) {
     return new MessageFile<>(
-        options.directory().resolve("snapshot"), MessageFile.SNAPSHOT, MetaSnapshot.parser());
+        options.directory().resolve(MetaStoreOptions.SNAPSHOT_FILE),
+        MessageFile.SNAPSHOT,
+        MetaSnapshot.parser());
   }
 
   /** What every founding member starts from; a joining one starts from nothing. */

@@ -32,6 +32,9 @@ public record MetaStoreOptions(
     RandomGenerator random,
     LongConsumer synced,
     Consumer<Throwable> fatal) {
+  /** Name of the snapshot in {@link #directory}. */
+  public static final String SNAPSHOT_FILE = "snapshot";
+
   long electionTimeoutNanos() {
     return tickMillis * 1_000_000L * electionTicks;
   }

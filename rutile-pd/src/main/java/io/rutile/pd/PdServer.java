@@ -3,6 +3,7 @@ package io.rutile.pd;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
+import io.rutile.base.file.TempDirectory;
 import io.rutile.base.log.Logging;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
@@ -55,6 +56,7 @@ import io.rutile.pd.member.DrStateFile;
 import io.rutile.pd.member.ForcedStart;
 import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.member.MemberDirectory;
+import io.rutile.pd.member.MemberFiles;
 import io.rutile.pd.member.MemberPublisher;
 import io.rutile.pd.member.MemberSetup;
 import io.rutile.pd.schedule.hot.HotHistory;
@@ -78,11 +80,8 @@ import io.rutile.rpc.diagnostics.DiagnosticsService;
 import io.rutile.rpc.http.Router;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.tls.TlsIdentity;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -144,7 +143,8 @@ public final class PdServer implements AutoCloseable {
     this.metrics = metrics;
     try {
       Path directory = config.dataDir().resolve("pd");
-      createDirectories(directory);
+      MemberFiles.prepare(directory);
+      TempDirectory.configureLibraries(directory);
       this.tls = config.tls().map(TlsIdentity::load).orElse(null);
       if (tls != null) {
         opened(tls);
@@ -217,7 +217,7 @@ public final class PdServer implements AutoCloseable {
    */
   public static void takeOver(PdServerConfig config, List<String> oldUrls) {
     Path directory = config.dataDir().resolve("pd");
-    createDirectories(directory);
+    MemberFiles.prepare(directory);
     TlsIdentity tls = config.tls().map(TlsIdentity::load).orElse(null);
     try {
       String url =
@@ -260,14 +260,6 @@ public final class PdServer implements AutoCloseable {
     return started;
   }
 
-  private static void createDirectories(Path directory) {
-    try {
-      Files.createDirectories(directory);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot create " + directory, e);
-    }
-  }
-
   private static String advertised(String given, URI listen, int port) {
     return given.isEmpty()
         ? listen.getScheme() + "://" + listen.getHost() + ":" + port
@@ -296,7 +288,7 @@ public final class PdServer implements AutoCloseable {
         new MetaStoreOptions(
             memberId,
             directory,
-            SegmentRaftLog.open(directory.resolve("raft"), LOG_CONFIG),
+            SegmentRaftLog.open(MemberFiles.raftLog(directory), LOG_CONFIG),
             transport,
             clock,
             TICK_MILLIS,

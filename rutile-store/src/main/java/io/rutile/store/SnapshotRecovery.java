@@ -11,7 +11,6 @@ import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotInstaller;
-import java.util.List;
 
 /**
  * Finishes what a crash interrupted while snapshots were put in place: data that is half there is
@@ -37,7 +36,7 @@ final class SnapshotRecovery {
     if (!batch.isEmpty()) {
       log.write(batch, true);
     }
-    SnapshotFiles.deleteAllBut(options.snapshotDir(), List.of());
+    SnapshotFiles.deleteAll(options.snapshotDir());
   }
 
   private void recover(RegionLocalState state, RaftLogBatch batch) {

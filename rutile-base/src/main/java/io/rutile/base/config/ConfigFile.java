@@ -1,15 +1,12 @@
 package io.rutile.base.config;
 
+import io.rutile.base.file.AtomicFile;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.regex.Pattern;
 import org.tomlj.TomlParseResult;
 import org.tomlj.TomlPosition;
@@ -111,18 +108,6 @@ public final class ConfigFile {
   }
 
   private static void replace(Path file, String text) throws IOException {
-    Path target = file.toAbsolutePath();
-    Path parent = Objects.requireNonNull(target.getParent());
-    Path fresh = parent.resolve(target.getFileName() + ".new");
-    Files.writeString(fresh, text);
-    force(fresh, StandardOpenOption.WRITE);
-    Files.move(fresh, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    force(parent, StandardOpenOption.READ);
-  }
-
-  private static void force(Path path, StandardOpenOption mode) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, mode)) {
-      channel.force(true);
-    }
+    AtomicFile.replace(file, draft -> Files.writeString(draft, text));
   }
 }

@@ -2,6 +2,7 @@ package io.rutile.cli.tikvctl;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.rocks.FileCheck;
+import io.rutile.server.node.FileEncryption;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -46,10 +47,7 @@ final class IdentityVerbs {
     public Integer call() {
       Map<Path, String> damaged =
           FileCheck.damaged(
-              ctl.loaded().engineDir(),
-              ctl.loaded()
-                  .encryption()
-                  .keys(Path.of(ctl.loaded().storage().dataDir()), Clock.system()));
+              ctl.loaded().engineDir(), FileEncryption.engineKeys(ctl.loaded(), Clock.system()));
       damaged.forEach((file, reason) -> ctl.print(file + ": " + reason));
       ctl.print(
           damaged.isEmpty()

@@ -2,12 +2,14 @@ package io.rutile.cli.tikvctl;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.file.TempDirectory;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.raftlog.SegmentRaftLog;
+import io.rutile.engine.rocks.EngineDirectory;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.proto.debugpb.BottommostLevelCompaction;
 import io.rutile.proto.debugpb.CompactRequest;
@@ -24,7 +26,6 @@ import io.rutile.store.repair.StoreRecords;
 import io.rutile.txn.mvcc.MvccInfos;
 import io.rutile.txn.mvcc.RangeProperties;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -45,11 +46,16 @@ final class LocalStore implements StoreView {
    * @throws TikvCtlException when there is no store in the configured directory, or it runs
    */
   static LocalStore open(TikvConfig config) {
-    for (Path part : new Path[] {config.engineDir().resolve("CURRENT"), config.raftLogDir()}) {
-      if (!Files.exists(part)) {
-        throw new TikvCtlException(config.storage().dataDir() + " holds no store: no " + part);
-      }
+    String directory = config.storage().dataDir();
+    if (!EngineDirectory.exists(config.engineDir())) {
+      throw new TikvCtlException(
+          directory + " holds no store: no " + config.engineDir().resolve(EngineDirectory.CURRENT));
     }
+    if (!SegmentRaftLog.exists(config.raftLogDir())) {
+      throw new TikvCtlException(
+          directory + " holds no store: no Raft log in " + config.raftLogDir());
+    }
+    TempDirectory.configureLibraries(Path.of(directory));
     try {
       FileKeys keys = FileEncryption.prepare(config, Clock.system());
       KvEngine engine = RocksKvEngine.open(config.engineDir(), config.rocks(), null, keys);
@@ -62,12 +68,11 @@ final class LocalStore implements StoreView {
       }
     } catch (EngineException e) {
       if (e.kind() == EngineException.Kind.LOCKED) {
-        throw new TikvCtlException(
-            config.storage().dataDir() + " is open in another process: stop the store first");
+        throw new TikvCtlException(directory + " is open in another process: stop the store first");
       }
       throw e;
     } catch (IOException e) {
-      throw new TikvCtlException(config.storage().dataDir() + " cannot be read: " + e.getMessage());
+      throw new TikvCtlException(directory + " cannot be read: " + e.getMessage());
     }
   }
 

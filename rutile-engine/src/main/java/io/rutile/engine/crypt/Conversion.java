@@ -1,90 +1,117 @@
 package io.rutile.engine.crypt;
 
-import io.rutile.base.file.Directories;
+import io.rutile.base.file.AtomicFile;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Encrypts the files of a store that had plain ones, or the other way round, before anything opens
- * them. File by file, each replaced as a whole, and none twice: what a crash leaves undone is done
- * at the next start.
+ * Encrypts or decrypts the files of a directory before anything opens them. Each file is replaced
+ * atomically and says by its prefix which form it has, so the next start finishes what a crash has
+ * left undone.
+ *
+ * <p>The directory and any file in it may be a symbolic link. It may also be the root of a disk, so
+ * only files with known names are touched, and subdirectories are not entered.
  */
 public final class Conversion {
   private static final Logger LOG = LoggerFactory.getLogger(Conversion.class);
-  private static final String UNFINISHED = ".converting";
+
+  /** Suffix of the drafts that earlier releases may have left. */
+  private static final String OLD_DRAFT_SUFFIX = ".converting";
 
   private Conversion() {}
 
   /**
-   * @param chosen by name
-   * @param keys of the store, null when it never had any
-   * @param encrypted how the files are to be
+   * The ids of the data keys that the chosen files are encrypted with, each with one such file.
+   * Changes nothing.
+   *
+   * @throws EngineException if a file cannot be read, for example behind a dangling link
    */
-  public static void run(
-      Path directory, Predicate<String> chosen, @Nullable FileKeys keys, boolean encrypted) {
-    if (keys == null || !Files.isDirectory(directory)) {
-      return;
-    }
+  public static Map<Long, Path> keysInUse(Path directory, Predicate<String> chosen) {
+    Map<Long, Path> inUse = new HashMap<>();
     try {
-      List<Path> other = new ArrayList<>();
-      try (Stream<Path> files = Files.walk(directory)) {
-        for (Path file : files.filter(Files::isRegularFile).toList()) {
-          String name = file.getFileName().toString();
-          if (name.endsWith(UNFINISHED)) {
-            Files.delete(file);
-          } else if (chosen.test(name) && Files.size(file) > 0 && isEncrypted(file) != encrypted) {
-            other.add(file);
-          }
+      for (Path file : list(directory, chosen)) {
+        byte[] prefix = FilePrefix.read(file);
+        if (FilePrefix.is(prefix)) {
+          inUse.putIfAbsent(FilePrefix.keyId(prefix), file);
         }
-      }
-      DataFiles crypt = new EncryptedFiles(keys);
-      for (Path file : other) {
-        convert(file, encrypted ? DataFiles.PLAIN : crypt, encrypted ? crypt : DataFiles.PLAIN);
-      }
-      if (!other.isEmpty()) {
-        LOG.atInfo()
-            .addKeyValue("directory", directory)
-            .addKeyValue("files", other.size())
-            .log(encrypted ? "files encrypted" : "files decrypted");
       }
     } catch (IOException e) {
       throw new EngineException(
-          EngineException.Kind.IO, directory + ": files cannot be converted: " + e.getMessage(), e);
+          EngineException.Kind.IO,
+          "failed to check which files in " + directory + " are encrypted: " + e,
+          e);
+    }
+    return inUse;
+  }
+
+  /**
+   * Converts the chosen files that have the other form.
+   *
+   * @param encrypted the form that they are to have
+   */
+  public static void run(
+      Path directory, Predicate<String> chosen, FileKeys keys, boolean encrypted) {
+    DataFiles crypt = new EncryptedFiles(keys);
+    int converted = 0;
+    try {
+      for (Path file : list(directory, chosen)) {
+        AtomicFile.discardDraft(file);
+        Files.deleteIfExists(file.resolveSibling(file.getFileName() + OLD_DRAFT_SUFFIX));
+        byte[] prefix = FilePrefix.read(file);
+        if (prefix.length > 0 && FilePrefix.is(prefix) != encrypted) {
+          convert(file, encrypted ? DataFiles.PLAIN : crypt, encrypted ? crypt : DataFiles.PLAIN);
+          converted++;
+        }
+      }
+    } catch (IOException e) {
+      String verb = encrypted ? "encrypt" : "decrypt";
+      throw new EngineException(
+          EngineException.Kind.IO,
+          "failed to " + verb + " the files in " + directory + ": " + e,
+          e);
+    }
+    if (converted > 0) {
+      LOG.atInfo()
+          .addKeyValue("path", directory)
+          .addKeyValue("files", converted)
+          .log(encrypted ? "encrypted existing files" : "decrypted existing files");
     }
   }
 
-  private static boolean isEncrypted(Path file) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
-      return FilePrefix.is(in.readNBytes(FilePrefix.BYTES));
+  /** The chosen files, dangling links included; none if the directory was never created. */
+  static List<Path> list(Path directory, Predicate<String> chosen) throws IOException {
+    if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .filter(file -> chosen.test(file.getFileName().toString()) && !Files.isDirectory(file))
+          .sorted()
+          .toList();
     }
   }
 
   private static void convert(Path file, DataFiles from, DataFiles to) throws IOException {
-    Path made = file.resolveSibling(file.getFileName() + UNFINISHED);
-    try (InputStream in = from.read(file);
-        OutputStream out = to.write(made)) {
-      in.transferTo(out);
-    }
-    try (FileChannel written = FileChannel.open(made, StandardOpenOption.WRITE)) {
-      written.force(true);
-    }
-    Files.move(made, file, StandardCopyOption.ATOMIC_MOVE);
-    Directories.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+    AtomicFile.replace(
+        file,
+        draft -> {
+          try (InputStream in = from.read(file);
+              OutputStream out = to.write(draft)) {
+            in.transferTo(out);
+          }
+        });
   }
 }

@@ -3,8 +3,10 @@ package io.rutile.engine.crypt;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
+import io.rutile.engine.api.EngineException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +16,13 @@ public record EncryptionSettings(
     @Setting(
             key = "data-encryption-method",
             about =
-                "How data, Raft log and snapshots are encrypted on disk. A change converts all"
-                    + " files at the next start.",
+                "Cipher for data, Raft log and snapshot files. Turning encryption on or off converts all files at the next start.",
             byDefault = PLAIN,
             oneOf = {PLAIN, "aes128-ctr", "aes192-ctr", "aes256-ctr"})
         String method,
     @Setting(
             key = "data-key-rotation-period",
-            about = "After what time new files get a new key.",
+            about = "How often a new data key is generated for new files.",
             byDefault = "7d",
             min = "1m")
         Duration rotation,
@@ -32,11 +33,13 @@ public record EncryptionSettings(
   /** Where a master key is. */
   public record MasterKeyFile(
       @Setting(
-              about = "Where the master key comes from.",
+              about = "Source of the master key.",
               byDefault = PLAIN,
               oneOf = {PLAIN, "file"})
           String type,
-      @Setting(about = "A file with 64 hexadecimal digits, outside the data directory.")
+      @Setting(
+              about =
+                  "Path of the master key file: 64 hexadecimal digits, outside the data directory.")
           String path) {
     Optional<MasterKey> read() {
       return type.equals(PLAIN) ? Optional.empty() : Optional.of(MasterKey.read(Path.of(path)));
@@ -57,26 +60,35 @@ public record EncryptionSettings(
   }
 
   /**
-   * The keys of the store in that directory; null when it has none and needs none.
+   * The data keys of the store in that directory; null if it is plain and is to stay so.
    *
-   * @throws io.rutile.engine.api.EngineException when the master key does not fit, or is missing
-   *     while there are encrypted files
+   * @param inUse the ids of the keys that its files are encrypted with, each with one such file
+   * @throws EngineException if one of those keys cannot be obtained
    */
-  public @Nullable FileKeys keys(Path directory, Clock clock) {
-    Optional<MasterKey> master = masterKey.read();
-    if (master.isEmpty()) {
-      FileKeys.requireNone(directory);
+  public @Nullable FileKeys keys(Path directory, Map<Long, Path> inUse, Clock clock) {
+    if (inUse.isEmpty() && !encrypts()) {
       return null;
     }
-    if (!encrypts() && !FileKeys.exist(directory)) {
-      return null;
+    if (!inUse.isEmpty() && !FileKeys.exist(directory)) {
+      throw unreadable(inUse, FileKeys.fileIn(directory) + " is missing: restore it");
     }
-    return FileKeys.open(
-        directory,
-        master.orElseThrow(),
-        previousMasterKey.read(),
-        DataCipher.named(method).orElse(DataCipher.AES256_CTR),
-        rotation,
-        clock);
+    MasterKey master =
+        masterKey
+            .read()
+            .orElseThrow(() -> unreadable(inUse, "security.encryption.master-key is not set"));
+    Optional<MasterKey> previous = previousMasterKey.read();
+    if (inUse.isEmpty()) {
+      FileKeys.setAsideIfLocked(directory, master, previous, clock);
+    }
+    DataCipher cipher = DataCipher.named(method).orElse(DataCipher.AES256_CTR);
+    FileKeys keys = FileKeys.open(directory, master, previous, cipher, rotation, clock);
+    inUse.forEach(keys::require);
+    return keys;
+  }
+
+  private static EngineException unreadable(Map<Long, Path> inUse, String reason) {
+    return new EngineException(
+        EngineException.Kind.INVALID_ARGUMENT,
+        inUse.values().iterator().next() + " is encrypted, but " + reason);
   }
 }

@@ -3,6 +3,7 @@ package io.rutile.engine.crypt;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.engine.api.EngineException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -12,15 +13,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.crypto.spec.SecretKeySpec;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The keys that encrypt a store's files. Each new file takes the newest key; after some days there
  * is a newer one, while files written before keep theirs. Any thread may call.
+ *
+ * <p>Data keys are never deleted, not even when encryption is turned off: no search can prove that
+ * no file needs them, since it does not see a disk that is not mounted.
  */
 public final class FileKeys {
   /** Length of what an encrypted file begins with. */
   public static final int PREFIX_BYTES = FilePrefix.BYTES;
 
+  private static final Logger LOG = LoggerFactory.getLogger(FileKeys.class);
   private static final String FILE = "encryption.keys";
 
   private final KeyFile file;
@@ -48,21 +55,35 @@ public final class FileKeys {
     entries.forEach(this::keep);
   }
 
-  /** Whether the store in that directory has encrypted files. */
+  /** Whether the store in that directory has a key file, that is, was ever encrypted. */
   public static boolean exist(Path directory) {
-    return new KeyFile(directory.resolve(FILE)).sealed().isPresent();
+    return new KeyFile(fileIn(directory)).sealed().isPresent();
+  }
+
+  /** Whether the file begins as an encrypted one does. */
+  public static boolean isEncrypted(Path file) throws IOException {
+    return FilePrefix.is(FilePrefix.read(file));
+  }
+
+  /** The key file of the store in that directory. */
+  static Path fileIn(Path directory) {
+    return directory.resolve(FILE);
   }
 
   /**
-   * @throws EngineException when the store has encrypted files, which nobody can read then
+   * Moves the key file aside if neither master key opens it. For a store that has no encrypted file
+   * and is now to be encrypted under a new master key.
    */
-  static void requireNone(Path directory) {
-    if (exist(directory)) {
-      throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT,
-          directory
-              + ": the files are encrypted, and security.encryption.master-key does not say by"
-              + " which key");
+  static void setAsideIfLocked(
+      Path directory, MasterKey master, Optional<MasterKey> previous, Clock clock) {
+    KeyFile file = new KeyFile(fileIn(directory));
+    Optional<byte[]> sealed = file.sealed();
+    if (sealed.isPresent()
+        && sealed.flatMap(master::open).isEmpty()
+        && previous.flatMap(old -> sealed.flatMap(old::open)).isEmpty()) {
+      LOG.atWarn()
+          .addKeyValue("path", file.setAside(clock.wallMillis()))
+          .log("moved aside unused data keys that are sealed by another master key");
     }
   }
 
@@ -80,7 +101,7 @@ public final class FileKeys {
       DataCipher method,
       Duration rotation,
       Clock clock) {
-    KeyFile file = new KeyFile(directory.resolve(FILE));
+    KeyFile file = new KeyFile(fileIn(directory));
     Optional<byte[]> sealed = file.sealed();
     if (sealed.isEmpty()) {
       return new FileKeys(file, master, method, rotation, clock, new ArrayList<>());
@@ -97,14 +118,24 @@ public final class FileKeys {
             .orElseThrow(() ->
                 new EngineException(
                     EngineException.Kind.INVALID_ARGUMENT,
-                    file + ": the master key does not open it, nor does a previous one"));
+                    file
+                        + ": the master key does not open it, and neither does previous-master-key"));
     file.write(master, entries);
     return new FileKeys(file, master, method, rotation, clock, entries);
   }
 
-  /** Forgets the keys, once no file needs them. */
-  public void delete() {
-    file.delete();
+  /**
+   * @throws EngineException if that key, which the given file is encrypted with, is missing
+   */
+  void require(long keyId, Path encrypted) {
+    if (!keys.containsKey(keyId)) {
+      throw new EngineException(
+          EngineException.Kind.CORRUPTION,
+          encrypted
+              + " is encrypted with a data key that is not in "
+              + file
+              + ": restore this store's own, latest key file");
+    }
   }
 
   /** What a new file begins with. */
@@ -127,7 +158,7 @@ public final class FileKeys {
     if (key == null) {
       throw new EngineException(
           EngineException.Kind.CORRUPTION,
-          file + ": has no key " + FilePrefix.keyId(prefix) + ", with which a file is encrypted");
+          "data key " + FilePrefix.keyId(prefix) + " is not in " + file);
     }
     return new FileCipher(key, FilePrefix.counter(prefix));
   }
@@ -144,13 +175,19 @@ public final class FileKeys {
     byte[] secret = new byte[method.keyBytes()];
     random.nextBytes(secret);
     KeyFile.Entry made =
-        new KeyFile.Entry(entries.isEmpty() ? 1 : entries.getLast().id() + 1, now, secret);
+        new KeyFile.Entry(
+            entries.isEmpty() ? firstKeyId() : entries.getLast().id() + 1, now, secret);
     List<KeyFile.Entry> next = new ArrayList<>(entries);
     next.add(made);
     file.write(master, next); // before any file needs it
     entries.add(made);
     keep(made);
     return made.id();
+  }
+
+  /** Random in its high bits, so that another store's key file cannot pass for this one's. */
+  private long firstKeyId() {
+    return (long) random.nextInt(1, Integer.MAX_VALUE) << Integer.SIZE | 1;
   }
 
   private void keep(KeyFile.Entry entry) {

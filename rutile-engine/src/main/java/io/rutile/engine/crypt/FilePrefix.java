@@ -1,6 +1,10 @@
 package io.rutile.engine.crypt;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
@@ -22,6 +26,20 @@ final class FilePrefix {
   /** Whether a file that begins so is an encrypted one. */
   static boolean is(byte[] start) {
     return start.length == BYTES && ByteBuffer.wrap(start).getLong() == MAGIC;
+  }
+
+  /** Whether these first bytes of a file are a prefix that was cut short. */
+  static boolean isTruncated(byte[] start) {
+    byte[] magic = ByteBuffer.allocate(Long.BYTES).putLong(MAGIC).array();
+    int compared = Math.min(start.length, magic.length);
+    return start.length < BYTES && Arrays.equals(start, 0, compared, magic, 0, compared);
+  }
+
+  /** The first bytes of a file: as many as a prefix has, or all of a shorter file. */
+  static byte[] read(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return in.readNBytes(BYTES);
+    }
   }
 
   static long keyId(byte[] prefix) {

@@ -1,22 +1,19 @@
 package io.rutile.engine.crypt;
 
-import io.rutile.base.file.Directories;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.file.AtomicFile;
 import io.rutile.engine.api.EngineException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -24,8 +21,7 @@ import java.util.Optional;
  * that a crash leaves the old one or the new one. Owned by {@link FileKeys}.
  */
 final class KeyFile {
-  private static final byte[] FORMAT =
-      "rutile-keys 1\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII);
+  private static final byte[] FORMAT = "rutile-keys 1\n".getBytes(StandardCharsets.US_ASCII);
 
   private final Path file;
 
@@ -46,7 +42,8 @@ final class KeyFile {
       if (bytes.length < FORMAT.length
           || !Arrays.equals(FORMAT, Arrays.copyOf(bytes, FORMAT.length))) {
         throw new EngineException(
-            EngineException.Kind.CORRUPTION, file + ": not the keys of a store of this version");
+            EngineException.Kind.CORRUPTION,
+            file + ": the key file is corrupt or has an unknown format");
       }
       return Optional.of(Arrays.copyOfRange(bytes, FORMAT.length, bytes.length));
     } catch (IOException e) {
@@ -67,32 +64,18 @@ final class KeyFile {
         }
       }
       byte[] sealed = master.seal(bytes.toByteArray());
-      Path fresh = file.resolveSibling(file.getFileName() + ".new");
-      try (FileChannel out =
-          FileChannel.open(
-              fresh,
-              StandardOpenOption.CREATE,
-              StandardOpenOption.TRUNCATE_EXISTING,
-              StandardOpenOption.WRITE)) {
-        ByteBuffer all =
-            ByteBuffer.allocate(FORMAT.length + sealed.length).put(FORMAT).put(sealed).flip();
-        while (all.hasRemaining()) {
-          out.write(all);
-        }
-        out.force(true);
-      }
-      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
-      Directories.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+      AtomicFile.replace(file, Bytes.concat(FORMAT, sealed));
     } catch (IOException e) {
       throw new EngineException(EngineException.Kind.IO, file + ": " + e.getMessage(), e);
     }
   }
 
-  void delete() {
+  /** Renames the file, so that a new one can take its place. Keys are never deleted. */
+  Path setAside(long nowMillis) {
     try {
-      Files.deleteIfExists(file);
+      return Files.move(file, file.resolveSibling(file.getFileName() + "." + nowMillis + ".old"));
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, file + ": " + e.getMessage(), e);
+      throw new EngineException(EngineException.Kind.IO, "failed to rename " + file + ": " + e, e);
     }
   }
 
@@ -104,7 +87,8 @@ final class KeyFile {
       }
       return keys;
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.CORRUPTION, "the keys cannot be read", e);
+      throw new EngineException(
+          EngineException.Kind.CORRUPTION, "failed to decode the data keys", e);
     }
   }
 

@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +54,24 @@ final class SegmentDirectory {
   static SegmentDirectory lock(Path path, RaftLogConfig config, @Nullable FileKeys keys)
       throws IOException {
     Files.createDirectories(path);
+    if (!hasSegments(path)) {
+      // Syncing a segment does not make the directory's own name durable.
+      Directories.force(Objects.requireNonNull(path.toAbsolutePath().getParent()));
+    }
     return new SegmentDirectory(path, config, DirectoryLock.take(path), keys);
+  }
+
+  static boolean hasSegments(Path path) throws IOException {
+    if (Files.notExists(path)) {
+      return false;
+    }
+    try (Stream<Path> files = Files.list(path)) {
+      return files.anyMatch(file -> isSegment(file.getFileName().toString()));
+    }
+  }
+
+  static boolean isSegment(String name) {
+    return SEGMENT.matcher(name).matches();
   }
 
   Path path() {
@@ -161,8 +180,11 @@ final class SegmentDirectory {
     return String.format(Locale.ROOT, "%020d.raftlog", id);
   }
 
+  /** A file from before encryption was turned on would keep its plain entries on disk. */
   private void keepOrDelete(Path file) throws IOException {
-    if (recycled.size() < recycledMax() && isReusable(file)) {
+    if (recycled.size() < recycledMax()
+        && isReusable(file)
+        && FileKeys.isEncrypted(file) == (keys != null)) {
       recycled.addLast(file);
     } else {
       Files.delete(file);

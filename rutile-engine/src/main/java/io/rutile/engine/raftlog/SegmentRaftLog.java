@@ -117,8 +117,22 @@ public final class SegmentRaftLog implements RaftLog {
         throw e;
       }
     } catch (IOException e) {
-      throw translated(path + ": the raft log cannot be opened", e);
+      throw translated(path + ": failed to open the Raft log", e);
     }
+  }
+
+  /** Whether the directory holds a log. One that was ever opened has at least one segment. */
+  public static boolean exists(Path path) {
+    try {
+      return SegmentDirectory.hasSegments(path);
+    } catch (IOException e) {
+      throw translated(path + ": failed to list the Raft log", e);
+    }
+  }
+
+  /** Whether a file of that name is encrypted in an encrypted store. */
+  public static boolean isEncryptable(String name) {
+    return SegmentDirectory.isSegment(name);
   }
 
   @Override

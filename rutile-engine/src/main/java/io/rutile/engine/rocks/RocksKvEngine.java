@@ -147,7 +147,8 @@ public final class RocksKvEngine implements KvEngine {
       RocksOptions options = new RocksOptions(config, writeFilter, keys);
       try {
         DataFiles files = keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys);
-        engine = new RocksKvEngine(path, options, files, config, RocksOpener.open(path, options));
+        engine =
+            new RocksKvEngine(path, options, files, config, RocksOpener.open(path, options, keys));
       } catch (RuntimeException e) {
         options.close();
         throw e;
@@ -158,14 +159,6 @@ public final class RocksKvEngine implements KvEngine {
     }
     engine.maintain();
     return engine;
-  }
-
-  /**
-   * Whether a file of the directory, by its name, is encrypted where the store is. RocksDB writes
-   * its own log of events in plain, and its lock file is empty.
-   */
-  public static boolean isConverted(String name) {
-    return !name.startsWith("LOG") && !name.equals("LOCK") && !name.equals(RocksOpener.FORMAT_FILE);
   }
 
   @Override

@@ -3,6 +3,8 @@ package io.rutile.engine.rocks;
 import io.rutile.base.file.Directories;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.crypt.TornWrites;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.io.IOException;
@@ -14,8 +16,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Options;
@@ -35,7 +39,7 @@ final class RocksOpener {
   private static final Logger LOG = LoggerFactory.getLogger(RocksOpener.class);
 
   /** Says whose directory it is and in which form. */
-  static final String FORMAT_FILE = "RUTILE";
+  private static final String FORMAT_FILE = "RUTILE";
 
   private static final String FORMAT = "rutile-engine 1\n";
 
@@ -44,15 +48,20 @@ final class RocksOpener {
   /** An open database and its families by the ordinal of {@link Cf}. */
   record Opened(RocksDB database, ColumnFamilyHandle[] families) {}
 
-  static Opened open(Path path, RocksOptions options) {
-    boolean exists = Files.exists(path.resolve("CURRENT"));
+  static Opened open(Path path, RocksOptions options, @Nullable FileKeys keys) {
+    boolean exists = EngineDirectory.exists(path);
     try {
       Files.createDirectories(path);
       if (exists) {
         requireOwnFormat(path);
+        if (keys != null) {
+          TornWrites.repair(path, keys);
+        }
         requireOwnFamilies(path, options);
       } else {
+        EngineDirectory.requireNoData(path);
         writeFormat(path);
+        Directories.force(Objects.requireNonNull(path.toAbsolutePath().getParent()));
       }
     } catch (IOException e) {
       throw new EngineException(EngineException.Kind.IO, path + ": " + e.getMessage(), e);
@@ -68,7 +77,10 @@ final class RocksOpener {
       if (e.kind() != EngineException.Kind.NO_SPACE) {
         throw e;
       }
-      LOG.warn("what was not yet in files stays in memory: {}", e.getMessage());
+      LOG.atWarn()
+          .addKeyValue("path", path)
+          .addKeyValue("err", e.getMessage())
+          .log("disk full; opening the engine without flushing the replayed WAL");
       options.database().setAvoidFlushDuringRecovery(true);
       opened = openFamilies(path, options, wanted);
     }
@@ -83,7 +95,7 @@ final class RocksOpener {
       RocksDB database = RocksDB.open(options.database(), path.toString(), wanted, handles);
       return new Opened(database, handles.toArray(ColumnFamilyHandle[]::new));
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(path + ": the engine cannot be opened", e);
+      throw RocksErrors.translate(path + ": failed to open the engine", e);
     }
   }
 
@@ -129,12 +141,12 @@ final class RocksOpener {
         found.add(new String(name, StandardCharsets.UTF_8));
       }
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(path + ": the engine cannot be opened", e);
+      throw RocksErrors.translate(path + ": failed to open the engine", e);
     }
     if (found.isEmpty()) {
       throw new EngineException(
           EngineException.Kind.CORRUPTION,
-          path.resolve("CURRENT") + ": names no manifest that can be read");
+          path.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
     }
     if (!found.equals(expected)) {
       throw refused(path, "column families " + found + " instead of " + expected);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.rutile.base.codec.Numbers;
 import io.rutile.engine.raftlog.RaftLogConfig;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.RocksConfig;
@@ -74,6 +75,39 @@ class DiskFullTest {
       for (int i = 0; i < acknowledged; i++) {
         assertThat(engine.get(Cf.DEFAULT, key(i))).isEqualTo(value(i));
       }
+    }
+  }
+
+  @Test
+  void longScansHonourARangeDeletionThatStaysInTheMemtable() throws IOException {
+    RocksConfig config = RocksConfig.defaults(8 << 20);
+    int count = 10_000;
+    try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config)) {
+      WriteBatch rows = engine.newWriteBatch();
+      for (int i = 0; i < count; i++) {
+        rows.put(Cf.WRITE, Numbers.longBytes(i), new byte[1]);
+      }
+      engine.write(rows, true);
+      engine.flush(Cf.WRITE);
+      for (int i = 0; i < (8 << 20) / VALUE_BYTES; i++) {
+        put(engine, i);
+      }
+      WriteBatch deletion = engine.newWriteBatch();
+      deletion.deleteRange(Cf.WRITE, Numbers.longBytes(0), Numbers.longBytes(count - 1));
+      engine.write(deletion, true);
+    }
+    Files.write(
+        disk.resolve("more"),
+        new byte[(int) Files.getFileStore(disk).getUsableSpace() - (2 << 20)]);
+    ReadOptions many = ReadOptions.DEFAULT.withEntries(count);
+    try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config);
+        EngineSnapshot snapshot = engine.snapshot();
+        InPlaceCursor cursor =
+            snapshot.inPlace(Cf.WRITE, Numbers.longBytes(100), new byte[0], many)) {
+      cursor.hold();
+      assertThat(cursor.seekToFirst()).isTrue();
+      assertThat(cursor.key()).isEqualTo(Numbers.longBytes(count - 1));
+      cursor.release();
     }
   }
 

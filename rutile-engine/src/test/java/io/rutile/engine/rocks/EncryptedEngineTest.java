@@ -1,8 +1,10 @@
 package io.rutile.engine.rocks;
 
+import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ManualClock;
 import io.rutile.engine.api.Cf;
@@ -14,6 +16,7 @@ import io.rutile.engine.crypt.DataCipher;
 import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.crypt.MasterKey;
+import io.rutile.engine.crypt.TornWrites;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,11 +25,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class EncryptedEngineTest {
   private static final String SECRET = "a text that nobody else may read";
@@ -66,7 +72,7 @@ class EncryptedEngineTest {
     }
     FileKeys keys = keys("ab");
     for (boolean encrypted : new boolean[] {true, true, false}) {
-      Conversion.run(db, RocksKvEngine::isConverted, keys, encrypted);
+      Conversion.run(db, EngineDirectory::isEncryptable, keys, encrypted);
       try (RocksKvEngine engine =
           RocksKvEngine.open(db, RocksConfig.small(), null, encrypted ? keys : null)) {
         assertThat(engine.get(Cf.DEFAULT, bytes("flushed"))).isEqualTo(bytes(SECRET));
@@ -114,6 +120,90 @@ class EncryptedEngineTest {
     assertThatThrownBy(() -> keys("cd"))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining("the master key does not open it");
+  }
+
+  /** What a power cut may leave of data that was not synced. */
+  enum Tear {
+    WAL_OF_ZEROS,
+    WAL_WITHOUT_ITS_FIRST_PAGE,
+    WAL_CUT_IN_ITS_FIRST_PAGE,
+    EMPTY_WAL,
+    ZEROS_AFTER_THE_WAL,
+    ZEROS_AFTER_THE_MANIFEST,
+    UNFINISHED_FILES
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void survivesThePowerCutsThatAPlainEngineSurvives(Tear tear) throws IOException {
+    for (FileKeys keys : new FileKeys[] {null, keys("ab")}) {
+      Path db = directory.resolve(keys == null ? "plain" : "encrypted");
+      try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), null, keys)) {
+        put(engine, "flushed");
+        engine.flush(Cf.DEFAULT);
+        put(engine, "logged");
+      }
+      tear(db, tear);
+      for (String later : List.of("first", "second")) {
+        try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), null, keys)) {
+          put(engine, later);
+          for (String key : List.of("flushed", "logged", "first")) {
+            assertThat(engine.get(Cf.DEFAULT, bytes(key)))
+                .as("%s in %s", key, db)
+                .isEqualTo(bytes(SECRET));
+          }
+        }
+      }
+    }
+  }
+
+  private static void tear(Path db, Tear tear) throws IOException {
+    Path wal = newest(db, ".log");
+    Path nextWal = db.resolve("000900.log");
+    byte[] start = Arrays.copyOf(Files.readAllBytes(wal), 10);
+    switch (tear) {
+      case WAL_OF_ZEROS -> Files.write(nextWal, new byte[50_000]);
+      case WAL_WITHOUT_ITS_FIRST_PAGE ->
+          Files.write(nextWal, Bytes.concat(new byte[4096], bytes(SECRET)));
+      case WAL_CUT_IN_ITS_FIRST_PAGE -> Files.write(nextWal, start);
+      case EMPTY_WAL -> Files.createFile(nextWal);
+      case ZEROS_AFTER_THE_WAL -> Files.write(wal, new byte[5000], APPEND);
+      case ZEROS_AFTER_THE_MANIFEST ->
+          Files.write(newest(db, "MANIFEST"), new byte[40_000], APPEND);
+      case UNFINISHED_FILES -> {
+        Files.write(db.resolve("000901.sst"), start);
+        Files.write(db.resolve("000902.sst"), new byte[9000]);
+        Files.write(db.resolve("MANIFEST-000903"), new byte[100]);
+        Files.write(db.resolve("000903.dbtmp"), start);
+      }
+    }
+  }
+
+  /** One record in 256 ends with a zero byte of ciphertext, which is no part of the torn tail. */
+  @Test
+  void zerosAreCutFromAManifestOnlyAfterItsLastRecord() throws IOException {
+    FileKeys keys = keys("ab");
+    Path manifest = directory.resolve("MANIFEST-000001");
+    byte[] prefix = keys.newPrefix();
+    byte[] record = new byte[7 + 20];
+    record[4] = 20;
+    keys.cipher(prefix).apply(prefix.length, record, 0, record.length);
+    Arrays.fill(record, record.length - 2, record.length, (byte) 0);
+    byte[] synced = Bytes.concat(prefix, record);
+    Files.write(manifest, Bytes.concat(synced, new byte[100]));
+
+    TornWrites.repair(directory, keys);
+
+    assertThat(manifest).hasBinaryContent(synced);
+  }
+
+  private static Path newest(Path db, String named) throws IOException {
+    try (Stream<Path> files = Files.list(db)) {
+      return files
+          .filter(file -> file.getFileName().toString().contains(named))
+          .max(Path::compareTo)
+          .orElseThrow();
+    }
   }
 
   private static void put(RocksKvEngine engine, String key) {

@@ -1,11 +1,10 @@
 package io.rutile.pd.member;
 
+import io.rutile.base.file.AtomicFile;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.meta.MetaPaths;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -80,9 +79,7 @@ public final class DrStateFile implements AutoCloseable {
 
   /** Puts this in the file's place, until the group's state changes. Any thread. */
   public synchronized void replace(byte[] state) throws IOException {
-    Path fresh = file.resolveSibling(NAME + ".tmp");
-    Files.write(fresh, state);
-    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+    AtomicFile.replace(file, state);
   }
 
   @Override

@@ -3,44 +3,80 @@ package io.rutile.server.node;
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.crypt.Conversion;
 import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.crypt.TornWrites;
 import io.rutile.engine.raftlog.DirectoryLock;
-import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.engine.raftlog.SegmentRaftLog;
+import io.rutile.engine.rocks.EngineDirectory;
+import io.rutile.importer.StoredFiles;
 import io.rutile.server.config.TikvConfig;
+import io.rutile.store.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Brings a store's files into the form that its settings want, before they are opened. */
+/**
+ * Brings a store's files into the form that its settings ask for, before they are opened. No file
+ * is converted until every file has been read and every key that one of them needs has been found.
+ */
 public final class FileEncryption {
   private FileEncryption() {}
 
+  /** A directory of the store, and which of its files encryption applies to. */
+  private record FileSet(Path directory, Predicate<String> names) {}
+
   /**
-   * The keys with which the files of the store are encrypted; null when they are plain.
+   * Converts the files if needed and returns the data keys; null if the files are plain.
    *
-   * @throws io.rutile.engine.api.EngineException when the keys cannot be read, or another process
-   *     has the store
+   * @throws io.rutile.engine.api.EngineException if a file or its key cannot be read, or another
+   *     process has the store
    */
   public static @Nullable FileKeys prepare(TikvConfig config, Clock clock) throws IOException {
-    Path directory = Path.of(config.storage().dataDir());
-    FileKeys keys = config.encryption().keys(directory, clock);
-    if (keys == null) {
+    boolean encrypted = config.encryption().encrypts();
+    if (!encrypted && !FileKeys.exist(dataDir(config)) && !isCurrentEncrypted(config)) {
       return null;
     }
-    boolean encrypted = config.encryption().encrypts();
-    Path log = Files.createDirectories(config.raftLogDir());
-    DirectoryLock held = DirectoryLock.take(log);
-    try {
-      Conversion.run(config.engineDir(), RocksKvEngine::isConverted, keys, encrypted);
-      Conversion.run(log, name -> name.endsWith(".raftlog"), keys, encrypted);
-      Conversion.run(config.snapshotDir(), name -> true, keys, encrypted);
-      Conversion.run(config.importDir(), name -> true, keys, encrypted);
-      if (!encrypted) {
-        keys.delete();
+    try (DirectoryLock _ = DirectoryLock.take(Files.createDirectories(config.raftLogDir()))) {
+      Map<Long, Path> inUse = new HashMap<>();
+      fileSets(config).forEach(set -> inUse.putAll(Conversion.keysInUse(set.directory, set.names)));
+      FileKeys keys = config.encryption().keys(dataDir(config), inUse, clock);
+      if (keys == null) {
+        return null;
       }
-    } finally {
-      held.close();
+      if (isCurrentEncrypted(config)) {
+        EngineDirectory.requireRightKeys(config.engineDir(), keys);
+      }
+      // Once converted, what a power cut has left could no longer be told from corruption.
+      TornWrites.repair(config.engineDir(), keys);
+      fileSets(config).forEach(set -> Conversion.run(set.directory, set.names, keys, encrypted));
+      return encrypted ? keys : null;
     }
-    return encrypted ? keys : null;
+  }
+
+  /** The keys that read the engine's files as they are now; null if those are plain. */
+  public static @Nullable FileKeys engineKeys(TikvConfig config, Clock clock) {
+    Map<Long, Path> inUse =
+        Conversion.keysInUse(config.engineDir(), EngineDirectory::isEncryptable);
+    return inUse.isEmpty() ? null : config.encryption().keys(dataDir(config), inUse, clock);
+  }
+
+  private static List<FileSet> fileSets(TikvConfig config) {
+    return List.of(
+        new FileSet(config.engineDir(), EngineDirectory::isEncryptable),
+        new FileSet(config.raftLogDir(), SegmentRaftLog::isEncryptable),
+        new FileSet(config.snapshotDir(), SnapshotFiles::isSnapshotFile),
+        new FileSet(config.importDir(), StoredFiles::isImportFile));
+  }
+
+  private static boolean isCurrentEncrypted(TikvConfig config) {
+    return !Conversion.keysInUse(config.engineDir(), EngineDirectory.CURRENT::equals).isEmpty();
+  }
+
+  private static Path dataDir(TikvConfig config) {
+    return Path.of(config.storage().dataDir());
   }
 }

@@ -61,7 +61,6 @@ import io.rutile.txn.scheduler.EngineFlowControl;
 import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnStorage;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -181,7 +180,7 @@ public final class StoreNode implements AutoCloseable {
 
   private void startParts() throws IOException {
     StartReport.log(live);
-    Path directory = Files.createDirectories(Path.of(config.storage().dataDir()));
+    Path directory = StoreDirectories.prepare(config);
     Wire wire = openWire();
     KnownStores knownStores = new KnownStores(clock, wire.timers());
     OnePortServer server = listen(wire, knownStores);
@@ -307,7 +306,7 @@ public final class StoreNode implements AutoCloseable {
         .gauge("rutile_row_cache_bytes", "Memory that kept rows take")
         .labels()
         .callback(rows::sizeBytes);
-    SegmentRaftLog log = opened(SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys));
+    SegmentRaftLog log = opened(StoreDirectories.openRaftLog(config, engine, keys));
     SpaceReserve.hold(directory, config.storage().reservedBytes());
     DiskSpace space =
         new FileDiskSpace(

@@ -7,8 +7,12 @@ import static org.awaitility.Awaitility.await;
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.RaftLog;
+import io.rutile.engine.api.RaftLogBatch;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.crypt.Conversion;
 import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.server.config.Machine;
@@ -17,9 +21,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,17 +80,158 @@ class FileEncryptionTest {
 
     assertThatThrownBy(() -> FileEncryption.prepare(plain, Clock.system()))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining("security.encryption.master-key does not say by which key");
+        .hasMessageContaining("security.encryption.master-key is not set");
     assertThatThrownBy(() -> FileEncryption.prepare(config(encryption("cd")), Clock.system()))
         .hasMessageContaining("the master key does not open it");
 
-    Map<String, String> back = new HashMap<>(encryption("ab"));
-    back.put("security.encryption.data-encryption-method", "plaintext");
-    assertThat(FileEncryption.prepare(config(back), Clock.system())).isNull();
+    assertThat(FileEncryption.prepare(decrypting(), Clock.system())).isNull();
     assertThat(FileEncryption.prepare(plain, Clock.system())).isNull();
     try (RocksKvEngine engine = RocksKvEngine.open(plain.engineDir(), plain.rocks())) {
       assertThat(engine.get(Cf.DEFAULT, COMMITTED)).isEqualTo(bytes(VALUE));
     }
+  }
+
+  @Test
+  void filesAreConvertedBehindLinksAndOtherFilesAreLeftAlone() throws IOException {
+    TikvConfig encrypted = config(encryption("ab"));
+    Files.createDirectories(directory.resolve("store"));
+    for (Path link :
+        List.of(
+            encrypted.engineDir(),
+            encrypted.raftLogDir(),
+            encrypted.snapshotDir(),
+            encrypted.importDir())) {
+      Path disk = Files.createDirectory(directory.resolve("disk-" + link.getFileName()));
+      Files.createSymbolicLink(link, disk);
+      Files.writeString(disk.resolve("notes.txt"), "foreign");
+    }
+    write(config(Map.of()));
+    Path snapshot = Files.writeString(encrypted.snapshotDir().resolve("rev_2_5_6_lock.sst"), VALUE);
+    Path upload =
+        Files.writeString(
+            encrypted.importDir().resolve(new UUID(1, 2) + "_2_1_1_write_2.sst"), VALUE);
+    Path segment = anyFile(encrypted.raftLogDir(), ".raftlog");
+    Files.createSymbolicLink(segment, Files.move(segment, directory.resolve("moved")));
+
+    assertReadable(encrypted);
+    assertNothingIsReadable();
+    assertReadable(decrypting());
+    assertReadable(config(Map.of()));
+
+    assertThat(segment).isSymbolicLink();
+    assertThat(List.of(snapshot, upload)).allSatisfy(file -> assertThat(file).hasContent(VALUE));
+    assertThat(encrypted.engineDir().resolve("notes.txt")).hasContent("foreign");
+  }
+
+  @Test
+  void aDirectoryThatWasAwayDuringDecryptionIsDecryptedWhenItIsBack() throws IOException {
+    TikvConfig encrypted = config(encryption("ab"));
+    write(encrypted);
+    Path away = Files.move(encrypted.engineDir(), directory.resolve("away"));
+    FileEncryption.prepare(decrypting(), Clock.system());
+    Files.move(away, encrypted.engineDir());
+
+    assertRefused(config(Map.of()), "security.encryption.master-key is not set");
+    assertReadable(decrypting());
+  }
+
+  @Test
+  void nothingIsConvertedWhileAFileOrAKeyIsMissing() throws IOException {
+    TikvConfig encrypted = config(encryption("ab"));
+    write(encrypted);
+    Path segment = anyFile(encrypted.raftLogDir(), ".raftlog");
+    Path away = Files.move(segment, directory.resolve("away"));
+    Files.createSymbolicLink(segment, directory.resolve("unmounted"));
+    assertRefused(decrypting(), segment.toString());
+    Files.move(away, segment, StandardCopyOption.REPLACE_EXISTING);
+
+    Path keys = directory.resolve("store/encryption.keys");
+    Files.move(keys, away);
+    for (TikvConfig any : List.of(encrypted, decrypting(), config(Map.of()))) {
+      assertRefused(any, keys + " is missing");
+    }
+    encrypted.encryption().keys(directory.resolve("store"), Map.of(), Clock.system()).newPrefix();
+    assertRefused(decrypting(), "a data key that is not in " + keys);
+    Files.move(away, keys, StandardCopyOption.REPLACE_EXISTING);
+
+    assertNothingIsReadable();
+    assertReadable(encrypted);
+  }
+
+  @Test
+  void aConversionThatWasInterruptedGoesEitherWay() throws IOException {
+    TikvConfig encrypted = config(encryption("ab"));
+    write(encrypted);
+    for (TikvConfig next : List.of(encrypted, decrypting())) {
+      FileKeys keys = FileEncryption.engineKeys(encrypted, Clock.system());
+      Conversion.run(encrypted.engineDir(), name -> name.endsWith(".sst"), keys, false);
+      Path manifest = anyFile(encrypted.engineDir(), "MANIFEST");
+      Path draft = Files.writeString(Path.of(manifest + ".new"), VALUE);
+      Files.write(manifest, new byte[500], StandardOpenOption.APPEND);
+
+      assertReadable(next);
+      assertThat(draft).doesNotExist();
+    }
+  }
+
+  @Test
+  void aDecryptedStoreCanBeEncryptedUnderAnotherMasterKey() throws IOException {
+    write(config(encryption("ab")));
+    assertReadable(decrypting());
+    assertThat(FileEncryption.engineKeys(config(Map.of()), Clock.system())).isNull();
+
+    assertReadable(config(encryption("cd")));
+
+    assertNothingIsReadable();
+    assertThat(anyFile(directory.resolve("store"), ".old")).as("the old keys").isNotEmptyFile();
+  }
+
+  /** Leaves the value in an SST file, in the WAL and in the Raft log. */
+  private static void write(TikvConfig config) throws IOException {
+    FileKeys keys = FileEncryption.prepare(config, Clock.system());
+    try (RocksKvEngine engine = RocksKvEngine.open(config.engineDir(), config.rocks(), null, keys);
+        RaftLog log = SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys)) {
+      for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
+        WriteBatch batch = engine.newWriteBatch();
+        batch.put(cf, COMMITTED, bytes(VALUE));
+        engine.write(batch, true);
+      }
+      engine.flush(Cf.DEFAULT);
+      RaftLogBatch state = log.newBatch();
+      state.putState(1, bytes(VALUE));
+      log.write(state, true);
+    }
+  }
+
+  private static void assertReadable(TikvConfig config) throws IOException {
+    FileKeys keys = FileEncryption.prepare(config, Clock.system());
+    try (RocksKvEngine engine = RocksKvEngine.open(config.engineDir(), config.rocks(), null, keys);
+        RaftLog log = SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys)) {
+      assertThat(engine.get(Cf.DEFAULT, COMMITTED)).isEqualTo(bytes(VALUE));
+      assertThat(engine.get(Cf.WRITE, COMMITTED)).isEqualTo(bytes(VALUE));
+      assertThat(log.state(1)).isEqualTo(bytes(VALUE));
+    }
+  }
+
+  private static void assertRefused(TikvConfig config, String why) {
+    assertThatThrownBy(() -> FileEncryption.prepare(config, Clock.system()))
+        .isInstanceOf(EngineException.class)
+        .hasMessageContaining(why);
+  }
+
+  private static Path anyFile(Path directory, String named) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .filter(file -> file.getFileName().toString().contains(named))
+          .findAny()
+          .orElseThrow();
+    }
+  }
+
+  private TikvConfig decrypting() throws IOException {
+    Map<String, String> items = new HashMap<>(encryption("ab"));
+    items.put("security.encryption.data-encryption-method", "plaintext");
+    return config(items);
   }
 
   private static boolean arrived(RegionHeartbeatRequest report) {

@@ -22,7 +22,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
   private static final int COPY_BYTES = 256 * 1024;
+  private static final Pattern NAME = Pattern.compile("(gen|rev)_\\d+_\\d+_\\d+_\\w+\\.sst");
 
   /** Which side made the files. */
   public enum Kind {
@@ -259,25 +260,26 @@ public final class SnapshotFiles {
       try {
         Files.deleteIfExists(file);
       } catch (IOException e) {
-        LOG.warn("cannot remove a snapshot file of {}", key, e);
+        LOG.atWarn().addKeyValue("path", file).setCause(e).log("failed to delete snapshot file");
       }
     }
   }
 
-  /** Removes files that no peer can need any more: everything but what {@code keep} names. */
-  public static void deleteAllBut(Path directory, List<String> keep) {
-    List<Path> found = new ArrayList<>();
-    try (Stream<Path> files = Files.list(directory)) {
-      files.forEach(found::add);
-      for (Path file : found) {
-        String name = file.getFileName().toString();
-        if (keep.stream()
-            .noneMatch(key -> name.startsWith(Kind.INCOMING.prefix + "_" + key + "_"))) {
+  /** Removes all snapshot files, and nothing else: the directory may be the root of a disk. */
+  public static void deleteAll(Path directory) {
+    try {
+      for (Path file : list(directory, "")) {
+        if (isSnapshotFile(file.getFileName().toString())) {
           Files.deleteIfExists(file);
         }
       }
     } catch (IOException e) {
-      throw new SnapshotException("cannot tidy " + directory, e);
+      throw new SnapshotException("failed to delete stale snapshot files in " + directory, e);
     }
+  }
+
+  /** Whether a file of that name belongs to a snapshot. */
+  public static boolean isSnapshotFile(String name) {
+    return NAME.matcher(name).matches();
   }
 }

@@ -25,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +96,33 @@ class DamagedDataTest {
     Path format = data.resolve("db").resolve("RUTILE");
     refused(format, file -> Files.writeString(file, "rutile-engine 99\n"), "rutile-engine 99");
     restarted().close();
+  }
+
+  @Test
+  void aStoreWithoutItsEngineOrItsRaftLogDoesNotStartAfresh() throws Exception {
+    for (String name : List.of("db", "raft-engine")) {
+      Path lost = data.resolve(name);
+      Path away = Files.move(lost, directory.resolve("away"));
+      Files.createSymbolicLink(lost, directory.resolve("unmounted"));
+      assertThatThrownBy(() -> restarted().close())
+          .hasMessageContainingAll(lost.toString(), "symbolic link");
+      Files.delete(lost);
+      Files.createDirectory(lost);
+      assertThatThrownBy(() -> restarted().close())
+          .hasMessageContainingAll(lost.toString(), "mount or restore");
+      Files.move(away, lost, StandardCopyOption.REPLACE_EXISTING);
+    }
+    Path current = data.resolve("db").resolve("CURRENT");
+    byte[] contents = Files.readAllBytes(current);
+    Files.delete(current);
+    assertThatThrownBy(() -> engine().close()).hasMessageContaining(current + " is missing");
+    Files.write(current, contents);
+
+    Path foreign = Files.createDirectories(data.resolve("snap/lost+found/file"));
+    Path stale = Files.createFile(data.resolve("snap/gen_2_5_6_lock.sst"));
+    restarted().close();
+    assertThat(foreign).exists();
+    assertThat(stale).doesNotExist();
   }
 
   @Test

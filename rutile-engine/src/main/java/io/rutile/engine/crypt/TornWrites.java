@@ -1,0 +1,132 @@
+package io.rutile.engine.crypt;
+
+import io.rutile.engine.api.EngineException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs what a power cut does to the encrypted WAL and MANIFEST files of RocksDB. A file may keep
+ * its length while unsynced pages read as zeros. RocksDB skips such zeros in a plain file, but not
+ * in an encrypted one:
+ *
+ * <ul>
+ *   <li>A file whose prefix is zeros or cut short cannot be opened. Nothing in it was synced, since
+ *       the prefix is written first. It gets a new prefix, and whatever follows reads as a torn
+ *       tail.
+ *   <li>Zeros at the end of a MANIFEST decrypt to garbage, which counts as corruption. They are cut
+ *       off, but only from the start of a record: ciphertext may end with zero bytes too.
+ * </ul>
+ *
+ * <p>No byte of a record is ever changed. The database must not be open.
+ */
+public final class TornWrites {
+  private static final Logger LOG = LoggerFactory.getLogger(TornWrites.class);
+
+  // RocksDB's log format: blocks of records, each with a checksum, a two-byte length and a type.
+  private static final int BLOCK_BYTES = 32 << 10;
+  private static final int HEADER_BYTES = 7;
+  private static final int LENGTH_OFFSET = 4;
+
+  private TornWrites() {}
+
+  /** Repairs the files of the database in that directory, if there is one. */
+  public static void repair(Path directory, FileKeys keys) {
+    try {
+      for (Path file :
+          Conversion.list(directory, name -> name.matches("\\d+\\.log|MANIFEST-\\d+"))) {
+        byte[] prefix = FilePrefix.read(file);
+        if (isTorn(prefix)) {
+          renewPrefix(file, keys);
+        } else if (FilePrefix.is(prefix) && file.getFileName().toString().startsWith("MANIFEST")) {
+          cutZeroTail(file, keys);
+        }
+      }
+    } catch (IOException e) {
+      throw new EngineException(
+          EngineException.Kind.IO,
+          "failed to check the WAL and MANIFEST in " + directory + ": " + e,
+          e);
+    }
+  }
+
+  private static boolean isTorn(byte[] prefix) {
+    return prefix.length > 0
+        && (FilePrefix.isTruncated(prefix) || Arrays.equals(prefix, new byte[prefix.length]));
+  }
+
+  private static void renewPrefix(Path file, FileKeys keys) throws IOException {
+    Files.write(file, keys.newPrefix(), StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
+    LOG.atWarn()
+        .addKeyValue("path", file)
+        .log("rewrote an encryption header that was never synced");
+  }
+
+  private static void cutZeroTail(Path file, FileKeys keys) throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      long size = channel.size();
+      long zeros = startOfTrailingZeros(channel);
+      if (size - zeros < HEADER_BYTES) {
+        return;
+      }
+      long end = FilePrefix.BYTES + recordBoundary(file, keys, zeros - FilePrefix.BYTES);
+      if (size - end >= HEADER_BYTES) {
+        channel.truncate(end);
+        channel.force(true);
+        LOG.atWarn()
+            .addKeyValue("path", file)
+            .addKeyValue("bytes", size - end)
+            .log("truncated zeros that a power failure left at the end of the MANIFEST");
+      }
+    }
+  }
+
+  /** The position from which only zeros follow, but not within the prefix. */
+  private static long startOfTrailingZeros(FileChannel channel) throws IOException {
+    long end = channel.size();
+    while (end > FilePrefix.BYTES) {
+      ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(BLOCK_BYTES, end - FilePrefix.BYTES));
+      long start = end - chunk.capacity();
+      while (chunk.hasRemaining()) {
+        if (channel.read(chunk, start + chunk.position()) < 0) {
+          throw new EOFException("the file shrank while it was read");
+        }
+      }
+      for (; end > start; end--) {
+        if (chunk.get((int) (end - 1 - start)) != 0) {
+          return end;
+        }
+      }
+    }
+    return end;
+  }
+
+  /** The first record boundary at or after an offset of the decrypted contents. */
+  private static long recordBoundary(Path file, FileKeys keys, long offset) throws IOException {
+    long blockStart = offset - offset % BLOCK_BYTES;
+    ByteBuffer block;
+    try (InputStream in = new EncryptedFiles(keys).read(file)) {
+      in.skipNBytes(blockStart);
+      block = ByteBuffer.wrap(in.readNBytes(BLOCK_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+    }
+    int at = 0;
+    while (blockStart + at < offset) {
+      // The end of a block that is too short for a header is padding.
+      at =
+          at + HEADER_BYTES > block.limit()
+              ? BLOCK_BYTES
+              : at + HEADER_BYTES + Short.toUnsignedInt(block.getShort(at + LENGTH_OFFSET));
+    }
+    return blockStart + at;
+  }
+}

@@ -1,0 +1,72 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.crypt.EncryptedFiles;
+import io.rutile.engine.crypt.FileKeys;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** What can be told about an engine from its files, without opening it. */
+public final class EngineDirectory {
+  /** Names the MANIFEST; RocksDB takes a directory without it for an empty one. */
+  public static final String CURRENT = "CURRENT";
+
+  private static final Pattern DATA = Pattern.compile("\\d+\\.(sst|blob|log)");
+  private static final Pattern METADATA =
+      Pattern.compile("CURRENT|IDENTITY|(MANIFEST|OPTIONS)-\\d+|.+\\.dbtmp");
+
+  private EngineDirectory() {}
+
+  /** Whether the directory holds an engine. */
+  public static boolean exists(Path directory) {
+    return Files.exists(directory.resolve(CURRENT));
+  }
+
+  /** Whether a file of that name is encrypted in an encrypted store. RocksDB's info log is not. */
+  public static boolean isEncryptable(String name) {
+    return DATA.matcher(name).matches() || METADATA.matcher(name).matches();
+  }
+
+  /**
+   * Checks that these keys decrypt the engine's files. Counter mode has no checksum, so the wrong
+   * key would turn every file into garbage without an error.
+   *
+   * @param directory of an engine whose {@link #CURRENT} file is encrypted
+   */
+  public static void requireRightKeys(Path directory, FileKeys keys) throws IOException {
+    String expected = "MANIFEST-";
+    Path current = directory.resolve(CURRENT);
+    try (InputStream in = new EncryptedFiles(keys).read(current)) {
+      if (!new String(in.readNBytes(expected.length()), StandardCharsets.US_ASCII)
+          .equals(expected)) {
+        throw new EngineException(
+            EngineException.Kind.CORRUPTION,
+            "failed to decrypt "
+                + current
+                + ": it is corrupt, or the key file belongs to another store");
+      }
+    }
+  }
+
+  /** A new database would delete the data files that it finds as obsolete. */
+  static void requireNoData(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      Optional<Path> data =
+          files.filter(file -> DATA.matcher(file.getFileName().toString()).matches()).findAny();
+      if (data.isPresent()) {
+        throw new EngineException(
+            EngineException.Kind.CORRUPTION,
+            directory.resolve(CURRENT)
+                + " is missing, but the directory holds data such as "
+                + data.orElseThrow().getFileName()
+                + ": restore the file, or empty the directory");
+      }
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.rutile.server.node;
+
+import io.rutile.base.file.TempDirectory;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.raftlog.SegmentRaftLog;
+import io.rutile.engine.rocks.EngineDirectory;
+import io.rutile.server.config.TikvConfig;
+import io.rutile.store.Store;
+import io.rutile.store.StoreRefusedException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that a store's directories are all there before anything is written to them. They may be
+ * on different disks, and one that was moved or is not mounted looks empty. Starting it afresh
+ * would make a replica forget its data or its votes.
+ */
+final class StoreDirectories {
+  private StoreDirectories() {}
+
+  /**
+   * Creates the data directory if needed and returns it.
+   *
+   * @throws StoreRefusedException if a link is dangling, or there is a Raft log but no engine
+   */
+  static Path prepare(TikvConfig config) throws IOException {
+    Path data = Path.of(config.storage().dataDir());
+    for (Path directory :
+        List.of(
+            data,
+            config.engineDir(),
+            config.raftLogDir(),
+            config.snapshotDir(),
+            config.importDir())) {
+      if (Files.isSymbolicLink(directory) && !Files.exists(directory)) {
+        throw new StoreRefusedException(
+            directory
+                + " is a symbolic link to "
+                + Files.readSymbolicLink(directory)
+                + ", which does not exist: mount the disk or fix the link");
+      }
+    }
+    Files.createDirectories(data);
+    if (!EngineDirectory.exists(config.engineDir()) && SegmentRaftLog.exists(config.raftLogDir())) {
+      throw incomplete(
+          config.engineDir().resolve(EngineDirectory.CURRENT)
+              + " is missing, but "
+              + config.raftLogDir()
+              + " holds a Raft log");
+    }
+    TempDirectory.configureLibraries(data);
+    return data;
+  }
+
+  /**
+   * Opens the Raft log, which is created only for a store that has not joined a cluster yet.
+   *
+   * @throws StoreRefusedException if a store that has joined one has no log
+   */
+  static SegmentRaftLog openRaftLog(TikvConfig config, KvEngine engine, @Nullable FileKeys keys) {
+    if (Store.isMember(engine) && !SegmentRaftLog.exists(config.raftLogDir())) {
+      throw incomplete(
+          config.raftLogDir()
+              + " holds no Raft log, but "
+              + config.engineDir()
+              + " holds the data of a store");
+    }
+    return SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys);
+  }
+
+  private static StoreRefusedException incomplete(String what) {
+    return new StoreRefusedException(
+        what
+            + ": mount or restore what is missing. If it is lost, remove the store from the cluster and empty both directories");
+  }
+}
