@@ -89,6 +89,10 @@
       <artifactId>url-connection-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.github.robothy</groupId>
       <artifactId>local-s3-rest</artifactId>
       <scope>test</scope>

@@ -1,6 +1,9 @@
 package io.rutile.importer;
 
 import io.rutile.backup.log.LogApply;
+import io.rutile.backup.log.LogGap;
+import io.rutile.backup.log.UnloggedWrites;
+import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
@@ -21,6 +24,7 @@ import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.region.ReadGuard;
+import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
@@ -69,6 +73,7 @@ public final class Importer {
       KvEngine engine,
       StoredFiles files,
       ReplicaFiles replicas,
+      UnloggedWrites unlogged,
       DiskSpace disk,
       APIVersion apiVersion,
       Clock clock) {}
@@ -157,7 +162,13 @@ public final class Importer {
   /** Writes the changes of files of logs into a region that this store leads. */
   public void apply(ApplyRequest request) {
     checkDisk();
-    new LogApply(parts.store(), request).run();
+    Region region = region(request.getContext().getRegionId()).orElse(Region.getDefaultInstance());
+    parts
+        .unlogged()
+        .runBlocking(
+            LogGap.Kind.LOG_RESTORE,
+            keysOf(region),
+            new LogApply(parts.store(), StorageOpener.REAL, parts.clock(), request)::run);
   }
 
   /** Compacts the data in a range of keys as regions are bounded by. */
@@ -203,6 +214,10 @@ public final class Importer {
       throw ImportException.tooOld(
           "request region " + region.getId() + " is staler than local region");
     }
+  }
+
+  private static KeyRange keysOf(Region region) {
+    return new KeyRange(region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
   }
 
   private Optional<Region> region(long id) {
@@ -252,7 +267,13 @@ public final class Importer {
       }
     }
     return spread(region.region(), files)
-        .thenCompose(enough -> parts.store().ingest(context.withTerm(term), files))
+        .thenCompose(enough ->
+            parts
+                .unlogged()
+                .run(
+                    LogGap.Kind.INGEST,
+                    keysOf(region.region()),
+                    () -> parts.store().ingest(context.withTerm(term), files)))
         .thenApply(applied -> null);
   }
 

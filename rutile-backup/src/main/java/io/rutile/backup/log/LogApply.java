@@ -2,8 +2,9 @@ package io.rutile.backup.log;
 
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageException;
-import io.rutile.backup.storage.Storages;
+import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.importsstpb.ApplyRequest;
@@ -32,20 +33,25 @@ public final class LogApply {
   /** Half of what one entry of the Raft log may have. */
   private static final int ENTRY_BYTES_MAX = 4 << 20;
 
-  private static final int UNDER_WAY_MAX = 16;
+  private static final int MODIFY_OVERHEAD_BYTES = 64;
+  private static final int IN_FLIGHT_MAX = 3;
 
   /** Marks records that change feeds must not carry: their time is over. */
   private static final long BY_RESTORE = 1L << 16;
 
   private final RegionGate store;
+  private final StorageOpener storages;
+  private final Clock clock;
   private final ApplyRequest request;
   private final RegionContext context;
-  private final Deque<CompletionStage<Applied>> underWay = new ArrayDeque<>();
+  private final Deque<CompletionStage<Applied>> inFlight = new ArrayDeque<>();
   private List<Modify> batch = new ArrayList<>();
   private int batchBytes;
 
-  public LogApply(RegionGate store, ApplyRequest request) {
+  public LogApply(RegionGate store, StorageOpener storages, Clock clock, ApplyRequest request) {
     this.store = store;
+    this.storages = storages;
+    this.clock = clock;
     this.request = request;
     this.context = RegionContext.of(request.getContext());
   }
@@ -53,7 +59,7 @@ public final class LogApply {
   /**
    * Returns when the region has everything.
    *
-   * @throws io.rutile.base.error.RutileException when a file is damaged or the region refuses; some
+   * @throws io.rutile.base.error.RutileException when a file is corrupt or the region refuses; some
    *     changes may be written then
    */
   public void run() {
@@ -63,16 +69,15 @@ public final class LogApply {
         request.getMetasCount() > 0
             ? request.getRewriteRulesList()
             : List.of(request.getRewriteRule());
-    try (ObjectStorage storage = Storages.open(request.getStorageBackend())) {
+    try (ObjectStorage storage = storages.open(request.getStorageBackend())) {
       for (int i = 0; i < metas.size(); i++) {
         KVMeta meta = metas.get(i);
         RewriteRule rule = i < rules.size() ? rules.get(i) : RewriteRule.getDefaultInstance();
-        byte[] plain = LogFrame.read(storage, meta, request);
-        LogEvent.forEach(plain, event -> take(event, meta, rule));
+        new LogFrame(storage, meta, request).forEach(event -> take(event, meta, rule));
       }
     }
     flush();
-    while (!underWay.isEmpty()) {
+    while (!inFlight.isEmpty()) {
       await();
     }
   }
@@ -133,24 +138,24 @@ public final class LogApply {
       flush();
     }
     batch.add(modify);
-    batchBytes += bytes;
+    batchBytes += bytes + MODIFY_OVERHEAD_BYTES;
   }
 
   private void flush() {
     if (batch.isEmpty()) {
       return;
     }
-    if (underWay.size() == UNDER_WAY_MAX) {
+    if (inFlight.size() == IN_FLIGHT_MAX) {
       await();
     }
-    underWay.add(store.propose(context, WriteBatchData.of(batch)));
+    inFlight.add(store.propose(context, WriteBatchData.of(batch)));
     batch = new ArrayList<>();
     batchBytes = 0;
   }
 
   private void await() {
     try {
-      Applied unused = underWay.remove().toCompletableFuture().join();
+      clock.join(inFlight.remove());
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }

@@ -13,6 +13,8 @@ import io.rutile.proto.encryptionpb.FileEncryptionInfo;
 import io.rutile.proto.encryptionpb.MasterKeyBased;
 import io.rutile.proto.encryptionpb.PlainTextDataKey;
 import io.rutile.proto.importsstpb.ApplyRequest;
+import java.io.InputStream;
+import javax.crypto.CipherInputStream;
 
 /**
  * Encrypts the files of a log as its task asks: with the task's own key, or with a new one that
@@ -99,7 +101,7 @@ final class LogCipher {
    * @param keys those of the one who restores
    * @throws StorageException when none of them is for this file
    */
-  static byte[] decrypt(byte[] stored, FileEncryptionInfo how, ApplyRequest keys) {
+  static InputStream decrypt(InputStream stored, FileEncryptionInfo how, ApplyRequest keys) {
     if (how.getFileIv().isEmpty()) {
       return stored;
     }
@@ -114,8 +116,10 @@ final class LogCipher {
               .setCipherKey(dataKey)
               .build();
     }
-    return FileCipher.of(key, how.getFileIv().toByteArray())
-        .orElseThrow(() -> StorageException.refused("the log is encrypted, and no key is given"))
-        .update(stored);
+    return new CipherInputStream(
+        stored,
+        FileCipher.of(key, how.getFileIv().toByteArray())
+            .orElseThrow(
+                () -> StorageException.refused("the log is encrypted, and no key is given")));
   }
 }

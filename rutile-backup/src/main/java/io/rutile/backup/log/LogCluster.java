@@ -1,21 +1,40 @@
 package io.rutile.backup.log;
 
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.logbackuppb.RegionCheckpoint;
+import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.region.ReadGuard.KeyRange;
 import java.util.List;
-import java.util.OptionalLong;
 
-/** What a log asks of the rest of the cluster. Blocks. */
+/**
+ * What log backup asks of PD and of other stores. Every method blocks, and throws when it gets no
+ * answer. Safe for use by any thread.
+ */
 public interface LogCluster {
-  /** A timestamp of now. */
+  /** A fresh timestamp from the oracle. */
   long timestamp();
 
   /**
-   * Keeps versions newer than the safe point for a task, for some hours.
+   * Sets a service safe point, or removes it when the TTL is 0.
    *
-   * @param safePoint 0 to end that
+   * @return false when GC has already passed {@code safePoint}, so that nothing was set
    */
-  void hold(String task, long safePoint);
+  boolean setServiceSafePoint(String serviceId, long ttlSeconds, long safePoint);
 
-  /** Up to when every region of the ranges is logged; empty while one of them does not know. */
-  OptionalLong checkpoint(List<KeyRange> ranges);
+  /** The highest GC safe point that applies to any key of the ranges. */
+  long gcSafePoint(List<KeyRange> ranges);
+
+  /** PD's regions in [start, end), in key order. The list may be stale and may have holes. */
+  List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
+
+  /** Calls {@link LogBackup#checkpoints} on a store. */
+  List<RegionCheckpoint> checkpoints(long storeId, List<RegionIdentity> regions);
+
+  /**
+   * Resolves the transaction's locks in the region of this lock, if it has ended or expired.
+   *
+   * @return false when the transaction is still alive
+   */
+  boolean resolveLock(LockInfo lock);
 }

@@ -1,19 +1,23 @@
 package io.rutile.backup.log;
 
 import io.rutile.base.error.CorruptionException;
-import java.nio.BufferUnderflowException;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.function.Consumer;
 
 /**
- * One change in a file of logs. In the file its lengths are four bytes each, the least first, and
- * stand before key and value.
+ * One change in a data file. There, key and value are each preceded by their length in four bytes,
+ * little-endian.
  *
  * @param key encoded, with its timestamp, without the engine's data prefix
  */
 public record LogEvent(byte[] key, byte[] value) {
   private static final String CODE = "KV:BackupStream:Corrupted";
+
+  /** Far beyond any Raft entry, through which every change has come. */
+  private static final int FIELD_BYTES_MAX = 128 << 20;
 
   int size() {
     return 2 * Integer.BYTES + key.length + value.length;
@@ -24,25 +28,25 @@ public record LogEvent(byte[] key, byte[] value) {
     out.putInt(key.length).put(key).putInt(value.length).put(value);
   }
 
-  /** Shows every event of a file's plain bytes. */
-  static void forEach(byte[] plain, Consumer<LogEvent> visitor) {
-    ByteBuffer in = ByteBuffer.wrap(plain).order(ByteOrder.LITTLE_ENDIAN);
-    while (in.hasRemaining()) {
-      visitor.accept(new LogEvent(part(in), part(in)));
+  /** Visits every event of a file's plain bytes. */
+  static void forEach(InputStream in, Consumer<LogEvent> visitor) throws IOException {
+    byte[] length;
+    while ((length = in.readNBytes(Integer.BYTES)).length > 0) {
+      visitor.accept(new LogEvent(field(length, in), field(in.readNBytes(Integer.BYTES), in)));
     }
   }
 
-  private static byte[] part(ByteBuffer in) {
-    try {
-      int length = in.getInt();
-      if (length < 0 || length > in.remaining()) {
-        throw new CorruptionException(CODE, "an event of a log is longer than its file");
-      }
-      byte[] bytes = new byte[length];
-      in.get(bytes);
-      return bytes;
-    } catch (BufferUnderflowException e) {
-      throw new CorruptionException(CODE, "a log ends within an event", e);
+  private static byte[] field(byte[] prefix, InputStream in) throws IOException {
+    if (prefix.length < Integer.BYTES) {
+      throw new CorruptionException(CODE, "a log file ends within an event");
     }
+    int length = ByteBuffer.wrap(prefix).order(ByteOrder.LITTLE_ENDIAN).getInt();
+    if (length >= 0 && length <= FIELD_BYTES_MAX) {
+      byte[] field = in.readNBytes(length);
+      if (field.length == length) {
+        return field;
+      }
+    }
+    throw new CorruptionException(CODE, "an event of a log is longer than its file");
   }
 }

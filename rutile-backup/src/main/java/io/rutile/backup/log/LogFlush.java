@@ -6,9 +6,7 @@ import io.rutile.backup.storage.Sha256;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.MemComparable;
-import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.CorruptionException;
-import io.rutile.base.text.Texts;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.DataFileGroup;
@@ -21,9 +19,6 @@ import io.rutile.txn.raw.Crc64;
 import io.rutile.txn.record.WriteCodec;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -32,36 +27,41 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the changes of one flush: first the data, then their description, so that nothing is ever
- * described that is not there. Used once, by one thread.
+ * Writes one flush: the data, then its metadata, then the receipt, so that nothing ever refers to
+ * an object that is not there. Files and objects are cut by size, which bounds the memory needed on
+ * top of the changes themselves. Used once, by one thread.
  */
 final class LogFlush {
   private static final int TABLE_PREFIX_LENGTH = 9;
+  private static final int FILE_BYTES = 4 << 20;
+  private static final int OBJECT_BYTES = 8 << 20;
 
   /**
-   * Changes that make one file.
+   * What the changes of a data file have in common.
    *
-   * @param meta whether they are of a schema, which BR reads by itself
+   * @param meta whether they are schema keys, which BR reads by itself
    * @param table 0 for keys of no table
    */
-  private record FileKey(boolean meta, long table, long region, Cf cf) {
+  private record FileKey(boolean meta, long table, Region region, Cf cf) {
     static final Comparator<FileKey> ORDER =
         Comparator.comparing(FileKey::meta)
-            .thenComparing(FileKey::table)
-            .thenComparing(FileKey::region)
+            .thenComparingLong(FileKey::table)
+            .thenComparingLong(key -> key.region().getId())
+            .thenComparingLong(key -> key.region().getRegionEpoch().getVersion())
             .thenComparing(FileKey::cf);
   }
-
-  /** A file's changes and the region that they are of. */
-  private record FileChanges(Region region, List<LogChange> changes) {}
 
   private final ObjectStorage storage;
   private final long storeId;
   private final long flushTs;
   private final LogCipher cipher;
+  private final List<DataFileGroup> groups = new ArrayList<>();
+  private final ByteArrayOutputStream object = new ByteArrayOutputStream();
+  private final List<DataFileInfo> objectFiles = new ArrayList<>();
+  private long checkpoint;
 
   /**
-   * @param flushTs a timestamp of now, larger than that of the last flush
+   * @param flushTs a timestamp drawn after the changes were taken
    */
   LogFlush(ObjectStorage storage, long storeId, long flushTs, LogCipher cipher) {
     this.cipher = cipher;
@@ -71,171 +71,160 @@ final class LogFlush {
   }
 
   /**
-   * @param checkpoint up to which everything that this store leads is in this flush or an earlier
-   *     one
+   * @param regions at least one
    */
-  void write(List<RegionLog.Taken> regions, long checkpoint) {
-    Map<FileKey, FileChanges> files = new TreeMap<>(FileKey.ORDER);
+  void write(List<RegionLog.Taken> regions) {
+    checkpoint = regions.stream().mapToLong(RegionLog.Taken::reached).min().orElseThrow();
+    Map<FileKey, List<LogChange>> files = new TreeMap<>(FileKey.ORDER);
+    boolean pipelined = false;
     for (RegionLog.Taken taken : regions) {
       for (LogChange change : taken.changes()) {
-        byte[] userKey = userKey(change);
-        if (userKey == null) {
-          continue;
+        FileKey key = fileKey(taken.log().region(), change);
+        if (key != null) {
+          files.computeIfAbsent(key, _ -> new ArrayList<>()).add(change);
+          pipelined |= change.pipelined();
         }
-        files
-            .computeIfAbsent(
-                new FileKey(
-                    userKey.length > 0 && userKey[0] == 'm',
-                    table(userKey),
-                    taken.region().region().getId(),
-                    change.cf()),
-                key -> new FileChanges(taken.region().region(), new ArrayList<>()))
-            .changes()
-            .add(change);
       }
     }
-    Metadata.Builder metadata =
-        Metadata.newBuilder()
-            .setStoreId(storeId)
-            .setResolvedTs(checkpoint)
-            .setMetaVersion(MetaVersion.V2);
-    for (boolean meta : new boolean[] {false, true}) {
-      DataFileGroup group = writeGroup(files, meta, checkpoint);
-      if (group.getDataFilesInfoCount() > 0) {
-        metadata.addFileGroups(group);
-      }
-    }
-    List<DataFileGroup> groups = metadata.getFileGroupsList();
-    long min = groups.stream().mapToLong(DataFileGroup::getMinTs).min().orElse(checkpoint);
-    long max = groups.stream().mapToLong(DataFileGroup::getMaxTs).max().orElse(checkpoint);
-    storage.write(
-        name(groups, min, max), metadata.setMinTs(min).setMaxTs(max).build().toByteArray());
-    storage.write("v1/global_checkpoint/" + storeId + ".ts", littleEndian(checkpoint));
+    files.forEach(this::addFiles);
+    writeObject();
+    writeMetadata(pipelined);
   }
 
-  static byte[] littleEndian(long timestamp) {
-    return ByteBuffer.allocate(Long.BYTES).putLong(Long.reverseBytes(timestamp)).array();
-  }
-
-  /** BR reads the times out of the name, and then skips what it does not need. */
-  private String name(List<DataFileGroup> groups, long min, long max) {
-    long begin =
-        groups.stream()
-            .flatMap(group -> group.getDataFilesInfoList().stream())
-            .filter(file -> file.getCf().equals("write"))
-            .mapToLong(DataFileInfo::getMinBeginTsInDefaultCf)
-            .min()
-            .orElse(min);
-    boolean schema =
-        groups.stream()
-            .flatMap(group -> group.getDataFilesInfoList().stream())
-            .anyMatch(DataFileInfo::getIsMeta);
-    int flags = groups.isEmpty() ? 2 : schema ? 0 : 1;
-    return Texts.format(
-        "v1/backupmeta/%016X%016X-d%016Xl%016Xu%016Xp%016X.meta",
-        flushTs, storeId, begin, min, max, flags);
-  }
-
-  /** Null for a raw pair that lies among the rows: the log is of transactions. */
-  private static byte @Nullable [] userKey(LogChange change) {
-    byte[] key = change.key();
+  /** Null for a raw pair of API V1 among the rows: the log holds transactions only. */
+  private static @Nullable FileKey fileKey(Region region, LogChange change) {
+    byte[] userKey;
     try {
-      return MemComparable.decode(key, 0, key.length - KeyCodec.TIMESTAMP_LENGTH);
+      userKey =
+          MemComparable.decode(change.key(), 0, change.key().length - KeyCodec.TIMESTAMP_LENGTH);
+      startTs(change);
     } catch (CorruptionException e) {
       return null;
     }
-  }
-
-  private static long table(byte[] userKey) {
     boolean isTable = userKey.length >= TABLE_PREFIX_LENGTH && userKey[0] == 't';
-    return isTable ? ByteBuffer.wrap(userKey).getLong(1) ^ Long.MIN_VALUE : 0;
+    return new FileKey(
+        userKey.length > 0 && userKey[0] == 'm',
+        isTable ? ByteBuffer.wrap(userKey).getLong(1) ^ Long.MIN_VALUE : 0,
+        region,
+        change.cf());
   }
 
-  private DataFileGroup writeGroup(Map<FileKey, FileChanges> files, boolean meta, long checkpoint) {
-    ByteArrayOutputStream object = new ByteArrayOutputStream();
-    DataFileGroup.Builder group = DataFileGroup.newBuilder();
-    files.forEach((key, file) -> {
-      if (key.meta() == meta) {
-        group.addDataFilesInfo(writeFile(key, file, checkpoint, object));
-      }
-    });
-    if (object.size() == 0) {
-      return group.build();
+  private static long startTs(LogChange change) {
+    return change.cf() == Cf.WRITE
+        ? WriteCodec.decode(change.value()).startTs()
+        : KeyCodec.timestamp(change.key());
+  }
+
+  private void addFiles(FileKey key, List<LogChange> changes) {
+    if (!objectFiles.isEmpty() && objectFiles.getFirst().getIsMeta() != key.meta()) {
+      writeObject();
     }
-    List<DataFileInfo> infos = group.getDataFilesInfoList();
-    long min = infos.stream().mapToLong(DataFileInfo::getMinTs).min().orElse(0);
-    long max = infos.stream().mapToLong(DataFileInfo::getMaxTs).max().orElse(0);
-    ZonedDateTime day = Instant.ofEpochMilli(TimeStamp.physicalMillis(max)).atZone(ZoneOffset.UTC);
-    String path =
-        Texts.format(
-            "v1/%04d%02d%02d/%02d/%d/%s%d-%016x.log",
-            day.getYear(),
-            day.getMonthValue(),
-            day.getDayOfMonth(),
-            day.getHour(),
-            storeId,
-            meta ? "schema-meta/" : "",
-            min,
-            flushTs);
-    storage.write(path, object.toByteArray());
-    return group
-        .setPath(path)
-        .setMinTs(min)
-        .setMaxTs(max)
-        .setMinResolvedTs(checkpoint)
-        .setLength(object.size())
-        .build();
+    changes.sort((a, b) -> Bytes.compare(a.key(), b.key()));
+    int from = 0;
+    int size = 0;
+    for (int i = 0; i < changes.size(); i++) {
+      size += new LogEvent(changes.get(i).key(), changes.get(i).value()).size();
+      if (size >= FILE_BYTES || i == changes.size() - 1) {
+        addFile(key, changes.subList(from, i + 1), size);
+        from = i + 1;
+        size = 0;
+      }
+    }
   }
 
-  private DataFileInfo writeFile(
-      FileKey key, FileChanges file, long checkpoint, ByteArrayOutputStream object) {
-    List<LogChange> changes = file.changes();
-    changes.sort((a, b) -> Bytes.compare(a.key(), b.key()));
+  private void addFile(FileKey key, List<LogChange> changes, int size) {
     long minTs = Long.MAX_VALUE;
     long maxTs = 0;
-    long begin = Long.MAX_VALUE;
+    long minBeginTs = Long.MAX_VALUE;
     long checksum = 0;
-    int size = 0;
+    ByteBuffer plain = ByteBuffer.allocate(size);
     for (LogChange change : changes) {
       long timestamp = KeyCodec.timestamp(change.key());
       minTs = Math.min(minTs, timestamp);
       maxTs = Math.max(maxTs, timestamp);
-      begin =
-          Math.min(
-              begin,
-              key.cf() == Cf.WRITE ? WriteCodec.decode(change.value()).startTs() : timestamp);
+      minBeginTs = Math.min(minBeginTs, startTs(change));
       checksum ^= new Crc64().update(change.key()).update(change.value()).value();
-      size += new LogEvent(change.key(), change.value()).size();
+      new LogEvent(change.key(), change.value()).write(plain);
     }
-    ByteBuffer plain = ByteBuffer.allocate(size);
-    changes.forEach(change -> new LogEvent(change.key(), change.value()).write(plain));
-    DataFileInfo.Builder description = DataFileInfo.newBuilder();
-    byte[] packed = cipher.encrypt(LogFrame.compress(plain.array()), description);
-    int offset = object.size();
+    DataFileInfo.Builder file = DataFileInfo.newBuilder();
+    byte[] packed = cipher.encrypt(LogFrame.compress(plain.array()), file);
+    objectFiles.add(
+        file.setSha256(ByteString.copyFrom(Sha256.of(plain.array())))
+            .setNumberOfEntries(changes.size())
+            .setMinTs(minTs)
+            .setMaxTs(maxTs)
+            .setResolvedTs(checkpoint)
+            .setRegionId(key.region().getId())
+            .setStartKey(ByteString.copyFrom(changes.getFirst().key()))
+            .setEndKey(ByteString.copyFrom(changes.getLast().key()))
+            .setCf(key.cf().wireName())
+            .setType(FileType.Put)
+            .setIsMeta(key.meta())
+            .setTableId(key.table())
+            .setLength(size)
+            .setMinBeginTsInDefaultCf(minBeginTs)
+            .setRangeOffset(object.size())
+            .setRangeLength(packed.length)
+            .setCompressionType(CompressionType.ZSTD)
+            .setCrc64Xor(checksum)
+            .setRegionStartKey(key.region().getStartKey())
+            .setRegionEndKey(key.region().getEndKey())
+            .addRegionEpoch(key.region().getRegionEpoch())
+            .build());
     object.writeBytes(packed);
-    Region region = file.region();
-    return description
-        .setSha256(ByteString.copyFrom(Sha256.of(plain.array())))
-        .setNumberOfEntries(changes.size())
-        .setMinTs(minTs)
-        .setMaxTs(maxTs)
-        .setResolvedTs(checkpoint)
-        .setRegionId(region.getId())
-        .setStartKey(ByteString.copyFrom(changes.getFirst().key()))
-        .setEndKey(ByteString.copyFrom(changes.getLast().key()))
-        .setCf(key.cf().wireName())
-        .setType(FileType.Put)
-        .setIsMeta(key.meta())
-        .setTableId(key.table())
-        .setLength(size)
-        .setMinBeginTsInDefaultCf(begin)
-        .setRangeOffset(offset)
-        .setRangeLength(packed.length)
-        .setCompressionType(CompressionType.ZSTD)
-        .setCrc64Xor(checksum)
-        .setRegionStartKey(region.getStartKey())
-        .setRegionEndKey(region.getEndKey())
-        .addRegionEpoch(region.getRegionEpoch())
-        .build();
+    if (object.size() >= OBJECT_BYTES) {
+      writeObject();
+    }
+  }
+
+  private void writeObject() {
+    if (objectFiles.isEmpty()) {
+      return;
+    }
+    long minTs = objectFiles.stream().mapToLong(DataFileInfo::getMinTs).min().orElseThrow();
+    long maxTs = objectFiles.stream().mapToLong(DataFileInfo::getMaxTs).max().orElseThrow();
+    boolean meta = objectFiles.getFirst().getIsMeta();
+    String path = LogLayout.dataObject(storeId, flushTs, groups.size(), meta, minTs, maxTs);
+    storage.write(path, object.toByteArray());
+    groups.add(
+        DataFileGroup.newBuilder()
+            .addAllDataFilesInfo(objectFiles)
+            .setPath(path)
+            .setMinTs(minTs)
+            .setMaxTs(maxTs)
+            .setMinResolvedTs(checkpoint)
+            .setLength(object.size())
+            .build());
+    object.reset();
+    objectFiles.clear();
+  }
+
+  private void writeMetadata(boolean pipelined) {
+    List<DataFileInfo> files =
+        groups.stream().flatMap(group -> group.getDataFilesInfoList().stream()).toList();
+    long minTs = files.stream().mapToLong(DataFileInfo::getMinTs).min().orElse(checkpoint);
+    long maxTs = files.stream().mapToLong(DataFileInfo::getMaxTs).max().orElse(checkpoint);
+    long minBeginTs =
+        files.stream().mapToLong(DataFileInfo::getMinBeginTsInDefaultCf).min().orElse(minTs);
+    long flags =
+        files.isEmpty()
+            ? FlushName.EMPTY
+            : files.stream().anyMatch(DataFileInfo::getIsMeta) ? 0 : FlushName.NO_SCHEMA_FILES;
+    String path = new FlushName(flushTs, storeId, minBeginTs, minTs, maxTs, flags).path();
+    byte[] metadata =
+        Metadata.newBuilder()
+            .setStoreId(storeId)
+            .setResolvedTs(checkpoint)
+            .setMetaVersion(MetaVersion.V2)
+            .addAllFileGroups(groups)
+            .setMinTs(minTs)
+            .setMaxTs(maxTs)
+            .build()
+            .toByteArray();
+    storage.write(path, metadata);
+    if (!files.isEmpty()) {
+      storage.write(
+          new FlushReceipt(path, FlushReceipt.checksumOf(metadata), pipelined).path(), Bytes.EMPTY);
+    }
   }
 }

@@ -1,8 +1,9 @@
 package io.rutile.backup.log;
 
 import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStream;
+import com.google.protobuf.ByteString;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.Sha256;
 import io.rutile.backup.storage.StorageException;
@@ -10,80 +11,126 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.KVMeta;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Arrays;
+import java.io.OutputStream;
+import java.security.DigestInputStream;
+import java.util.function.Consumer;
 
 /**
- * The bytes of one file of logs, which lies in an object among others: compressed, and encrypted if
- * the task has a key. Stateless.
+ * Reads one data file: a byte range of an object, compressed, and encrypted if the task has a key.
+ *
+ * <p>No event is handed out before the whole file has passed its checksums. A small file is held in
+ * memory for that; a large one is fetched twice. Used once, by one thread.
  */
 final class LogFrame {
   private static final String CODE = "KV:BackupStream:Corrupted";
+  private static final int BUFFER_BYTES = 8 << 20;
 
-  private LogFrame() {}
+  private final ObjectStorage storage;
+  private final KVMeta meta;
+  private final ApplyRequest keys;
+  private byte[] head = {};
+
+  /** Consumes plain bytes, and returns how many there were. */
+  @FunctionalInterface
+  private interface Pass {
+    long run(InputStream plain) throws IOException;
+  }
+
+  /**
+   * @param keys carries the keys of whoever restores
+   */
+  LogFrame(ObjectStorage storage, KVMeta meta, ApplyRequest keys) {
+    this.storage = storage;
+    this.meta = meta;
+    this.keys = keys;
+  }
 
   static byte[] compress(byte[] plain) {
     return Zstd.compress(plain);
   }
 
   /**
-   * Fetches a file and compares its checksums.
-   *
    * @throws CorruptionException when the bytes are not what was written
    */
-  static byte[] read(ObjectStorage storage, KVMeta meta, ApplyRequest keys) {
-    byte[] stored = fetch(storage, meta);
-    byte[] sealed = meta.getFileEncryptionInfo().getChecksum().toByteArray();
-    if (sealed.length > 0 && !Arrays.equals(sealed, Sha256.of(stored))) {
-      throw damaged(meta, "the checksum of its encrypted bytes");
-    }
-    byte[] opened = LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), keys);
-    byte[] plain = decompressed(opened, meta);
-    if (meta.getLength() != 0 && plain.length != meta.getLength()) {
-      throw damaged(meta, "its length");
-    }
-    byte[] sha256 = meta.getSha256().toByteArray();
-    if (sha256.length > 0 && !Arrays.equals(sha256, Sha256.of(plain))) {
-      throw damaged(meta, "sha256");
-    }
-    return plain;
-  }
-
-  private static byte[] fetch(ObjectStorage storage, KVMeta meta) {
-    if (meta.getRangeLength() == 0) {
-      return storage.read(meta.getName());
-    }
-    try (InputStream in = storage.read(meta.getName(), meta.getRangeOffset())) {
-      byte[] part = in.readNBytes(Math.toIntExact(meta.getRangeLength()));
-      if (part.length != meta.getRangeLength()) {
-        throw damaged(meta, "the length of its object");
+  void forEach(Consumer<LogEvent> visitor) {
+    try {
+      long length = read(this::keepHead);
+      if (length == head.length) {
+        LogEvent.forEach(new ByteArrayInputStream(head), visitor);
+        return;
       }
-      return part;
+      head = new byte[0];
+      read(plain -> {
+        LogEvent.forEach(new BufferedInputStream(plain), visitor);
+        return length;
+      });
     } catch (IOException e) {
       throw StorageException.broken(meta.getName(), e);
     }
   }
 
-  private static byte[] decompressed(byte[] stored, KVMeta meta) {
+  private long keepHead(InputStream plain) throws IOException {
+    head = plain.readNBytes(BUFFER_BYTES);
+    return head.length + plain.transferTo(OutputStream.nullOutputStream());
+  }
+
+  private long read(Pass pass) throws IOException {
+    try (DigestInputStream stored = new DigestInputStream(fetch(), Sha256.digest());
+        DigestInputStream plain = new DigestInputStream(decode(stored), Sha256.digest())) {
+      long length;
+      try {
+        length = pass.run(plain);
+      } catch (ZstdIOException e) {
+        checkStored(stored);
+        String hint = meta.hasFileEncryptionInfo() ? "; is it encrypted with another key?" : "";
+        throw new CorruptionException(CODE, meta.getName() + " cannot be decompressed" + hint, e);
+      }
+      checkStored(stored);
+      if (meta.getLength() != 0 && length != meta.getLength()) {
+        throw corrupt("its length");
+      }
+      check(meta.getSha256(), plain, "sha256");
+      return length;
+    }
+  }
+
+  private InputStream fetch() {
+    return meta.getRangeLength() == 0
+        ? storage.read(meta.getName(), 0)
+        : storage.read(meta.getName(), meta.getRangeOffset(), meta.getRangeLength());
+  }
+
+  private InputStream decode(InputStream stored) throws IOException {
+    InputStream decrypted = LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), keys);
     if (meta.getCompressionType() == CompressionType.UNKNOWN) {
-      return stored;
+      return decrypted;
     }
     if (meta.getCompressionType() != CompressionType.ZSTD) {
       throw StorageException.refused(
           "logs are compressed by ZSTD, not by " + meta.getCompressionType());
     }
-    try (InputStream in = new ZstdInputStream(new ByteArrayInputStream(stored))) {
-      return in.readAllBytes();
-    } catch (IOException | ZstdException e) {
-      String hint = meta.hasFileEncryptionInfo() ? "; is it encrypted with another key?" : "";
-      throw new CorruptionException(CODE, meta.getName() + " cannot be decompressed" + hint, e);
+    return new ZstdInputStream(decrypted);
+  }
+
+  private void checkStored(DigestInputStream stored) throws IOException {
+    stored.transferTo(OutputStream.nullOutputStream());
+    check(
+        meta.getFileEncryptionInfo().getChecksum(), stored, "the checksum of its encrypted bytes");
+  }
+
+  private void check(ByteString expected, DigestInputStream read, String what) {
+    if (!expected.isEmpty()
+        && !expected.equals(ByteString.copyFrom(read.getMessageDigest().digest()))) {
+      throw corrupt(what);
     }
   }
 
-  private static CorruptionException damaged(KVMeta meta, String what) {
+  private CorruptionException corrupt(String what) {
     return new CorruptionException(
-        CODE, meta.getName() + " is damaged: " + what + " is not the one that was written");
+        CODE, meta.getName() + " is corrupt: " + what + " is not the one that was written");
   }
 }

@@ -1,17 +1,14 @@
 package io.rutile.backup.log;
 
 import io.rutile.base.metric.Readings;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/**
- * How a store's log backup fares, under TiKV's names. The log's thread tells it of tasks and
- * failures; any thread may read.
- */
+/** A store's log backup metrics, under TiKV's names. Safe for use by any thread. */
 final class LogReadings implements Readings {
   private static final String PREFIX = "tikv_log_backup_";
 
@@ -19,40 +16,42 @@ final class LogReadings implements Readings {
   private static final int RUNNING = 0;
 
   private static final int PAUSED = 1;
-  private static final int FAILING = 2;
+  private static final int ERROR = 2;
 
-  private final Collection<RegionLog> regions;
-  private final LongSupplier heldBytes;
+  private final Supplier<@Nullable TaskContext> session;
   private final LongAdder failures = new LongAdder();
-  private volatile List<LogTasks.Task> tasks = List.of();
-  private volatile boolean failing;
+  private volatile List<LogTask> tasks = List.of();
 
-  /**
-   * @param regions a live view of those that are logged
-   */
-  LogReadings(Collection<RegionLog> regions, LongSupplier heldBytes) {
-    this.regions = regions;
-    this.heldBytes = heldBytes;
+  LogReadings(Supplier<@Nullable TaskContext> session) {
+    this.session = session;
   }
 
-  void onTasks(List<LogTasks.Task> all) {
+  void onTasks(List<LogTask> all) {
     tasks = all;
   }
 
-  void onTurn(boolean failed) {
-    failing = failed;
-    failures.add(failed ? 1 : 0);
+  LongAdder failures() {
+    return failures;
   }
 
   @Override
   public void read(Sink sink) {
-    for (LogTasks.Task task : tasks) {
-      int status = task.paused() ? PAUSED : failing ? FAILING : RUNNING;
+    TaskContext context = session.get();
+    for (LogTask task : tasks) {
+      int status =
+          switch (task.state()) {
+            case RUNNING -> context != null && context.health.isFailing() ? ERROR : RUNNING;
+            case PAUSED -> PAUSED;
+            case FAILED -> ERROR;
+          };
       sink.put(PREFIX + "task_status", Map.of("task", task.name()), status);
     }
-    List<RegionLog> logged = List.copyOf(regions);
+    List<RegionLog> logged = context == null ? List.of() : List.copyOf(context.regions.all());
     sink.put(PREFIX + "observed_region", Map.of(), logged.size());
-    sink.put(PREFIX + "heap_memory", Map.of(), (double) heldBytes.getAsLong());
+    sink.put(
+        PREFIX + "heap_memory",
+        Map.of(),
+        context == null ? 0 : (double) context.memory.heldBytes());
     sink.put(PREFIX + "errors", Map.of("type", "KV:BackupStream:Flush"), (double) failures.sum());
     sink.put(
         PREFIX + "pending_initial_scan",

@@ -1,122 +1,213 @@
 package io.rutile.backup.log;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.rutile.base.bytes.Bytes;
+import com.google.protobuf.Parser;
+import io.rutile.backup.log.TaskBoard.Condition;
+import io.rutile.backup.log.TaskBoard.Delete;
+import io.rutile.backup.log.TaskBoard.DeletePrefix;
+import io.rutile.backup.log.TaskBoard.Edit;
+import io.rutile.backup.log.TaskBoard.Put;
 import io.rutile.base.codec.KeyCodec;
-import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
 import io.rutile.region.ReadGuard.KeyRange;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
 
-/** Tasks that log a cluster's changes, as they stand on the {@link TaskBoard}. Stateless. */
-public record LogTasks(TaskBoard board) {
+/**
+ * Reads and writes tasks under the keys that BR and TiDB use. Every write on behalf of a task is
+ * conditional on that task's existence, so a store that missed a stop cannot write into the state
+ * of the next task. Stateless.
+ */
+record LogTasks(TaskBoard board) {
   private static final String ROOT = "/tidb/br-stream/";
+  private static final String INFO = ROOT + "info/";
+  private static final String PAUSE = ROOT + "pause/";
+  private static final String RANGES = ROOT + "ranges/";
+  private static final String CHECKPOINT = ROOT + "checkpoint/";
+  private static final String STORAGE_CHECKPOINT = ROOT + "storage-checkpoint/";
+  private static final String LAST_ERROR = ROOT + "last-error/";
+  private static final String SEVERITY_ERROR = "ERROR";
 
-  /**
-   * One task.
-   *
-   * @param ranges of encoded keys
-   */
-  public record Task(StreamBackupTaskInfo info, List<KeyRange> ranges, boolean paused) {
-    public String name() {
-      return info.getName();
+  List<LogTask> all() {
+    SortedMap<String, ByteString> pairs = board.get(ROOT);
+    return under(pairs, INFO).values().stream().map(info -> task(pairs, info)).toList();
+  }
+
+  /** The present state of a task; empty once it has been stopped. */
+  Optional<LogTask> reload(LogTask task) {
+    return all().stream().filter(task::isSameTask).findFirst();
+  }
+
+  private static LogTask task(SortedMap<String, ByteString> pairs, ByteString encodedInfo) {
+    StreamBackupTaskInfo info = parse(StreamBackupTaskInfo.parser(), encodedInfo);
+    String name = info.getName();
+    List<KeyRange> ranges = new ArrayList<>();
+    under(pairs, RANGES + name + "/")
+        .forEach((start, end) ->
+            ranges.add(new KeyRange(bound(start.getBytes(ISO_8859_1)), bound(end.toByteArray()))));
+    ByteString global = pairs.get(globalCheckpointKey(name));
+    long globalCheckpoint = global == null ? 0 : decode(global);
+    long storageCheckpoint =
+        under(pairs, STORAGE_CHECKPOINT + name + "/").values().stream()
+            .mapToLong(LogTasks::decode)
+            .max()
+            .orElse(0);
+    List<StreamBackupError> errors =
+        under(pairs, LAST_ERROR + name + "/").values().stream()
+            .map(error -> parse(StreamBackupError.parser(), error))
+            .toList();
+    return new LogTask(
+        info,
+        encodedInfo,
+        List.copyOf(ranges),
+        state(pairs.get(PAUSE + name), errors),
+        globalCheckpoint,
+        // Stores of earlier releases put their own checkpoints there, which may be ahead.
+        Math.min(storageCheckpoint, globalCheckpoint),
+        errors);
+  }
+
+  /** The pairs under a prefix, with the prefix taken off their keys. */
+  private static SortedMap<String, ByteString> under(
+      SortedMap<String, ByteString> pairs, String prefix) {
+    SortedMap<String, ByteString> found = new TreeMap<>();
+    pairs
+        .subMap(prefix, prefix + Character.MAX_VALUE)
+        .forEach((key, value) -> found.put(key.substring(prefix.length()), value));
+    return found;
+  }
+
+  private static LogTask.State state(@Nullable ByteString pause, List<StreamBackupError> errors) {
+    if (pause == null) {
+      return LogTask.State.RUNNING;
+    }
+    try {
+      // Older tools leave the value empty; then only a last error tells why the task is paused.
+      boolean failed =
+          pause.isEmpty()
+              ? !errors.isEmpty()
+              : JsonMapper.shared()
+                  .readTree(pause.toByteArray())
+                  .path("severity")
+                  .asString("")
+                  .equals(SEVERITY_ERROR);
+      return failed ? LogTask.State.FAILED : LogTask.State.PAUSED;
+    } catch (JacksonException e) {
+      return LogTask.State.PAUSED;
     }
   }
 
-  private static byte[] key(String path) {
-    return (ROOT + path).getBytes(StandardCharsets.UTF_8);
+  /** Creates a task that logs all keys, unless one of that name exists. */
+  void create(StreamBackupTaskInfo info) {
+    String name = info.getName();
+    board.commit(
+        List.of(new Condition(INFO + name, null)),
+        List.of(
+            new Delete(PAUSE + name),
+            new DeletePrefix(CHECKPOINT + name + "/"),
+            new DeletePrefix(STORAGE_CHECKPOINT + name + "/"),
+            new DeletePrefix(LAST_ERROR + name + "/"),
+            new Put(RANGES + name + "/", ByteString.EMPTY),
+            new Put(INFO + name, info.toByteString())));
   }
 
-  private static byte[] encoded(byte[] userKey) {
+  void delete(LogTask task) {
+    List<Edit> edits = new ArrayList<>();
+    Stream.of(INFO, PAUSE).forEach(kind -> edits.add(new Delete(kind + task.name())));
+    Stream.of(RANGES, CHECKPOINT, STORAGE_CHECKPOINT, LAST_ERROR)
+        .forEach(kind -> edits.add(new DeletePrefix(kind + task.name() + "/")));
+    board.commit(List.of(exists(task)), edits);
+  }
+
+  /**
+   * Publishes a checkpoint that external storage already has. Fails if another advancer has moved
+   * the global checkpoint since {@code task} was read, so it never goes backwards.
+   */
+  boolean advance(LogTask task, long storeId, long checkpoint) {
+    String key = globalCheckpointKey(task.name());
+    long before = task.globalCheckpoint();
+    return board.commit(
+        List.of(exists(task), new Condition(key, before == 0 ? null : encode(before))),
+        List.of(
+            new Put(key, encode(Math.max(before, checkpoint))),
+            new Put(STORAGE_CHECKPOINT + task.name() + "/" + storeId, encode(checkpoint))));
+  }
+
+  /** Sets or clears a store's last error, unless the task is paused: that error explains why. */
+  void setError(LogTask task, long storeId, @Nullable StreamBackupError error) {
+    String key = lastErrorKey(task, storeId);
+    board.commit(
+        List.of(exists(task), new Condition(PAUSE + task.name(), null)),
+        List.of(error == null ? new Delete(key) : new Put(key, error.toByteString())));
+  }
+
+  /** Pauses the task on all stores because of an error, in the form that BR displays. */
+  void fail(LogTask task, StreamBackupError error) {
+    byte[] pause =
+        JsonMapper.shared()
+            .writeValueAsBytes(
+                JsonMapper.shared()
+                    .createObjectNode()
+                    .put("severity", SEVERITY_ERROR)
+                    .put("operation_hostname", "store " + error.getStoreId())
+                    .put("operation_pid", 0)
+                    .put("operation_time", Instant.ofEpochMilli(error.getHappenAt()).toString())
+                    .put(
+                        "payload_type", "application/x-protobuf;messagetype=brpb.StreamBackupError")
+                    .put("payload", error.toByteArray()));
+    board.commit(
+        List.of(exists(task)),
+        List.of(
+            new Put(PAUSE + task.name(), ByteString.copyFrom(pause)),
+            new Put(lastErrorKey(task, error.getStoreId()), error.toByteString())));
+  }
+
+  private static Condition exists(LogTask task) {
+    return new Condition(INFO + task.name(), task.encodedInfo());
+  }
+
+  private static String globalCheckpointKey(String name) {
+    return CHECKPOINT + name + "/central_global";
+  }
+
+  private static String lastErrorKey(LogTask task, long storeId) {
+    return LAST_ERROR + task.name() + "/" + storeId;
+  }
+
+  private static byte[] bound(byte[] userKey) {
     return userKey.length == 0 ? userKey : KeyCodec.encode(userKey);
   }
 
-  public List<Task> all() {
-    List<Task> tasks = new ArrayList<>();
-    for (byte[] value : board.get(key("info/")).values()) {
-      StreamBackupTaskInfo info;
-      try {
-        info = StreamBackupTaskInfo.parseFrom(value);
-      } catch (InvalidProtocolBufferException e) {
-        throw new CorruptionException("KV:BackupStream:Task", "a task cannot be read", e);
-      }
-      byte[] prefix = key("ranges/" + info.getName() + "/");
-      List<KeyRange> ranges = new ArrayList<>();
-      for (Map.Entry<byte[], byte[]> range : board.get(prefix).entrySet()) {
-        byte[] start = Arrays.copyOfRange(range.getKey(), prefix.length, range.getKey().length);
-        ranges.add(new KeyRange(encoded(start), encoded(range.getValue())));
-      }
-      boolean paused = !board.get(key("pause/" + info.getName())).isEmpty();
-      tasks.add(new Task(info, ranges, paused));
+  private static ByteString encode(long timestamp) {
+    return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(timestamp).array());
+  }
+
+  private static long decode(ByteString timestamp) {
+    if (timestamp.size() != Long.BYTES) {
+      throw new LogBackupException(
+          LogBackupException.Kind.CORRUPT, "a log backup checkpoint in PD is corrupt");
     }
-    return tasks;
+    return timestamp.asReadOnlyByteBuffer().getLong();
   }
 
-  /** Begins to log all keys. */
-  public void start(StreamBackupTaskInfo info) {
-    board.put(key("ranges/" + info.getName() + "/"), Bytes.EMPTY);
-    board.put(key("info/" + info.getName()), info.toByteArray());
-  }
-
-  public void stop(String name) {
-    for (String part : List.of("info/", "pause/")) {
-      board.delete(key(part + name));
+  private static <T> T parse(Parser<T> parser, ByteString value) {
+    try {
+      return parser.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw LogBackupException.corrupt("a log backup task in PD", e);
     }
-    for (String part : List.of("ranges/", "checkpoint/", "storage-checkpoint/", "last-error/")) {
-      board.delete(key(part + name + "/"));
-    }
-  }
-
-  /** Up to when everything is logged; 0 while that is not known. */
-  public long globalCheckpoint(String name) {
-    return board.get(key("checkpoint/" + name + "/central_global")).values().stream()
-        .mapToLong(value -> ByteBuffer.wrap(value).getLong())
-        .findFirst()
-        .orElse(0);
-  }
-
-  void setGlobalCheckpoint(String name, long timestamp) {
-    board.put(key("checkpoint/" + name + "/central_global"), bytes(timestamp));
-  }
-
-  void setStoreCheckpoint(String name, long storeId, long timestamp) {
-    board.put(key("checkpoint/" + name + "/store/" + storeId), bytes(timestamp));
-    board.put(key("storage-checkpoint/" + name + "/" + storeId), bytes(timestamp));
-  }
-
-  private static byte[] bytes(long timestamp) {
-    return ByteBuffer.allocate(Long.BYTES).putLong(timestamp).array();
-  }
-
-  /** The last failure of each store that had one, however long ago. */
-  public List<StreamBackupError> errors(String name) {
-    List<StreamBackupError> errors = new ArrayList<>();
-    for (byte[] value : board.get(key("last-error/" + name + "/")).values()) {
-      try {
-        errors.add(StreamBackupError.parseFrom(value));
-      } catch (InvalidProtocolBufferException e) {
-        throw new CorruptionException("KV:BackupStream:Task", "a task's error cannot be read", e);
-      }
-    }
-    return errors;
-  }
-
-  /** What a store could not do; the last one stands there. */
-  void setError(String name, long storeId, String message, long nowMillis) {
-    board.put(
-        key("last-error/" + name + "/" + storeId),
-        StreamBackupError.newBuilder()
-            .setHappenAt(nowMillis)
-            .setErrorCode("KV:BackupStream:Flush")
-            .setErrorMessage(message)
-            .setStoreId(storeId)
-            .build()
-            .toByteArray());
   }
 }

@@ -1,29 +1,73 @@
 package io.rutile.backup.log;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.proto.etcdserverpb.Compare;
+import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
+import io.rutile.proto.etcdserverpb.PutRequest;
+import io.rutile.proto.etcdserverpb.RequestOp;
+import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.metastoragepb.KeyValue;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
-/** Tasks in the placement driver's own store. */
+/** {@link TaskBoard} in PD, where BR and TiDB look for it. */
 public record PdTaskBoard(PdClient pd) implements TaskBoard {
   @Override
-  public Map<byte[], byte[]> get(byte[] prefix) {
-    Map<byte[], byte[]> found = new LinkedHashMap<>();
-    for (KeyValue pair : PdClient.await(pd.metaGet(prefix, Bytes.prefixEnd(prefix)))) {
-      found.put(pair.getKey().toByteArray(), pair.getValue().toByteArray());
+  public SortedMap<String, ByteString> get(String prefix) {
+    byte[] start = prefix.getBytes(ISO_8859_1);
+    SortedMap<String, ByteString> found = new TreeMap<>();
+    try {
+      for (KeyValue pair : PdClient.await(pd.metaGet(start, Bytes.prefixEnd(start)))) {
+        found.put(pair.getKey().toString(ISO_8859_1), pair.getValue());
+      }
+    } catch (PdException e) {
+      // A PD without the meta storage service has no task that a store could run.
+      if (e.kind() != PdException.Kind.UNIMPLEMENTED) {
+        throw e;
+      }
     }
     return found;
   }
 
   @Override
-  public void put(byte[] key, byte[] value) {
-    PdClient.await(pd.metaPut(key, value));
+  public boolean commit(List<Condition> conditions, List<Edit> edits) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    conditions.forEach(condition -> txn.addCompare(compare(condition)));
+    edits.forEach(edit -> txn.addSuccess(operation(edit)));
+    return PdClient.await(pd.metaTxn(txn.build())).getSucceeded();
   }
 
-  @Override
-  public void delete(byte[] prefix) {
-    PdClient.await(pd.metaDelete(prefix, Bytes.prefixEnd(prefix)));
+  private static Compare.Builder compare(Condition condition) {
+    Compare.Builder compare =
+        Compare.newBuilder().setKey(key(condition.key())).setResult(Compare.CompareResult.EQUAL);
+    ByteString value = condition.value();
+    return value == null
+        ? compare.setTarget(Compare.CompareTarget.VERSION).setVersion(0)
+        : compare.setTarget(Compare.CompareTarget.VALUE).setValue(value);
+  }
+
+  private static RequestOp.Builder operation(Edit edit) {
+    RequestOp.Builder operation = RequestOp.newBuilder();
+    return switch (edit) {
+      case Put(String key, ByteString value) ->
+          operation.setRequestPut(PutRequest.newBuilder().setKey(key(key)).setValue(value));
+      case Delete(String key) ->
+          operation.setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key(key)));
+      case DeletePrefix(String prefix) ->
+          operation.setRequestDeleteRange(
+              DeleteRangeRequest.newBuilder()
+                  .setKey(key(prefix))
+                  .setRangeEnd(ByteString.copyFrom(Bytes.prefixEnd(prefix.getBytes(ISO_8859_1)))));
+    };
+  }
+
+  private static ByteString key(String key) {
+    return ByteString.copyFrom(key, ISO_8859_1);
   }
 }

@@ -1,17 +1,29 @@
 package io.rutile.backup.log;
 
-import java.util.Map;
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The keys below which tasks stand in the placement driver, where BR and TiDB look for them.
- * Blocks. Safe for use by any thread.
+ * The part of PD's key-value store in which log backup keeps its metadata. A key has one character
+ * per byte. Reads and commits are linearizable. Blocks. Safe for use by any thread.
  */
 public interface TaskBoard {
-  /** All pairs whose keys begin so, in order. */
-  Map<byte[], byte[]> get(byte[] prefix);
+  /** All pairs under a prefix, as of one revision. */
+  SortedMap<String, ByteString> get(String prefix);
 
-  void put(byte[] key, byte[] value);
+  /** Applies all edits if all conditions hold, atomically; returns whether they held. */
+  boolean commit(List<Condition> conditions, List<Edit> edits);
 
-  /** Removes all pairs whose keys begin so. */
-  void delete(byte[] prefix);
+  /** The key has this value, or is absent for null. */
+  record Condition(String key, @Nullable ByteString value) {}
+
+  sealed interface Edit {}
+
+  record Put(String key, ByteString value) implements Edit {}
+
+  record Delete(String key) implements Edit {}
+
+  record DeletePrefix(String prefix) implements Edit {}
 }

@@ -4,9 +4,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.backup.log.LogBackup;
-import io.rutile.proto.errorpb.EpochNotMatch;
-import io.rutile.proto.errorpb.Error;
-import io.rutile.proto.errorpb.NotLeader;
+import io.rutile.base.error.RutileException;
 import io.rutile.proto.logbackuppb.FlushEvent;
 import io.rutile.proto.logbackuppb.FlushNowRequest;
 import io.rutile.proto.logbackuppb.FlushNowResponse;
@@ -14,21 +12,23 @@ import io.rutile.proto.logbackuppb.FlushResult;
 import io.rutile.proto.logbackuppb.GetLastFlushTSOfRegionRequest;
 import io.rutile.proto.logbackuppb.GetLastFlushTSOfRegionResponse;
 import io.rutile.proto.logbackuppb.LogBackupGrpc;
-import io.rutile.proto.logbackuppb.RegionCheckpoint;
-import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.logbackuppb.SubscribeFlushEventRequest;
 import io.rutile.proto.logbackuppb.SubscribeFlushEventResponse;
 import io.rutile.rpc.server.OpenStreams;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
-/** How far logs of changes are, as TiDB asks. A store that logs none does not know these calls. */
+/** Region checkpoints for advancers. With log backup disabled, every call is UNIMPLEMENTED. */
 public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
   private static final int EVENTS_MAX = 1024;
 
   private final LogBackup log;
   private final OpenStreams streams;
+  private final Executor blocking;
 
-  public LogBackupService(LogBackup log, OpenStreams streams) {
+  public LogBackupService(LogBackup log, OpenStreams streams, Executor blocking) {
+    this.blocking = blocking;
     this.log = log;
     this.streams = streams;
   }
@@ -50,34 +50,21 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
     if (isRefused(call)) {
       return;
     }
-    GetLastFlushTSOfRegionResponse.Builder response = GetLastFlushTSOfRegionResponse.newBuilder();
-    for (RegionIdentity asked : request.getRegionsList()) {
-      response.addCheckpoints(checkpoint(asked));
-    }
-    call.onNext(response.build());
-    call.onCompleted();
+    blocking.execute(() -> {
+      try {
+        call.onNext(
+            GetLastFlushTSOfRegionResponse.newBuilder()
+                .addAllCheckpoints(log.checkpoints(request.getRegionsList()))
+                .build());
+        call.onCompleted();
+      } catch (RutileException e) {
+        call.onError(unavailable(e));
+      }
+    });
   }
 
-  private RegionCheckpoint checkpoint(RegionIdentity asked) {
-    RegionCheckpoint.Builder answer = RegionCheckpoint.newBuilder().setRegion(asked);
-    LogBackup.Reached reached = log.reached(asked.getId());
-    if (reached == null) {
-      return answer
-          .setErr(
-              Error.newBuilder()
-                  .setMessage("this store does not log the region")
-                  .setNotLeader(NotLeader.newBuilder().setRegionId(asked.getId())))
-          .build();
-    }
-    if (reached.region().getRegionEpoch().getVersion() != asked.getEpochVersion()) {
-      return answer
-          .setErr(
-              Error.newBuilder()
-                  .setMessage("the region has another epoch")
-                  .setEpochNotMatch(EpochNotMatch.newBuilder().addCurrentRegions(reached.region())))
-          .build();
-    }
-    return answer.setCheckpoint(reached.checkpoint()).build();
+  private static Exception unavailable(RutileException cause) {
+    return Status.UNAVAILABLE.withDescription(cause.getMessage()).asRuntimeException();
   }
 
   @Override
@@ -88,7 +75,8 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
     }
     ServerCallStreamObserver<SubscribeFlushEventResponse> call =
         (ServerCallStreamObserver<SubscribeFlushEventResponse>) observer;
-    Runnable unsubscribe = log.subscribe(events -> send(call, events));
+    CompletableFuture<Runnable> subscription = new CompletableFuture<>();
+    Runnable unsubscribe = () -> subscription.thenAccept(Runnable::run);
     Runnable ended =
         streams.add(() -> {
           unsubscribe.run();
@@ -99,6 +87,14 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
     call.setOnCancelHandler(() -> {
       unsubscribe.run();
       ended.run();
+    });
+    blocking.execute(() -> {
+      try {
+        subscription.complete(log.subscribe(events -> send(call, events)));
+      } catch (RutileException e) {
+        ended.run();
+        call.onError(unavailable(e));
+      }
     });
   }
 

@@ -15,6 +15,7 @@ import io.rutile.proto.encryptionpb.MasterKey;
 import io.rutile.proto.encryptionpb.MasterKeyFile;
 import io.rutile.proto.encryptionpb.MasterKeyKms;
 import io.rutile.proto.importsstpb.ApplyRequest;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -42,7 +43,7 @@ class LogCipherTest {
   }
 
   @Test
-  void theKeyOfTheTaskEncryptsEachFileInAnotherWay() {
+  void theKeyOfTheTaskEncryptsEachFileInAnotherWay() throws IOException {
     CipherInfo key =
         CipherInfo.newBuilder()
             .setCipherType(EncryptionMethod.AES192_CTR)
@@ -57,9 +58,9 @@ class LogCipherTest {
     assertThat(stored).isNotEqualTo(FILE).isNotEqualTo(cipher.encrypt(FILE, description));
     assertThat(how.hasPlainTextDataKey()).isTrue();
     assertThat(how.getEncryptionMethod()).isEqualTo(EncryptionMethod.AES192_CTR);
-    assertThat(LogCipher.decrypt(stored, how, ApplyRequest.newBuilder().setCipherInfo(key).build()))
+    assertThat(decrypt(stored, how, ApplyRequest.newBuilder().setCipherInfo(key).build()))
         .isEqualTo(FILE);
-    assertThatThrownBy(() -> LogCipher.decrypt(stored, how, ApplyRequest.getDefaultInstance()))
+    assertThatThrownBy(() -> decrypt(stored, how, ApplyRequest.getDefaultInstance()))
         .hasMessageContaining("no key is given");
   }
 
@@ -82,8 +83,8 @@ class LogCipherTest {
 
     FileEncryptionInfo how = description.getFileEncryptionInfo();
     assertThat(stored).isNotEqualTo(FILE);
-    assertThat(LogCipher.decrypt(stored, how, having(wrong, right))).isEqualTo(FILE);
-    assertThatThrownBy(() -> LogCipher.decrypt(stored, how, having(wrong)))
+    assertThat(decrypt(stored, how, having(wrong, right))).isEqualTo(FILE);
+    assertThatThrownBy(() -> decrypt(stored, how, having(wrong)))
         .hasMessageContaining("another master key");
   }
 
@@ -113,6 +114,11 @@ class LogCipherTest {
     assertThat(SealedKeys.seal(dataKey, List.of(master)).getMetadataMap())
         .containsOnlyKeys("method", "iv", "aes_gcm_tag")
         .containsEntry("method", ByteString.copyFromUtf8("aes256-gcm"));
+  }
+
+  private static byte[] decrypt(byte[] stored, FileEncryptionInfo how, ApplyRequest keys)
+      throws IOException {
+    return LogCipher.decrypt(new ByteArrayInputStream(stored), how, keys).readAllBytes();
   }
 
   private static StreamBackupTaskSecurityConfig under(MasterKey... masters) {

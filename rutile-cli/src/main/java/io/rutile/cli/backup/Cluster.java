@@ -1,6 +1,10 @@
 package io.rutile.cli.backup;
 
 import io.rutile.backup.coordinator.ToolException;
+import io.rutile.backup.log.LogAdmin;
+import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.RemoteLogCluster;
+import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.tls.AllowedNames;
@@ -83,6 +87,13 @@ final class Cluster implements io.rutile.backup.coordinator.Cluster, AutoCloseab
   @Override
   public PdClient pd() {
     return pd;
+  }
+
+  LogAdmin logAdmin() {
+    return new LogAdmin(
+        new PdTaskBoard(pd),
+        new RemoteLogCluster(pd, channels, APIVersion.V1, Clock.system()),
+        StorageOpener.REAL);
   }
 
   PdHttp pages() {

@@ -1,29 +1,26 @@
 package io.rutile.cli.backup;
 
-import io.rutile.backup.coordinator.BackupFolder;
 import io.rutile.backup.coordinator.Moment;
 import io.rutile.backup.coordinator.ToolException;
-import io.rutile.backup.log.LogTasks;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.LogTask;
+import io.rutile.backup.log.LogTruncation;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.pd.PdClient;
-import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
-import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;
 import io.rutile.proto.backup.StreamBackupError;
-import io.rutile.proto.backup.StreamBackupTaskInfo;
 import io.rutile.proto.metapb.Store;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -33,23 +30,16 @@ import picocli.CommandLine.Spec;
     name = "log-backup",
     mixinStandardHelpOptions = true,
     description =
-        "Has the stores log every change to a storage, so that a backup can be brought up to any"
-            + " later moment: rutile restore BACKUP --log STORAGE --to TIME.")
+        "Logs every committed change to external storage for point-in-time recovery (PITR):"
+            + " rutile restore BACKUP --log STORAGE --to TIME.")
 public final class LogBackupCommand implements Runnable {
-  private static final String TASK = "rutile";
-
   @Spec @Nullable CommandSpec spec;
 
   @Override
   public void run() {
     if (spec != null) {
-      throw new ParameterException(spec.commandLine(), "start, status or stop?");
-    }
-  }
-
-  private void with(Cluster.Flags flags, Consumer<Cluster> work) {
-    try (Cluster cluster = new Cluster(flags)) {
-      work.accept(cluster);
+      throw new ParameterException(
+          spec.commandLine(), "Missing command: start, status, stop or truncate");
     }
   }
 
@@ -61,102 +51,117 @@ public final class LogBackupCommand implements Runnable {
     }
   }
 
-  private static LogTasks tasks(Cluster cluster) {
-    return new LogTasks(new PdTaskBoard(cluster.pd()));
-  }
-
-  @Command(description = "Begins. Take a backup afterwards: a log alone restores nothing.")
+  @Command(
+      description = "Starts the task. Take a full backup afterwards: a log needs one as its base.")
   void start(
-      @Parameters(paramLabel = "STORAGE", description = "a place of its own, as for rutile backup")
-          String place,
+      @Parameters(
+              paramLabel = "STORAGE",
+              description = "an empty directory or S3 prefix, as for rutile backup")
+          String location,
       @Mixin Cluster.Flags flags,
       @Mixin StorageFlags.OfLog crypter) {
     CipherInfo cipher = crypter.cipher();
-    StorageBackend backend = StorageUrl.parse(place, System.getenv());
-    with(
-        flags,
-        cluster -> {
-          LogTasks tasks = tasks(cluster);
-          if (!tasks.all().isEmpty()) {
-            throw new ToolException("a task runs already: " + tasks.all().getFirst().name());
-          }
-          for (Store store : cluster.members()) {
-            if (!cluster.stores().logsChanges(store.getId())) {
-              throw new ToolException(
-                  "log-backup.enable is false on the store at " + store.getAddress());
-            }
-          }
-          long now = PdClient.await(cluster.pd().tso());
-          try (ObjectStorage storage = Storages.create(backend)) {
-            BackupFolder folder = new BackupFolder(storage, CipherInfo.getDefaultInstance());
-            if (folder.earlier().isPresent()) {
-              throw new ToolException("there is a backup; give the log a place of its own");
-            }
-            folder.lock();
-            folder.finish(
-                BackupMeta.newBuilder()
-                    .setClusterId(cluster.pd().clusterId())
-                    .setStartVersion(now)
-                    .build());
-          }
-          tasks.start(task(backend, now, cipher));
-          print("changes since " + Moment.text(now) + " are logged");
-        });
-  }
-
-  private static StreamBackupTaskInfo task(StorageBackend backend, long from, CipherInfo cipher) {
-    StreamBackupTaskInfo.Builder task =
-        StreamBackupTaskInfo.newBuilder()
-            .setName(TASK)
-            .setStorage(backend)
-            .setStartTs(from)
-            .setEndTs(Long.MAX_VALUE)
-            .addTableFilter("*.*")
-            .setCompressionType(CompressionType.ZSTD);
-    if (!cipher.getCipherKey().isEmpty()) {
-      task.getSecurityConfigBuilder().setPlaintextDataKey(cipher);
+    StorageBackend backend = StorageUrl.parse(location, System.getenv());
+    try (Cluster cluster = new Cluster(flags)) {
+      for (Store store : cluster.members()) {
+        if (!cluster.stores().logsChanges(store.getId())) {
+          throw new ToolException(
+              "log-backup.enable is false on the store at " + store.getAddress());
+        }
+      }
+      long startTs = cluster.logAdmin().start(cluster.pd().clusterId(), backend, cipher);
+      print("changes since " + Moment.text(startTs) + " are logged");
     }
-    return task.build();
   }
 
-  @Command(description = "Says up to when the log is complete, and what has failed since.")
-  void status(@Mixin Cluster.Flags flags) {
-    with(
-        flags,
-        cluster -> {
-          List<LogTasks.Task> all = tasks(cluster).all();
-          if (all.isEmpty()) {
-            print("no task runs");
-          }
-          for (LogTasks.Task task : all) {
-            long reached = tasks(cluster).globalCheckpoint(task.name());
-            print(
-                task.name()
-                    + (task.paused() ? " is paused; " : ": ")
-                    + (reached == 0
-                        ? "nothing is complete yet"
-                        : "complete up to " + Moment.text(reached)));
-            for (StreamBackupError error : tasks(cluster).errors(task.name())) {
-              if (error.getHappenAt() > TimeStamp.physicalMillis(reached)) {
-                print(
-                    "  store "
-                        + error.getStoreId()
-                        + " has failed since: "
-                        + error.getErrorMessage());
-              }
-            }
-          }
-        });
+  @Command(
+      description =
+          "Shows the checkpoint and what holds it back. Exits with 1 if an error has stopped the"
+              + " task.")
+  int status(@Mixin Cluster.Flags flags) {
+    try (Cluster cluster = new Cluster(flags)) {
+      List<LogTask> tasks = cluster.logAdmin().status();
+      if (tasks.isEmpty()) {
+        print("no task runs");
+      }
+      tasks.forEach(task -> print(task, PdClient.await(cluster.pd().tso())));
+      boolean failed = tasks.stream().anyMatch(task -> task.state() == LogTask.State.FAILED);
+      return failed ? ExitCode.SOFTWARE : ExitCode.OK;
+    }
   }
 
-  @Command(description = "Ends. What is logged stays.")
+  private void print(LogTask task, long now) {
+    String state =
+        switch (task.state()) {
+          case RUNNING -> ": ";
+          case PAUSED -> " is paused; ";
+          case FAILED -> " is paused because of an error; ";
+        };
+    long checkpoint = task.storageCheckpoint();
+    print(
+        task.name()
+            + state
+            + (checkpoint == 0
+                ? "nothing is complete yet"
+                : "complete up to " + Moment.text(checkpoint)));
+    long lagMillis =
+        TimeStamp.physicalMillis(now)
+            - TimeStamp.physicalMillis(Math.max(checkpoint, task.info().getStartTs()));
+    print("  checkpoint lag: " + lagMillis / 1000 + " s");
+    print("  storage: " + StorageUrl.describe(task.info().getStorage()));
+    for (StreamBackupError error : task.currentErrors()) {
+      String verb = LogTask.isStall(error) ? " is waiting: " : " has failed since: ";
+      print("  store " + error.getStoreId() + verb + error.getErrorMessage());
+    }
+  }
+
+  @Command(description = "Stops the task. The log stays valid up to its checkpoint.")
   void stop(@Mixin Cluster.Flags flags) {
-    with(
-        flags,
-        cluster -> {
-          LogTasks tasks = tasks(cluster);
-          tasks.all().forEach(task -> tasks.stop(task.name()));
-          print("changes are not logged any more");
-        });
+    try (Cluster cluster = new Cluster(flags)) {
+      cluster.logAdmin().stop();
+      print("changes are not logged any more");
+    }
+  }
+
+  @Command(
+      description =
+          "Deletes the part of a log that only older backups need. Run it again if it is"
+              + " interrupted.")
+  void truncate(
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "STORAGE",
+              description = "the log (default: that of the cluster's task)")
+          @Nullable String location,
+      @Option(
+              names = "--until",
+              required = true,
+              paramLabel = "TIME",
+              description =
+                  "the oldest backup that the log must still serve, as 2026-01-31T12:00:00Z or a"
+                      + " TSO")
+          String until,
+      @Mixin Cluster.Flags flags) {
+    long untilTs = Moment.parse(until);
+    StorageBackend backend =
+        location == null ? storageOfTask(flags) : StorageUrl.parse(location, System.getenv());
+    try (ObjectStorage storage = Storages.open(backend)) {
+      LogTruncation.Result result = LogTruncation.run(storage, untilTs);
+      print(
+          "deleted "
+              + result.dataObjects()
+              + " data files; the log is truncated until "
+              + Moment.text(result.truncatedTs()));
+    }
+  }
+
+  private static StorageBackend storageOfTask(Cluster.Flags flags) {
+    try (Cluster cluster = new Cluster(flags)) {
+      return cluster.logAdmin().status().stream()
+          .findFirst()
+          .orElseThrow(() -> new ToolException("no log backup task exists; name the log's STORAGE"))
+          .info()
+          .getStorage();
+    }
   }
 }

@@ -23,9 +23,12 @@ import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionResponse;
 import io.rutile.proto.logbackuppb.GetLastFlushTSOfRegionRequest;
 import io.rutile.proto.logbackuppb.LogBackupGrpc;
+import io.rutile.proto.logbackuppb.RegionCheckpoint;
+import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelPool;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,6 +44,7 @@ import java.util.function.Function;
 public final class BulkClient {
   private static final long DOWNLOAD_MINUTES = 25;
   private static final long SHORT_MINUTES = 1;
+  private static final long CHECKPOINT_SECONDS = 10;
   private static final long INGEST_MINUTES = 10;
 
   private final ChannelPool channels;
@@ -93,6 +97,18 @@ public final class BulkClient {
             throw e;
           }
         });
+  }
+
+  /** How far a store has logged regions that it leads; an answer may carry a region error. */
+  public List<RegionCheckpoint> logCheckpoints(long storeId, List<RegionIdentity> regions) {
+    return call(
+        storeId,
+        channel ->
+            LogBackupGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(CHECKPOINT_SECONDS, TimeUnit.SECONDS)
+                .getLastFlushTSOfRegion(
+                    GetLastFlushTSOfRegionRequest.newBuilder().addAllRegions(regions).build())
+                .getCheckpointsList());
   }
 
   /** How a store keeps its keys. */

@@ -26,6 +26,12 @@ import java.util.OptionalLong;
 final class LockResolver {
   private static final long LIMIT_MILLIS = 20_000;
 
+  /** Which of a transaction's locks to finish. */
+  private enum Scope {
+    KEY,
+    REGION
+  }
+
   private final RegionRequests requests;
   private final PdClient pd;
 
@@ -66,12 +72,30 @@ final class LockResolver {
   private boolean resolve(List<LockInfo> locks, long callerStartTs, List<Long> passable) {
     boolean clear = true;
     for (LockInfo lock : locks) {
-      clear &= resolve(lock, callerStartTs, passable);
+      clear &= resolve(lock, callerStartTs, passable, Scope.KEY);
     }
     return clear;
   }
 
-  private boolean resolve(LockInfo lock, long callerStartTs, List<Long> passable) {
+  /**
+   * Finishes all locks of a transaction in the region of one of them, without waiting.
+   *
+   * @return false when the transaction is still alive
+   */
+  boolean resolveRegion(LockInfo lock) {
+    if (expired(lock, lock.getLockTtl())) {
+      return resolve(lock, 0, new ArrayList<>(), Scope.REGION);
+    }
+    OptionalLong commitTs =
+        commitOf(
+            lock.getPrimaryLock().toByteArray(),
+            lock.getLockVersion(),
+            requests.backoff(LIMIT_MILLIS));
+    commitTs.ifPresent(timestamp -> finish(lock, timestamp, Scope.REGION));
+    return commitTs.isPresent();
+  }
+
+  private boolean resolve(LockInfo lock, long callerStartTs, List<Long> passable, Scope scope) {
     CheckTxnStatusResponse status = check(lock, callerStartTs, false);
     if (status.getLockTtl() > 0 && status.getLockInfo().getUseAsyncCommit()) {
       if (!expired(status.getLockInfo(), status.getLockTtl())) {
@@ -80,8 +104,8 @@ final class LockResolver {
       Optional<OptionalLong> outcome = checkSecondaries(status.getLockInfo());
       if (outcome.isPresent()) {
         long commitTs = outcome.get().orElse(0);
-        finish(lock, commitTs);
-        finish(status.getLockInfo(), commitTs);
+        finish(lock, commitTs, scope);
+        finish(status.getLockInfo(), commitTs, scope);
         return true;
       }
       status = check(lock, callerStartTs, true); // a prewrite fell back to two phases
@@ -89,7 +113,7 @@ final class LockResolver {
     if (status.getLockTtl() > 0) {
       return pushed(status, lock, callerStartTs, passable);
     }
-    finish(lock, status.getCommitVersion());
+    finish(lock, status.getCommitVersion(), scope);
     return true;
   }
 
@@ -219,7 +243,7 @@ final class LockResolver {
   }
 
   /** Commits the lock at {@code commitTs}, or rolls it back for 0. */
-  private void finish(LockInfo lock, long commitTs) {
+  private void finish(LockInfo lock, long commitTs, Scope scope) {
     byte[] key = lock.getKey().toByteArray();
     Backoff backoff = requests.backoff(LIMIT_MILLIS);
     if (lock.getLockType() == Op.PessimisticLock) {
@@ -245,7 +269,7 @@ final class LockResolver {
                 .setContext(context)
                 .setStartVersion(lock.getLockVersion())
                 .setCommitVersion(commitTs)
-                .addKeys(lock.getKey())
+                .addAllKeys(scope == Scope.KEY ? List.of(lock.getKey()) : List.of())
                 .build(),
         backoff);
   }

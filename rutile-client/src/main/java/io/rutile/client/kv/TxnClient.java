@@ -3,6 +3,7 @@ package io.rutile.client.kv;
 import io.rutile.base.clock.Clock;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.rpc.channel.ChannelPool;
 import java.util.List;
 
@@ -41,6 +42,16 @@ public final class TxnClient {
    */
   public void clearLocks(List<KeyError> locks, long timestamp, List<Long> passable) {
     resolver.clear(locks, timestamp, passable, requests.backoff(CLEAR_LIMIT_MILLIS));
+  }
+
+  /**
+   * Commits or rolls back the locks that a transaction has left in the region of one of them, if it
+   * has ended or expired.
+   *
+   * @return false when the transaction is still alive; it is not disturbed
+   */
+  public boolean resolveRegionLocks(LockInfo lock) {
+    return resolver.resolveRegion(lock);
   }
 
   public long timestamp() {

@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.MethodDescriptor;
 import io.rutile.base.clock.Clock;
+import io.rutile.proto.etcdserverpb.KVGrpc;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.etcdserverpb.TxnResponse;
 import io.rutile.proto.keyspacepb.KeyspaceGrpc;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.keyspacepb.LoadKeyspaceRequest;
@@ -388,6 +391,11 @@ public final class GrpcPdClient implements PdClient {
                     .build(),
             answer -> null)
         .thenApply(GetResponse::getKvsList);
+  }
+
+  @Override
+  public CompletableFuture<TxnResponse> metaTxn(TxnRequest transaction) {
+    return call(KVGrpc.getTxnMethod(), header -> transaction, answer -> null);
   }
 
   @Override

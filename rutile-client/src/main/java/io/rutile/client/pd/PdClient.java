@@ -1,5 +1,7 @@
 package io.rutile.client.pd;
 
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.etcdserverpb.TxnResponse;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.metapb.Buckets;
 import io.rutile.proto.metapb.Region;
@@ -132,6 +134,9 @@ public interface PdClient extends AutoCloseable {
 
   /** Removes the pairs whose keys lie in [key, end). */
   CompletableFuture<Void> metaDelete(byte[] key, byte[] end);
+
+  /** A transaction on PD's own store. It is sent again if its answer gets lost. */
+  CompletableFuture<TxnResponse> metaTxn(TxnRequest transaction);
 
   /** Ends all streams; what is under way fails with {@link PdException.Kind#CLOSED}. */
   @Override

@@ -2,7 +2,7 @@ package io.rutile.server.node;
 
 import io.rutile.backup.export.Backups;
 import io.rutile.backup.log.LogBackup;
-import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.metric.MetricRegistry;
@@ -62,6 +62,7 @@ final class DataMovement implements AutoCloseable {
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
   private @Nullable ImportWiring imports;
   private @Nullable Backups backups;
+  private @Nullable UnloggedWrites unlogged;
 
   DataMovement(LiveConfig live) {
     this.live = live;
@@ -76,14 +77,9 @@ final class DataMovement implements AutoCloseable {
 
   void start(Parts with) {
     startFeeds(with);
-    if (config.logBackup().enable()) {
-      startLog(with);
-    }
-    with.metrics().readings(log.readings());
-    with.metrics()
-        .gauge("tikv_log_backup_enabled", "Whether this store takes part in log backups")
-        .labels()
-        .callback(() -> log.isEnabled() ? 1 : 0);
+    LogBackupWiring logWiring = new LogBackupWiring(log, config, with);
+    started.push(logWiring);
+    unlogged = logWiring.unloggedWrites();
     openImports(with);
     openBackups(with);
   }
@@ -94,6 +90,11 @@ final class DataMovement implements AutoCloseable {
 
   LogBackup log() {
     return log;
+  }
+
+  /** After {@link #start}. */
+  UnloggedWrites unloggedWrites() {
+    return Objects.requireNonNull(unlogged);
   }
 
   /** After {@link #start}. */
@@ -130,18 +131,6 @@ final class DataMovement implements AutoCloseable {
     started.push(feeds);
   }
 
-  private void startLog(Parts with) {
-    log.start(
-        new LogBackup.Parts(
-            with.store(),
-            new PdTaskBoard(with.pd()),
-            new GrpcLogCluster(
-                with.pd(), with.channels(), with.addresses(), with.store().storeId()),
-            with.clock(),
-            with.resolvedTs()::onFollowed));
-    started.push(log);
-  }
-
   private void openImports(Parts with) {
     ImportWiring opened =
         new ImportWiring(
@@ -150,7 +139,8 @@ final class DataMovement implements AutoCloseable {
             with.files(),
             with.space(),
             config.storage().api(),
-            new ImportWiring.Peers(with.channels(), with.addresses(), with.clock(), with.timers()),
+            new ImportWiring.Peers(
+                with.channels(), with.addresses(), unloggedWrites(), with.clock(), with.timers()),
             config.imports());
     started.push(opened);
     live.onChange(changed -> opened.setSettings(changed.imports()));

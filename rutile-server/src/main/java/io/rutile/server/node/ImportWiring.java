@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.engine.api.KvEngine;
@@ -48,6 +49,7 @@ final class ImportWiring implements AutoCloseable {
                 engine,
                 files,
                 new GrpcReplicaFiles(peers.channels(), peers.addresses(), blocking),
+                peers.unlogged(),
                 disk,
                 apiVersion,
                 peers.clock()),
@@ -55,8 +57,13 @@ final class ImportWiring implements AutoCloseable {
     tidyLater();
   }
 
-  /** How to reach other stores, and when. */
-  record Peers(ChannelPool channels, StoreAddresses addresses, Clock clock, Timers timers) {}
+  /** How to reach the rest of the cluster, and when. */
+  record Peers(
+      ChannelPool channels,
+      StoreAddresses addresses,
+      UnloggedWrites unlogged,
+      Clock clock,
+      Timers timers) {}
 
   void setSettings(ImportSettings changed) {
     settings = changed;

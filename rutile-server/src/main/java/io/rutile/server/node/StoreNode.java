@@ -539,7 +539,8 @@ public final class StoreNode implements AutoCloseable {
                     movement.importer(),
                     movement.backups(),
                     movement.feeds(),
-                    movement.log())));
+                    movement.log(),
+                    movement.unloggedWrites())));
     services.services().forEach(server::addService);
     server.setServing(true);
     // First of all to stop, although the port was opened early: no new calls, answers for the rest.

@@ -39,8 +39,11 @@ final class Commands {
   private final List<Command<?, ?>> all = new ArrayList<>();
   private final Map<CmdCase, Command<?, ?>> items = new EnumMap<>(CmdCase.class);
 
-  Commands(RawKv raw, TxnKv txn, CoprocessorCall queries, SplitRpc split, RpcMetrics metrics) {
+  Commands(Storage storage, CoprocessorCall queries, SplitRpc split, RpcMetrics metrics) {
     this.metrics = metrics;
+    RawKv raw = storage.raw();
+    TxnKv txn = storage.txn();
+    RangeDeletions ranges = new RangeDeletions(txn, storage.unlogged());
 
     get = read(TikvGrpc.getKvGetMethod(), txn::get);
     read(TikvGrpc.getKvBatchGetMethod(), txn::batchGet);
@@ -58,8 +61,8 @@ final class Commands {
     write(TikvGrpc.getKvResolveLockMethod(), txn::resolveLock);
     write(TikvGrpc.getKvFlushMethod(), txn::flush);
     read(TikvGrpc.getKvBufferBatchGetMethod(), txn::bufferBatchGet);
-    write(TikvGrpc.getKvDeleteRangeMethod(), txn::deleteRange);
-    write(TikvGrpc.getUnsafeDestroyRangeMethod(), txn::unsafeDestroyRange);
+    write(TikvGrpc.getKvDeleteRangeMethod(), ranges::deleteRange);
+    write(TikvGrpc.getUnsafeDestroyRangeMethod(), ranges::unsafeDestroyRange);
     write(TikvGrpc.getKvPrepareFlashbackToVersionMethod(), txn::prepareFlashbackToVersion);
     write(TikvGrpc.getKvFlashbackToVersionMethod(), txn::flashbackToVersion);
     read(TikvGrpc.getBroadcastTxnStatusMethod(), txn::broadcastTxnStatus);

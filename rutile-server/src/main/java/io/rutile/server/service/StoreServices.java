@@ -5,6 +5,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.rutile.backup.export.Backups;
 import io.rutile.backup.log.LogBackup;
+import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.backup.service.BackupMetrics;
 import io.rutile.backup.service.BackupService;
 import io.rutile.backup.service.LogBackupService;
@@ -76,7 +77,8 @@ public final class StoreServices implements AutoCloseable {
       Importer importer,
       Backups backups,
       ChangeFeeds feeds,
-      LogBackup log) {}
+      LogBackup log,
+      UnloggedWrites unlogged) {}
 
   public StoreServices(Parts parts) {
 
@@ -98,7 +100,7 @@ public final class StoreServices implements AutoCloseable {
     this.services =
         List.of(
             new TikvService(
-                new Storage(parts.storage().raw(), parts.storage().txn()),
+                new Storage(parts.storage().raw(), parts.storage().txn(), parts.unlogged()),
                 parts.queries()::serve,
                 new SplitRpc(store, parts.apiVersion()),
                 new RaftRpcs(store, blocking, streams),
@@ -113,7 +115,7 @@ public final class StoreServices implements AutoCloseable {
                 new BackupMetrics(parts.metrics()),
                 blocking),
             new ChangeDataService(parts.feeds(), blocking, streams).withFeatures(),
-            new LogBackupService(parts.log(), streams),
+            new LogBackupService(parts.log(), streams, blocking),
             new DeadlockService(
                 parts.storage().deadlockDetector(), parts.storage().lockManager(), streams),
             new DebugService(

@@ -49,7 +49,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
       RaftRpcs raft,
       ServiceContext context) {
     this.storage = storage;
-    this.commands = new Commands(storage.raw(), storage.txn(), queries, split, context.metrics());
+    this.commands = new Commands(storage, queries, split, context.metrics());
     this.raft = raft;
     this.context = context;
   }

@@ -24,8 +24,7 @@ class CommandsTest {
     Clock clock = Clock.system();
     Storage storage = new FakeStorage().storage();
     return new Commands(
-        storage.raw(),
-        storage.txn(),
+        storage,
         query -> new CompletableFuture<>(),
         new SplitRpc(FakeStorage.store(), APIVersion.V1),
         new RpcMetrics(new MetricRegistry(), clock, new SlowLog(clock)));

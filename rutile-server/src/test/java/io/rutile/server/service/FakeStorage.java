@@ -2,6 +2,7 @@ package io.rutile.server.service;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
@@ -31,7 +32,7 @@ final class FakeStorage {
   final List<Integer> putBatches = new CopyOnWriteArrayList<>();
 
   Storage storage() {
-    return new Storage(proxy(RawKv.class), proxy(TxnKv.class));
+    return new Storage(proxy(RawKv.class), proxy(TxnKv.class), UnloggedWrites.UNRECORDED);
   }
 
   /** A store that serves nothing: for tests that do not reach it. */

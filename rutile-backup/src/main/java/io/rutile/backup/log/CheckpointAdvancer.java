@@ -1,0 +1,83 @@
+package io.rutile.backup.log;
+
+import io.rutile.backup.log.TaskHealth.Job;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.region.ReadGuard.KeyRange;
+import java.util.List;
+
+/**
+ * Advances the global checkpoint: the lowest checkpoint of any key. The store that leads the task's
+ * first key does it. Several advancers, TiDB's among them, may run at once, because each publishes
+ * only what is true and none lowers a checkpoint.
+ *
+ * <p>The order of publication is what a restore relies on: the gaps recorded so far, then the
+ * checkpoint in external storage, then the one in PD, which releases GC. Owned by: its thread.
+ */
+final class CheckpointAdvancer {
+  private static final int ROUNDS_PER_FLUSH = 10;
+
+  private final TaskContext context;
+  private final CheckpointSpans spans = new CheckpointSpans();
+  private final PendingGaps gaps;
+  private long nextRoundNanos;
+  private long collected;
+  private long published;
+  private String bottleneck = "";
+
+  CheckpointAdvancer(TaskContext context) {
+    this.context = context;
+    this.gaps = new PendingGaps(context.parts.board());
+    this.nextRoundNanos = context.clock.monotonicNanos();
+  }
+
+  void tick() {
+    List<KeyRange> ranges = context.task().ranges();
+    if (ranges.isEmpty() || !context.regions.contains(ranges.getFirst().start())) {
+      context.health.onSuccess(Job.ADVANCE);
+      return;
+    }
+    long now = context.clock.monotonicNanos();
+    long interval = context.settings().flushInterval().toNanos() / ROUNDS_PER_FLUSH;
+    // The interval may have been shortened since the last round.
+    boolean round = nextRoundNanos <= now || nextRoundNanos - now > interval;
+    if (round) {
+      nextRoundNanos = now + interval;
+      CheckpointCollector collector = new CheckpointCollector(context.cluster, spans);
+      ranges.forEach(collector::collect);
+      collected = spans.min(ranges);
+      bottleneck = collector.bottleneck();
+    }
+    long reached = Math.max(context.task().resumeTs(), collected);
+    boolean news = reached > published;
+    if (news) {
+      publish(reached);
+    }
+    if (round || news) {
+      diagnose(reached);
+    }
+  }
+
+  private void publish(long checkpoint) {
+    // Stores answer for whichever task they run. Their answers count if ours has outlived them.
+    LogTask task = context.tasks.reload(context.task()).orElse(null);
+    if (task == null) {
+      return;
+    }
+    long storeId = context.parts.storeId();
+    try (ObjectStorage storage = context.openStorage()) {
+      gaps.moveTo(storage, context.cluster::timestamp);
+      LogLayout.raiseCheckpoint(storage, storeId, checkpoint);
+    }
+    if (context.tasks.advance(task, storeId, checkpoint)) {
+      published = checkpoint;
+    }
+  }
+
+  private void diagnose(long checkpoint) {
+    if (context.isLagging(checkpoint, context.cluster.timestamp())) {
+      context.health.onStall(Job.ADVANCE, bottleneck);
+    } else {
+      context.health.onSuccess(Job.ADVANCE);
+    }
+  }
+}

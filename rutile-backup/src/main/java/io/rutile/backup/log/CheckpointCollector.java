@@ -1,0 +1,110 @@
+package io.rutile.backup.log;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.text.Texts;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.logbackuppb.RegionCheckpoint;
+import io.rutile.proto.logbackuppb.RegionIdentity;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import io.rutile.region.ReadGuard.KeyRange;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One round of asking the leaders of a task's regions for their checkpoints. What it learns is kept
+ * in {@link CheckpointSpans}, so no single round has to reach every region. Used once, by one
+ * thread.
+ */
+final class CheckpointCollector {
+  private static final int PAGE_REGIONS = 1024;
+
+  private final LogCluster cluster;
+  private final CheckpointSpans spans;
+  private final Set<Long> unreachable = new HashSet<>();
+  private long slowestCheckpoint = Long.MAX_VALUE;
+  private String slowest = "";
+  private @Nullable String obstacle;
+
+  CheckpointCollector(LogCluster cluster, CheckpointSpans spans) {
+    this.cluster = cluster;
+    this.spans = spans;
+  }
+
+  void collect(KeyRange range) {
+    byte[] next = range.start();
+    do {
+      List<RegionInfo> page = cluster.scanRegions(next, range.end(), PAGE_REGIONS);
+      Map<Long, Map<RegionIdentity, Region>> byLeader = new TreeMap<>();
+      for (RegionInfo info : page) {
+        Region region = info.region();
+        if (Bytes.compare(region.getStartKey().toByteArray(), next) > 0) {
+          obstacle = "PD knows no region before region " + region.getId();
+        }
+        next = region.getEndKey().toByteArray();
+        Peer leader = info.leader();
+        if (leader == null) {
+          obstacle = "region " + region.getId() + " has no leader";
+        } else {
+          byLeader
+              .computeIfAbsent(leader.getStoreId(), store -> new LinkedHashMap<>())
+              .put(identity(region), region);
+        }
+      }
+      byLeader.forEach(this::ask);
+      if (page.isEmpty()) {
+        obstacle = "PD knows no region for the end of the key space";
+        return;
+      }
+    } while (next.length > 0 && Bytes.inRange(next, range.start(), range.end()));
+  }
+
+  private static RegionIdentity identity(Region region) {
+    return RegionIdentity.newBuilder()
+        .setId(region.getId())
+        .setEpochVersion(region.getRegionEpoch().getVersion())
+        .build();
+  }
+
+  private void ask(long storeId, Map<RegionIdentity, Region> regions) {
+    if (unreachable.contains(storeId)) {
+      return;
+    }
+    List<RegionCheckpoint> answers;
+    try {
+      answers = cluster.checkpoints(storeId, List.copyOf(regions.keySet()));
+    } catch (RuntimeException e) {
+      unreachable.add(storeId);
+      obstacle = "store " + storeId + " does not report its checkpoints: " + e.getMessage();
+      return;
+    }
+    for (RegionCheckpoint answer : answers) {
+      Region region = regions.get(answer.getRegion());
+      if (region == null || answer.hasErr()) {
+        obstacle =
+            Texts.format(
+                "store %d reports no checkpoint for region %d: %s",
+                storeId, answer.getRegion().getId(), answer.getErr().getMessage());
+        continue;
+      }
+      spans.raise(
+          region.getStartKey().toByteArray(),
+          region.getEndKey().toByteArray(),
+          answer.getCheckpoint());
+      if (answer.getCheckpoint() < slowestCheckpoint) {
+        slowestCheckpoint = answer.getCheckpoint();
+        slowest = "region " + region.getId() + " on store " + storeId + " is furthest behind";
+      }
+    }
+  }
+
+  /** What most likely holds the global checkpoint back. */
+  String bottleneck() {
+    return obstacle == null ? slowest : obstacle;
+  }
+}

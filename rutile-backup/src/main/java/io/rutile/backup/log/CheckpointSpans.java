@@ -1,0 +1,60 @@
+package io.rutile.backup.log;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.region.ReadGuard.KeyRange;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * The best known checkpoint of every key. Keys that no region has reported for stay at 0, so a hole
+ * in PD's region list cannot be mistaken for progress. Used by one thread.
+ */
+final class CheckpointSpans {
+  /** Each span lasts until the next one starts. */
+  private final NavigableMap<byte[], Long> spans = new TreeMap<>(Bytes.ORDER);
+
+  CheckpointSpans() {
+    spans.put(Bytes.EMPTY, 0L);
+  }
+
+  /** All keys of [start, end) are logged at least up to the checkpoint. */
+  void raise(byte[] start, byte[] end, long checkpoint) {
+    spans.put(start, at(start));
+    if (end.length > 0) {
+      spans.put(end, at(end));
+    }
+    long previous = -1;
+    for (var inside = within(start, end).entrySet().iterator(); inside.hasNext(); ) {
+      Map.Entry<byte[], Long> span = inside.next();
+      long raised = Math.max(span.getValue(), checkpoint);
+      if (raised == previous) {
+        inside.remove();
+      } else {
+        span.setValue(raised);
+      }
+      previous = raised;
+    }
+  }
+
+  /** The lowest checkpoint of any key of the ranges; 0 for no range. */
+  long min(List<KeyRange> ranges) {
+    long min = ranges.isEmpty() ? 0 : Long.MAX_VALUE;
+    for (KeyRange range : ranges) {
+      min = Math.min(min, at(range.start()));
+      for (long checkpoint : within(range.start(), range.end()).values()) {
+        min = Math.min(min, checkpoint);
+      }
+    }
+    return min;
+  }
+
+  private long at(byte[] key) {
+    return spans.floorEntry(key).getValue();
+  }
+
+  private NavigableMap<byte[], Long> within(byte[] start, byte[] end) {
+    return end.length == 0 ? spans.tailMap(start, true) : spans.subMap(start, true, end, false);
+  }
+}

@@ -1,0 +1,78 @@
+package io.rutile.backup.log;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.backup.log.LogArchive.LogFile;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.proto.backup.DataFileGroup;
+import io.rutile.proto.backup.Metadata;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.SortedMap;
+import java.util.TreeSet;
+
+/**
+ * The flushes of a log at one time, checked against their receipts. Flushes of TiKV and of earlier
+ * releases have none. Used by one thread.
+ */
+final class FlushIndex {
+  private final ObjectStorage storage;
+  private final long truncatedTs;
+  private final SortedMap<String, FlushReceipt> receipts;
+  private final NavigableSet<String> paths = new TreeSet<>();
+
+  FlushIndex(ObjectStorage storage, long truncatedTs) {
+    this.storage = storage;
+    this.truncatedTs = truncatedTs;
+    // Receipts are written last and listed first, so a running task cannot look like a loss.
+    this.receipts = FlushReceipt.list(storage);
+    storage.list(LogLayout.METADATA).stream()
+        .filter(path -> path.endsWith(".meta"))
+        .forEach(paths::add);
+  }
+
+  /** The metadata files. */
+  NavigableSet<String> paths() {
+    return paths;
+  }
+
+  SortedMap<String, FlushReceipt> receipts() {
+    return receipts;
+  }
+
+  /** Fails if a flush with timestamps in [fromTs, toTs] has lost its metadata file. */
+  void requireComplete(long fromTs, long toTs) {
+    for (String path : receipts.keySet()) {
+      // BR's truncation leaves the receipts of what it deletes.
+      if (!paths.contains(path)
+          && FlushName.mayOverlap(path, Math.max(fromTs, truncatedTs), toTs)) {
+        throw new LogBackupException(
+            LogBackupException.Kind.CORRUPT, "the log is incomplete: " + path + " is missing");
+      }
+    }
+  }
+
+  /** The data files that a metadata file describes. */
+  List<LogFile> read(String path) {
+    byte[] content = storage.read(path);
+    FlushReceipt receipt = receipts.get(path);
+    // BR's truncation rewrites the metadata of flushes that reach below its point.
+    boolean original = truncatedTs == 0 || !FlushName.mayOverlap(path, 0, truncatedTs);
+    if (receipt != null && original && receipt.checksum() != FlushReceipt.checksumOf(content)) {
+      throw new LogBackupException(
+          LogBackupException.Kind.CORRUPT, path + " is corrupt: checksum mismatch");
+    }
+    Metadata metadata;
+    try {
+      metadata = Metadata.parseFrom(content);
+    } catch (InvalidProtocolBufferException e) {
+      throw LogBackupException.corrupt(path, e);
+    }
+    List<LogFile> files = new ArrayList<>();
+    metadata.getFilesList().forEach(info -> files.add(new LogFile(info.getPath(), info)));
+    for (DataFileGroup group : metadata.getFileGroupsList()) {
+      group.getDataFilesInfoList().forEach(info -> files.add(new LogFile(group.getPath(), info)));
+    }
+    return files;
+  }
+}

@@ -1,0 +1,46 @@
+package io.rutile.backup.log;
+
+import io.rutile.base.text.Texts;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What the name of a metadata file says about its flush, in BR's format. Readers use it to skip
+ * files without fetching them.
+ *
+ * @param minBeginTs the oldest start ts of its commit records
+ */
+record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long maxTs, long flags) {
+  static final long NO_SCHEMA_FILES = 1;
+  static final long EMPTY = 2;
+
+  private static final Pattern FORM =
+      Pattern.compile(".*/##-d#l#u#p#\\.meta".replace("#", "([0-9A-F]{16})"));
+
+  /** Empty for the names that older versions of TiKV chose. */
+  static Optional<FlushName> parse(String path) {
+    Matcher name = FORM.matcher(path);
+    return name.matches()
+        ? Optional.of(
+            new FlushName(
+                hex(name, 1), hex(name, 2), hex(name, 3), hex(name, 4), hex(name, 5), hex(name, 6)))
+        : Optional.empty();
+  }
+
+  private static long hex(Matcher name, int group) {
+    return Long.parseUnsignedLong(name.group(group), 16);
+  }
+
+  /** Whether the flush behind a metadata file may hold a timestamp of [fromTs, toTs]. */
+  static boolean mayOverlap(String path, long fromTs, long toTs) {
+    return parse(path).map(name -> name.maxTs >= fromTs && name.minTs <= toTs).orElse(true);
+  }
+
+  String path() {
+    return LogLayout.METADATA
+        + Texts.format(
+            "%016X%016X-d%016Xl%016Xu%016Xp%016X.meta",
+            flushTs, storeId, minBeginTs, minTs, maxTs, flags);
+  }
+}

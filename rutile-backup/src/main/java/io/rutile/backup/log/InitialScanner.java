@@ -1,0 +1,174 @@
+package io.rutile.backup.log;
+
+import io.rutile.backup.log.RegionLog.Observation;
+import io.rutile.backup.log.TaskHealth.Job;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.text.Texts;
+import io.rutile.engine.api.Cf;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.scan.Change;
+import io.rutile.txn.scan.DeltaScanner;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Catches up on the changes that a region had between its checkpoint and the start of its
+ * observation.
+ *
+ * <p>A scan waits for flushes when memory is full. It counts only once the GC safe point is known
+ * not to have passed its start: otherwise it may have missed deletions, and the task has to stop.
+ * Regions take turns, so one that cannot be read does not starve the others. Owned by: its thread.
+ */
+final class InitialScanner {
+  /** How long regions are scanned before one safe point check confirms them all. */
+  private static final Duration ROUND = Duration.ofSeconds(1);
+
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Duration MEMORY_POLL = Duration.ofMillis(20);
+
+  private final TaskContext context;
+  private boolean observing;
+
+  /** The region whose failure is being reported. */
+  private @Nullable RegionLog failed;
+
+  InitialScanner(TaskContext context) {
+    this.context = context;
+  }
+
+  void tick() {
+    boolean any = !context.regions.all().isEmpty();
+    if (any && !observing) {
+      context.parts.onObserve().run();
+    }
+    observing = any;
+    long now = context.clock.monotonicNanos();
+    List<RegionLog> due =
+        context.regions.all().stream()
+            .filter(log -> !log.isScanned() && log.scanDueNanos() <= now)
+            .sorted(Comparator.comparingLong(RegionLog::scanDueNanos))
+            .toList();
+    if (!due.isEmpty() && context.health.fatal() == null) {
+      scanRound(due, now);
+    }
+    if (failed == null || failed.isScanned() || !context.regions.all().contains(failed)) {
+      failed = null;
+      context.health.onSuccess(Job.SCAN);
+    }
+  }
+
+  private void scanRound(List<RegionLog> due, long startNanos) {
+    long resumeTs = context.task().resumeTs();
+    due.forEach(log -> log.onLogged(resumeTs));
+    if (context.health.isFailing(Job.FLUSH)) {
+      // There is nowhere to put the changes, but the operator should hear at once if they are lost.
+      due.forEach(this::defer);
+      checkSafePoint(due.stream().mapToLong(RegionLog::checkpoint).min().orElseThrow());
+      return;
+    }
+    List<Observation> finished = new ArrayList<>();
+    long oldestStart = Long.MAX_VALUE;
+    for (RegionLog log : due) {
+      long since = log.checkpoint();
+      oldestStart = Math.min(oldestStart, since);
+      Observation observation = log.observe();
+      if (scan(observation, since)) {
+        finished.add(observation);
+      } else {
+        observation.cancel();
+      }
+      defer(log);
+      if (context.clock.monotonicNanos() - startNanos >= ROUND.toNanos()) {
+        break;
+      }
+    }
+    if (checkSafePoint(oldestStart)) {
+      finished.forEach(Observation::onScanned);
+    }
+  }
+
+  private void defer(RegionLog log) {
+    log.deferScan(context.clock.monotonicNanos() + RETRY_DELAY.toNanos());
+  }
+
+  /** Returns whether the observation received everything. */
+  private boolean scan(Observation observation, long since) {
+    RegionLog log = observation.log();
+    try (RegionSnapshot snapshot = context.regions.snapshot(log);
+        DeltaScanner changes =
+            DeltaScanner.allChanges(snapshot, snapshot.startKey(), snapshot.endKey(), since)) {
+      for (Change change = changes.next(); change != null; change = changes.next()) {
+        if (context.regions.isLogged(change.key()) && !deliver(observation, changes, change)) {
+          return false;
+        }
+      }
+      return true;
+    } catch (RegionErrorException e) {
+      return false; // a split, a merge or an election, of which the observer is about to hear
+    } catch (RuntimeException e) {
+      failed = log;
+      context.health.onFailure(Job.SCAN, log.region().getId(), e);
+      return false;
+    }
+  }
+
+  /** The value of a prewrite is logged now, because its commit will be observed without it. */
+  private boolean deliver(Observation observation, DeltaScanner changes, Change change) {
+    if (change.hasLongValue()) {
+      byte[] key = KeyCodec.appendTimestamp(change.key(), change.startTs());
+      boolean pipelined = change instanceof Change.Prewrite open && open.lock().generation() != 0;
+      if (!deliver(observation, new LogChange(Cf.DEFAULT, key, changes.value(change), pipelined))) {
+        return false;
+      }
+    }
+    return !(change instanceof Change.Commit commit)
+        || deliver(
+            observation,
+            new LogChange(
+                Cf.WRITE,
+                KeyCodec.appendTimestamp(commit.key(), commit.commitTs()),
+                commit.record()));
+  }
+
+  /** Waits for memory. Gives up, and with that the snapshot, when no flush is going to free any. */
+  private boolean deliver(Observation observation, LogChange change) {
+    while (context.memory.isFull() || !observation.tryAdd(List.of(change))) {
+      context.memory.askForFlush();
+      if (observation.isCancelled()
+          || context.health.isFailing(Job.FLUSH)
+          || !context.clock.awaitMonotonic(
+              context.clock.monotonicNanos() + MEMORY_POLL.toNanos())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns whether every change after {@code since} is either in the log or safe from GC. */
+  private boolean checkSafePoint(long since) {
+    long safePoint = context.cluster.gcSafePoint(context.task().ranges());
+    if (Long.compareUnsigned(safePoint, since) <= 0) {
+      return true;
+    }
+    // The region's previous leader may have moved the checkpoint since this store last read it.
+    LogTask task = context.tasks.reload(context.task()).orElse(null);
+    if (task == null) {
+      return false;
+    }
+    if (Long.compareUnsigned(safePoint, task.resumeTs()) <= 0) {
+      return true;
+    }
+    context.health.onFatal(
+        new LogBackupException(
+            LogBackupException.Kind.GC_PASSED_CHECKPOINT,
+            Texts.format(
+                "the GC safe point %s has passed the log backup checkpoint %d, so later changes"
+                    + " may be lost; stop the task, start a new one and take a new full backup",
+                Long.toUnsignedString(safePoint), task.resumeTs())));
+    return false;
+  }
+}

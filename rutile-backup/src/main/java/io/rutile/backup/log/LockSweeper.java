@@ -1,0 +1,119 @@
+package io.rutile.backup.log;
+
+import io.rutile.backup.log.TaskHealth.Job;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.text.Texts;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.error.LockInfos;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockCodec;
+import io.rutile.txn.record.LockType;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves the locks of dead clients in regions whose resolved ts has stopped. Nothing else would
+ * until somebody reads their keys, and the checkpoint cannot pass them. A transaction that is alive
+ * is left alone and named as the cause of the lag. Owned by: its thread.
+ */
+final class LockSweeper {
+  /** Most transactions end within their first TTL, which is this long. */
+  private static final Duration GRACE = Duration.ofSeconds(3);
+
+  private static final int LOCKS_READ_MAX = 1 << 16;
+  private static final int TRANSACTIONS_MAX = 256;
+
+  private final TaskContext context;
+  private long sweptNanos;
+
+  LockSweeper(TaskContext context) {
+    this.context = context;
+    this.sweptNanos = context.clock.monotonicNanos();
+  }
+
+  void tick() {
+    Duration interval = context.settings().resolveInterval();
+    if (context.clock.monotonicNanos() - sweptNanos < interval.toNanos()) {
+      return;
+    }
+    sweptNanos = context.clock.monotonicNanos();
+    long now = context.cluster.timestamp();
+    long staleMillis =
+        TimeStamp.physicalMillis(now) - interval.multipliedBy(2).plus(GRACE).toMillis();
+    String stall = null;
+    boolean failed = false;
+    for (RegionLog log : context.regions.all()) {
+      if (log.resolvedTs() == 0 || TimeStamp.physicalMillis(log.resolvedTs()) >= staleMillis) {
+        continue;
+      }
+      try {
+        LockInfo alive = sweep(log, now);
+        if (stall == null && alive != null && context.isLagging(log.resolvedTs(), now)) {
+          stall =
+              Texts.format(
+                  "transaction %d is still open and holds locks in region %d",
+                  alive.getLockVersion(), log.region().getId());
+        }
+      } catch (RegionErrorException e) {
+        // The region's next leader sweeps it.
+      } catch (RuntimeException e) {
+        if (!failed && !context.isStopped()) {
+          context.health.onFailure(Job.LOCKS, log.region().getId(), e);
+        }
+        failed = true;
+      }
+    }
+    if (!failed && stall != null) {
+      context.health.onStall(Job.LOCKS, stall);
+    } else if (!failed) {
+      context.health.onSuccess(Job.LOCKS);
+    }
+  }
+
+  /** Returns a lock of the oldest transaction that is still alive. */
+  private @Nullable LockInfo sweep(RegionLog log, long now) {
+    LockInfo alive = null;
+    for (LockInfo lock : oneLockPerTransaction(log)) {
+      long ageMillis =
+          TimeStamp.physicalMillis(now) - TimeStamp.physicalMillis(lock.getLockVersion());
+      // A secondary's TTL says nothing once the primary is committed, so every old lock is checked.
+      boolean resolved = ageMillis > GRACE.toMillis() && context.cluster.resolveLock(lock);
+      if (!resolved && alive == null) {
+        alive = lock;
+      }
+    }
+    return alive;
+  }
+
+  /** The oldest transactions first. Only locks that will change a value hold the resolved ts. */
+  private Collection<LockInfo> oneLockPerTransaction(RegionLog log) {
+    TreeMap<Long, LockInfo> found = new TreeMap<>();
+    try (RegionSnapshot snapshot = context.regions.snapshot(log);
+        EngineIterator locks =
+            snapshot.iterator(
+                Cf.LOCK, snapshot.startKey(), snapshot.endKey(), ReadOptions.DEFAULT)) {
+      int read = 0;
+      for (boolean valid = locks.seekToFirst();
+          valid && read++ < LOCKS_READ_MAX;
+          valid = locks.next()) {
+        if (LockCodec.decode(locks.value()) instanceof Lock lock
+            && (lock.type() == LockType.PUT || lock.type() == LockType.DELETE)
+            && !found.containsKey(lock.startTs())) {
+          found.put(lock.startTs(), LockInfos.of(KeyCodec.decode(locks.key()), lock));
+          if (found.size() > TRANSACTIONS_MAX) {
+            found.pollLastEntry();
+          }
+        }
+      }
+    }
+    return found.values();
+  }
+}

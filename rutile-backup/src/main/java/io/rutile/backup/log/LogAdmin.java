@@ -1,0 +1,116 @@
+package io.rutile.backup.log;
+
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageOpener;
+import io.rutile.proto.backup.BackupMeta;
+import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.backup.CompressionType;
+import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.backup.StreamBackupTaskInfo;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** Starts, inspects and stops log backup tasks on behalf of a tool. Blocks. Stateless. */
+public final class LogAdmin {
+  private static final String TASK_NAME = "rutile";
+
+  private final LogTasks tasks;
+  private final LogCluster cluster;
+  private final StorageOpener storages;
+
+  public LogAdmin(TaskBoard board, LogCluster cluster, StorageOpener storages) {
+    this.tasks = new LogTasks(board);
+    this.cluster = cluster;
+    this.storages = storages;
+  }
+
+  /**
+   * Starts to log all keys. GC is held from before the task exists, so it does not matter how long
+   * the first flush takes.
+   *
+   * @param cipher without a key, the log is not encrypted
+   * @return the timestamp after which changes are logged
+   */
+  public long start(long clusterId, StorageBackend backend, CipherInfo cipher) {
+    List<LogTask> existing = tasks.all();
+    if (!existing.isEmpty()) {
+      throw alreadyExists(existing.getFirst().name());
+    }
+    StreamBackupTaskInfo info = taskInfo(backend, cluster.timestamp(), cipher);
+    try (ObjectStorage storage = storages.create(backend)) {
+      requireUnused(storage);
+      if (!SafePointKeeper.hold(cluster, info, info.getStartTs())) {
+        throw new LogBackupException(
+            LogBackupException.Kind.GC_PASSED_CHECKPOINT,
+            "cannot start log backup: the GC safe point is ahead of the current timestamp");
+      }
+      try {
+        initialize(storage, clusterId, info.getStartTs());
+      } catch (RuntimeException e) {
+        SafePointKeeper.release(cluster, info);
+        throw e;
+      }
+    }
+    tasks.create(info);
+    if (tasks.all().stream().noneMatch(task -> task.info().equals(info))) {
+      SafePointKeeper.release(cluster, info);
+      throw alreadyExists(TASK_NAME);
+    }
+    return info.getStartTs();
+  }
+
+  private static LogBackupException alreadyExists(String name) {
+    return new LogBackupException(
+        LogBackupException.Kind.IN_USE, "a log backup task exists already: " + name);
+  }
+
+  private static StreamBackupTaskInfo taskInfo(
+      StorageBackend backend, long startTs, CipherInfo cipher) {
+    StreamBackupTaskInfo.Builder task =
+        StreamBackupTaskInfo.newBuilder()
+            .setName(TASK_NAME)
+            .setStorage(backend)
+            .setStartTs(startTs)
+            .setEndTs(Long.MAX_VALUE)
+            .addTableFilter("*.*")
+            .setCompressionType(CompressionType.ZSTD);
+    if (!cipher.getCipherKey().isEmpty()) {
+      task.getSecurityConfigBuilder().setPlaintextDataKey(cipher);
+    }
+    return task.build();
+  }
+
+  private static void requireUnused(ObjectStorage storage) {
+    if (storage.exists(LogLayout.BACKUP_META)
+        || storage.exists(LogLayout.LOCK)
+        || !storage.list(LogLayout.METADATA).isEmpty()) {
+      throw new LogBackupException(
+          LogBackupException.Kind.IN_USE,
+          "there is a backup already in this storage; give the log a location of its own");
+    }
+  }
+
+  private static void initialize(ObjectStorage storage, long clusterId, long startTs) {
+    storage.write(LogLayout.LOCK, "a log backup by rutile".getBytes(StandardCharsets.UTF_8));
+    storage.write(
+        LogLayout.BACKUP_META,
+        BackupMeta.newBuilder()
+            .setClusterId(clusterId)
+            .setStartVersion(startTs)
+            .build()
+            .toByteArray());
+  }
+
+  /** The tasks that exist; normally one at most. */
+  public List<LogTask> status() {
+    return tasks.all();
+  }
+
+  /** Removes all tasks and lets GC proceed. Their logs stay valid up to their checkpoints. */
+  public void stop() {
+    for (LogTask task : tasks.all()) {
+      tasks.delete(task);
+      SafePointKeeper.release(cluster, task.info());
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package io.rutile.backup.log;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.backup.BackupMeta;
+import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.backup.DataFileInfo;
+import io.rutile.proto.backup.FileType;
+import io.rutile.proto.importsstpb.ApplyRequest;
+import io.rutile.proto.importsstpb.KVMeta;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * A log in external storage, as a restore reads it. Its bounds are those at the time it was opened;
+ * the task may go on writing. Methods fail with {@link LogBackupException} or with the storage's
+ * exception. The caller keeps the storage open. Immutable.
+ */
+public final class LogArchive {
+  /** A data file, which is a byte range of an object. */
+  public record LogFile(String object, DataFileInfo info) {
+    boolean holdsCommits() {
+      return info.getCf().equals(Cf.WRITE.wireName());
+    }
+
+    /** The file as an apply request names it; the caller adds the keys and timestamps it wants. */
+    public KVMeta.Builder toMeta() {
+      KVMeta.Builder meta =
+          KVMeta.newBuilder()
+              .setName(object)
+              .setRangeOffset(info.getRangeOffset())
+              .setRangeLength(info.getRangeLength())
+              .setLength(info.getLength())
+              .setSha256(info.getSha256())
+              .setCompressionType(info.getCompressionType())
+              .setCf(info.getCf())
+              .setIsDelete(info.getType() == FileType.Delete);
+      return info.hasFileEncryptionInfo()
+          ? meta.setFileEncryptionInfo(info.getFileEncryptionInfo())
+          : meta;
+    }
+  }
+
+  /**
+   * The files that bring a cluster from one timestamp to another.
+   *
+   * @param valuesFromTs the oldest start ts of the commits; values are needed from there on
+   * @param values files of the default column family, to be applied first
+   * @param commits files of the write column family
+   */
+  public record Window(long valuesFromTs, List<LogFile> values, List<LogFile> commits) {}
+
+  private final ObjectStorage storage;
+  private final BackupMeta meta;
+  private final long truncatedTs;
+  private final long checkpoint;
+
+  private LogArchive(ObjectStorage storage, BackupMeta meta) {
+    this.storage = storage;
+    this.meta = meta;
+    this.truncatedTs = LogLayout.truncatedTs(storage);
+    this.checkpoint = LogLayout.checkpoint(storage);
+  }
+
+  public static LogArchive open(ObjectStorage storage) {
+    if (!storage.exists(LogLayout.BACKUP_META)) {
+      throw new LogBackupException(
+          LogBackupException.Kind.NO_LOG, "the storage holds no log backup");
+    }
+    BackupMeta meta;
+    try {
+      meta = BackupMeta.parseFrom(storage.read(LogLayout.BACKUP_META));
+    } catch (InvalidProtocolBufferException e) {
+      throw new LogBackupException(
+          LogBackupException.Kind.NO_LOG,
+          "the storage holds no log backup: its backupmeta is encrypted or corrupt");
+    }
+    if (meta.getEndVersion() != 0 || meta.getIsRawKv() || meta.getStartVersion() == 0) {
+      throw new LogBackupException(
+          LogBackupException.Kind.NO_LOG, "the storage holds a snapshot backup, not a log backup");
+    }
+    return new LogArchive(storage, meta);
+  }
+
+  /** The cluster that was logged. */
+  public long clusterId() {
+    return meta.getClusterId();
+  }
+
+  /** The log has the changes after this timestamp, unless it was truncated. */
+  public long startTs() {
+    return meta.getStartVersion();
+  }
+
+  /** Changes up to this timestamp may have been deleted; 0 if the log was never truncated. */
+  public long truncatedTs() {
+    return truncatedTs;
+  }
+
+  /** Up to when the log is complete; 0 if it has no checkpoint yet. */
+  public long checkpoint() {
+    return checkpoint;
+  }
+
+  /**
+   * The writes that bypassed the log and may be missing from a backup at {@code fromTs}, although
+   * the cluster had them at {@code toTs}; the oldest first.
+   */
+  public List<LogGap> gaps(long fromTs, long toTs) {
+    Map<Long, GapRecord> records = new TreeMap<>();
+    for (String file : storage.list(LogLayout.GAPS)) {
+      for (GapRecord record : GapRecord.decode(storage.read(file), file)) {
+        records.merge(record.id(), record, (one, other) -> one.finished() ? one : other);
+      }
+    }
+    return records.values().stream()
+        .filter(record -> record.endTs() > fromTs && record.beginTs() <= toTs)
+        .sorted(Comparator.comparingLong(GapRecord::beginTs))
+        .map(GapRecord::gap)
+        .toList();
+  }
+
+  /** The files for the commits in (fromTs, toTs]. Fails if one is missing or cut short. */
+  public Window window(long fromTs, long toTs) {
+    FlushIndex index = new FlushIndex(storage, truncatedTs);
+    List<LogFile> files = new ArrayList<>();
+    index.paths().stream()
+        .filter(path -> FlushName.mayOverlap(path, fromTs, toTs))
+        .forEach(path -> files.addAll(index.read(path)));
+    List<LogFile> commits = select(files, true, fromTs + 1, toTs);
+    long valuesFromTs =
+        commits.stream()
+            .mapToLong(file -> file.info().getMinBeginTsInDefaultCf())
+            .reduce(fromTs, Math::min);
+    index.paths().stream()
+        .filter(path -> !FlushName.mayOverlap(path, fromTs, toTs))
+        .filter(path -> FlushName.mayOverlap(path, valuesFromTs, toTs))
+        .forEach(path -> files.addAll(index.read(path)));
+    List<LogFile> values = select(files, false, valuesFromTs, toTs);
+    index.requireComplete(valuesFromTs, toTs);
+    requireObjects(Stream.concat(values.stream(), commits.stream()).toList());
+    return new Window(valuesFromTs, values, commits);
+  }
+
+  /**
+   * Streams the events of a file, once it has passed its checksums. The same change may be in
+   * several files.
+   *
+   * @param key of the log, if it is encrypted
+   */
+  public void read(LogFile file, CipherInfo key, Consumer<LogEvent> visitor) {
+    new LogFrame(
+            storage, file.toMeta().build(), ApplyRequest.newBuilder().setCipherInfo(key).build())
+        .forEach(visitor);
+  }
+
+  private static List<LogFile> select(
+      List<LogFile> files, boolean commits, long minTs, long maxTs) {
+    return files.stream()
+        .filter(file -> file.holdsCommits() == commits)
+        .filter(file -> file.info().getMaxTs() >= minTs && file.info().getMinTs() <= maxTs)
+        .toList();
+  }
+
+  private void requireObjects(List<LogFile> files) {
+    SortedMap<String, Long> sizes = new TreeMap<>();
+    for (LogFile file : files) {
+      sizes.merge(
+          file.object(), file.info().getRangeOffset() + file.info().getRangeLength(), Math::max);
+    }
+    sizes.forEach((object, size) -> {
+      if (!storage.exists(object)) {
+        throw new LogBackupException(
+            LogBackupException.Kind.CORRUPT, "the log is incomplete: " + object + " is missing");
+      }
+      if (storage.size(object) < size) {
+        throw new LogBackupException(
+            LogBackupException.Kind.CORRUPT, object + " is corrupt: it is too short");
+      }
+    });
+  }
+}

@@ -1,0 +1,80 @@
+package io.rutile.backup.log;
+
+import io.rutile.backup.log.RegionLog.Taken;
+import io.rutile.backup.log.TaskHealth.Job;
+import io.rutile.backup.storage.ObjectStorage;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Moves buffered changes to external storage, and then the checkpoints of their regions.
+ *
+ * <p>A batch that fails is retried as it is, and no later one is taken until it succeeds. So
+ * batches become durable in order, whatever happens to their regions in the meantime. Owned by: its
+ * thread.
+ */
+final class LogFlusher {
+  private final TaskContext context;
+  private final FlushSignals signals;
+  private List<Taken> pending = List.of();
+  private long flushedNanos;
+
+  LogFlusher(TaskContext context, FlushSignals signals) {
+    this.context = context;
+    this.signals = signals;
+    this.flushedNanos = context.clock.monotonicNanos();
+  }
+
+  void tick() {
+    CompletableFuture<String> request = signals.takeRequest();
+    if (request == null && !isDue()) {
+      return;
+    }
+    String error = "";
+    try {
+      flushPending();
+      pending = context.regions.all().stream().map(RegionLog::take).toList();
+      if (pending.isEmpty()) {
+        error = "this store leads no region of the task";
+      }
+      flushPending();
+      flushedNanos = context.clock.monotonicNanos();
+      context.health.onSuccess(Job.FLUSH);
+    } catch (RuntimeException e) {
+      error = context.health.describe(e);
+      throw e;
+    } finally {
+      if (request != null) {
+        request.complete(error);
+      }
+    }
+  }
+
+  private boolean isDue() {
+    return !pending.isEmpty()
+        || context.memory.needsFlush()
+        || context.health.isFailing(Job.FLUSH)
+        || context.clock.monotonicNanos() - flushedNanos
+            >= context.settings().flushInterval().toNanos();
+  }
+
+  private void flushPending() {
+    if (pending.isEmpty()) {
+      return;
+    }
+    LogTask task = context.task();
+    LogCipher cipher = LogCipher.of(task.info().getSecurityConfig());
+    long flushTs = context.cluster.timestamp();
+    try (ObjectStorage storage = context.openStorage()) {
+      new LogFlush(storage, context.parts.storeId(), flushTs, cipher).write(pending);
+    }
+    List<Taken> durable = pending;
+    pending = List.of();
+    durable.forEach(taken -> context.memory.release(taken.bytes()));
+    // Flush events name no task. If this one has been replaced, they would count for its successor.
+    if (context.tasks.reload(task).isPresent()) {
+      durable.forEach(taken -> taken.log().onLogged(taken.reached()));
+      signals.publish(durable.stream().map(Taken::log).toList());
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package io.rutile.backup.log;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.region.ReadGuard.KeyRange;
+import java.time.Instant;
+
+/**
+ * A write that bypassed the log. It took effect at some time between the two timestamps, whatever
+ * timestamps its data carries, so only a backup taken after {@code endTs} is sure to have it.
+ *
+ * @param range encoded keys
+ */
+public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
+  public enum Kind {
+    INGEST("an SST ingest (ADD INDEX, IMPORT INTO, Lightning or a restore)"),
+    LOG_RESTORE("a restore of another log"),
+    DELETE_RANGE("a range deletion");
+
+    private final String description;
+
+    Kind(String description) {
+      this.description = description;
+    }
+  }
+
+  /** Whether it touched any of the encoded keys [start, end). */
+  public boolean overlaps(byte[] start, byte[] end) {
+    return Bytes.overlap(range.start(), range.end(), start, end);
+  }
+
+  /** What happened and when, as a noun phrase. */
+  public String describe() {
+    return kind.description + " between " + time(beginTs) + " and " + time(endTs);
+  }
+
+  private static Instant time(long timestamp) {
+    return Instant.ofEpochMilli(TimeStamp.physicalMillis(timestamp));
+  }
+}

@@ -1,0 +1,61 @@
+package io.rutile.backup.log;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Accounts for changes from the time they are buffered until they are in external storage. At the
+ * limit a flush starts and scans wait. Applied writes cannot wait, so they may use as much again
+ * while that flush is in flight. Safe for use by any thread.
+ */
+final class LogMemory {
+  private static final int OVERDRAFT = 2;
+
+  private final AtomicLong held = new AtomicLong();
+  private final AtomicBoolean asked = new AtomicBoolean();
+  private final LongSupplier limitBytes;
+
+  LogMemory(LongSupplier limitBytes) {
+    this.limitBytes = limitBytes;
+  }
+
+  static long quotaBytes(long limitBytes) {
+    return OVERDRAFT * limitBytes;
+  }
+
+  /** Reserves memory if it fits the quota. A single oversized change fits when nothing is held. */
+  boolean tryReserve(long bytes, boolean single) {
+    long quota = quotaBytes(limitBytes.getAsLong());
+    for (long before = held.get(); ; before = held.get()) {
+      if (before + bytes > quota && !(single && before == 0)) {
+        return false;
+      }
+      if (held.compareAndSet(before, before + bytes)) {
+        return true;
+      }
+    }
+  }
+
+  void release(long bytes) {
+    held.addAndGet(-bytes);
+  }
+
+  boolean isFull() {
+    return held.get() >= limitBytes.getAsLong();
+  }
+
+  /** A scan is waiting for memory, perhaps for more than is left below the limit. */
+  void askForFlush() {
+    asked.set(true);
+  }
+
+  /** Whether a flush should start now; the caller then starts one. */
+  boolean needsFlush() {
+    return (asked.getAndSet(false) && held.get() > 0) || isFull();
+  }
+
+  long heldBytes() {
+    return held.get();
+  }
+}

@@ -1,0 +1,85 @@
+package io.rutile.backup.log;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.proto.backup.StreamBackupError;
+import io.rutile.proto.backup.StreamBackupTaskInfo;
+import io.rutile.region.ReadGuard.KeyRange;
+import java.util.List;
+
+/**
+ * A log backup task as PD held it at one revision.
+ *
+ * @param encodedInfo the stored form of {@code info}. It identifies the task: one that is stopped
+ *     and started again under the same name is a different task
+ * @param ranges encoded keys, in order
+ * @param globalCheckpoint every change up to it is durably in the log; 0 until there is one
+ * @param storageCheckpoint the global checkpoint as last written to external storage, which is how
+ *     far a restore can go; 0 until there is one
+ * @param errors the last error of each store that reported one
+ */
+public record LogTask(
+    StreamBackupTaskInfo info,
+    ByteString encodedInfo,
+    List<KeyRange> ranges,
+    State state,
+    long globalCheckpoint,
+    long storageCheckpoint,
+    List<StreamBackupError> errors) {
+
+  static final String STALL_CODE = "KV:LogBackup:Lagging";
+
+  public enum State {
+    RUNNING,
+    /** Paused by an operator. */
+    PAUSED,
+    /** Paused because of an error. */
+    FAILED
+  }
+
+  public String name() {
+    return info.getName();
+  }
+
+  /** The timestamp after which a store that takes over a region has to log its changes. */
+  public long resumeTs() {
+    return Math.max(info.getStartTs(), globalCheckpoint);
+  }
+
+  /** The errors that the checkpoint has not left behind, and all of them once the task failed. */
+  public List<StreamBackupError> currentErrors() {
+    long checkpointMillis = TimeStamp.physicalMillis(storageCheckpoint);
+    return errors.stream()
+        .filter(error -> state == State.FAILED || error.getHappenAt() > checkpointMillis)
+        .toList();
+  }
+
+  /** Whether an error only explains a lag, while nothing has failed. */
+  public static boolean isStall(StreamBackupError error) {
+    return error.getErrorCode().equals(STALL_CODE);
+  }
+
+  boolean isSameTask(LogTask other) {
+    return encodedInfo.equals(other.encodedInfo);
+  }
+
+  boolean covers(byte[] key) {
+    for (KeyRange range : ranges) {
+      if (Bytes.inRange(key, range.start(), range.end())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  boolean overlaps(byte[] start, byte[] end) {
+    return ranges.stream().anyMatch(range -> Bytes.overlap(start, end, range.start(), range.end()));
+  }
+
+  /** Leaves out the task info, which holds credentials and keys. */
+  @Override
+  public String toString() {
+    return "log backup task " + name();
+  }
+}

@@ -1,0 +1,143 @@
+package io.rutile.backup.log;
+
+import io.rutile.backup.log.LogArchive.LogFile;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.text.Texts;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Deletes the part of a log that only backups older than a timestamp need.
+ *
+ * <p>The truncation point is written first, so that restores from older backups are refused before
+ * any file is missing. A run that is interrupted is completed by the next. The task may keep
+ * running. Used once, by one thread.
+ */
+public final class LogTruncation {
+  /** The longest that TiDB keeps a pipelined transaction alive. */
+  private static final long PIPELINED_LIFETIME =
+      TimeStamp.compose(Duration.ofDays(1).toMillis(), 0);
+
+  /**
+   * @param truncatedTs the truncation point now in force, which an earlier run may have set higher
+   * @param dataObjects how many were deleted
+   */
+  public record Result(long truncatedTs, long dataObjects) {}
+
+  private final ObjectStorage storage;
+  private final long checkpoint;
+  private final FlushIndex index;
+  private final Set<Long> keptFlushes = new HashSet<>();
+  private long deletedObjects;
+
+  private LogTruncation(ObjectStorage storage, LogArchive log) {
+    this.storage = storage;
+    this.checkpoint = log.checkpoint();
+    this.index = new FlushIndex(storage, log.truncatedTs());
+  }
+
+  /** Afterwards the log serves every backup that was taken at or after {@code untilTs}. */
+  public static Result run(ObjectStorage storage, long untilTs) {
+    LogArchive log = LogArchive.open(storage);
+    if (Long.compareUnsigned(untilTs, log.checkpoint()) > 0) {
+      throw new LogBackupException(
+          LogBackupException.Kind.BEYOND_CHECKPOINT,
+          Texts.format(
+              "cannot truncate until %s: the log is complete only up to %d",
+              Long.toUnsignedString(untilTs), log.checkpoint()));
+    }
+    LogTruncation truncation = new LogTruncation(storage, log);
+    long keepFromTs = truncation.oldestNeeded(untilTs);
+    if (untilTs > log.truncatedTs()) {
+      LogLayout.setTruncatedTs(storage, untilTs);
+    }
+    truncation.deleteFlushes(keepFromTs);
+    truncation.deleteOrphans(keepFromTs);
+    truncation.deleteGaps(untilTs);
+    return new Result(Math.max(untilTs, log.truncatedTs()), truncation.deletedObjects);
+  }
+
+  /** Commits after the truncation point need values that were prewritten before it. */
+  private long oldestNeeded(long untilTs) {
+    index.requireComplete(untilTs, checkpoint);
+    return index.paths().stream()
+        .filter(path -> FlushName.mayOverlap(path, untilTs, Long.MAX_VALUE))
+        .flatMap(path -> index.read(path).stream())
+        .filter(file -> file.holdsCommits() && file.info().getMaxTs() >= untilTs)
+        .mapToLong(file -> file.info().getMinBeginTsInDefaultCf())
+        .reduce(untilTs, Math::min);
+  }
+
+  private void deleteFlushes(long keepFromTs) {
+    for (String path : index.paths()) {
+      Optional<FlushName> name = FlushName.parse(path);
+      if (name.isPresent() && name.get().maxTs() >= keepFromTs) {
+        keptFlushes.add(name.get().flushTs());
+        continue;
+      }
+      List<LogFile> files = index.read(path);
+      if (files.stream().anyMatch(file -> isNeeded(path, file, keepFromTs))) {
+        name.ifPresent(kept -> keptFlushes.add(kept.flushTs()));
+        continue;
+      }
+      // In this order, nothing ever refers to a file that is gone.
+      FlushReceipt receipt = index.receipts().get(path);
+      if (receipt != null) {
+        storage.delete(receipt.path());
+      }
+      storage.delete(path);
+      files.stream().map(LogFile::object).distinct().forEach(this::deleteData);
+    }
+  }
+
+  /**
+   * Values are also needed while their transactions may still commit. The checkpoint cannot pass an
+   * ordinary lock, so those have ended once it has passed the flush.
+   */
+  private boolean isNeeded(String path, LogFile file, long keepFromTs) {
+    if (file.info().getMaxTs() >= keepFromTs) {
+      return true;
+    }
+    FlushReceipt receipt = index.receipts().get(path);
+    long openUntilTs =
+        FlushName.parse(path).map(FlushName::flushTs).orElse(file.info().getMaxTs())
+            + (receipt != null && receipt.pipelined() ? PIPELINED_LIFETIME : 0);
+    return !file.holdsCommits() && openUntilTs > checkpoint;
+  }
+
+  /** What failed flushes, interrupted truncations and BR's truncation have left behind. */
+  private void deleteOrphans(long keepFromTs) {
+    for (String object : storage.list(LogLayout.DATA)) {
+      long flushTs = LogLayout.flushOf(object).orElse(Long.MAX_VALUE);
+      if (flushTs < keepFromTs && !keptFlushes.contains(flushTs)) {
+        deleteData(object);
+      }
+    }
+    index
+        .receipts()
+        .forEach((path, receipt) -> {
+          if (!index.paths().contains(path)
+              && !FlushName.mayOverlap(path, keepFromTs, Long.MAX_VALUE)) {
+            storage.delete(receipt.path());
+          }
+        });
+  }
+
+  private void deleteGaps(long untilTs) {
+    for (String file : storage.list(LogLayout.GAPS)) {
+      if (GapRecord.decode(storage.read(file), file).stream()
+          .allMatch(record -> record.latestEndTs() <= untilTs)) {
+        storage.delete(file);
+      }
+    }
+  }
+
+  private void deleteData(String object) {
+    storage.delete(object);
+    deletedObjects++;
+  }
+}

@@ -1,0 +1,166 @@
+package io.rutile.backup.log;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import io.rutile.region.Modify;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionErrors;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.region.observe.AppliedBatch;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockCodec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The regions of a task that this store leads. Leadership and range changes must arrive one at a
+ * time; all other methods are safe for use by any thread.
+ */
+final class ObservedRegions {
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(10);
+  private static final byte RAW_KEY_PREFIX = 'r';
+
+  private final Map<Long, RegionLog> logs = new ConcurrentHashMap<>();
+  private final LogTask task;
+  private final LogBackup.Parts parts;
+  private final LogMemory memory;
+
+  ObservedRegions(LogTask task, LogBackup.Parts parts, LogMemory memory) {
+    this.task = task;
+    this.parts = parts;
+    this.memory = memory;
+  }
+
+  /** Starts over with a region, from a timestamp up to which the whole cluster is logged. */
+  void add(Region region, long checkpoint) {
+    remove(region.getId());
+    if (task.overlaps(region.getStartKey().toByteArray(), region.getEndKey().toByteArray())) {
+      logs.put(
+          region.getId(),
+          new RegionLog(region, checkpoint, memory, parts.clock().monotonicNanos()));
+    }
+  }
+
+  /** A split or merge starts the region over; a change of peers does not. */
+  void update(Region region, long checkpoint) {
+    RegionLog log = logs.get(region.getId());
+    if (log != null && log.hasRangeOf(region)) {
+      log.onPeersChanged(region);
+    } else {
+      add(region, checkpoint);
+    }
+  }
+
+  void remove(long regionId) {
+    RegionLog log = logs.remove(regionId);
+    if (log != null) {
+      log.close();
+    }
+  }
+
+  void clear() {
+    logs.keySet().forEach(this::remove);
+  }
+
+  @Nullable RegionLog get(long regionId) {
+    return logs.get(regionId);
+  }
+
+  /** A live view. */
+  Collection<RegionLog> all() {
+    return logs.values();
+  }
+
+  boolean contains(byte[] key) {
+    return logs.values().stream()
+        .map(RegionLog::region)
+        .anyMatch(region ->
+            Bytes.inRange(
+                key, region.getStartKey().toByteArray(), region.getEndKey().toByteArray()));
+  }
+
+  void onApplied(AppliedBatch batch) {
+    RegionLog log = logs.get(batch.region().getId());
+    if (log == null) {
+      return;
+    }
+    List<LogChange> changes = new ArrayList<>();
+    Boolean pipelined = null;
+    for (Modify modify : batch.modifies()) {
+      if (!(modify instanceof Modify.Put put) || !isLogged(put.key())) {
+        continue;
+      }
+      if (put.cf() == Cf.DEFAULT) {
+        pipelined = pipelined == null ? isPipelined(batch) : pipelined;
+        changes.add(new LogChange(Cf.DEFAULT, put.key(), put.value(), pipelined));
+      } else if (put.cf() == Cf.WRITE && changesValue(put.value())) {
+        changes.add(new LogChange(Cf.WRITE, put.key(), put.value()));
+      }
+    }
+    if (!changes.isEmpty()) {
+      log.onApplied(changes);
+    }
+  }
+
+  /**
+   * Whether the task logs this key. Raw keys of API V2 look like long values, but no scan could
+   * recover them, so the log would hold an arbitrary subset.
+   */
+  boolean isLogged(byte[] key) {
+    boolean raw = parts.api() == APIVersion.V2 && key.length > 0 && key[0] == RAW_KEY_PREFIX;
+    return !raw && task.covers(key);
+  }
+
+  private static boolean changesValue(byte[] record) {
+    return record.length > 0 && (record[0] == 'P' || record[0] == 'D');
+  }
+
+  /** An entry that writes long values is one transaction's prewrite, so any of its locks tells. */
+  private static boolean isPipelined(AppliedBatch batch) {
+    for (Modify modify : batch.modifies()) {
+      if (modify instanceof Modify.Put put && put.cf() == Cf.LOCK) {
+        try {
+          return LockCodec.decode(put.value()) instanceof Lock lock && lock.generation() != 0;
+        } catch (CorruptionException e) {
+          return false; // raw pairs of API V1 may be written to any column family
+        }
+      }
+    }
+    return false;
+  }
+
+  /** A leader's snapshot of the region in the epoch of its log. Blocks. */
+  RegionSnapshot snapshot(RegionLog log) {
+    Region region = log.region();
+    Peer peer =
+        region.getPeersList().stream()
+            .filter(one -> one.getStoreId() == parts.storeId())
+            .findFirst()
+            .orElseThrow(() -> RegionErrors.regionNotFound(region.getId()));
+    RegionContext context =
+        RegionContext.of(
+                Context.newBuilder()
+                    .setRegionId(region.getId())
+                    .setRegionEpoch(region.getRegionEpoch())
+                    .setPeer(peer)
+                    .build())
+            .withDeadlineNanos(parts.clock().monotonicNanos() + SNAPSHOT_TIMEOUT.toNanos());
+    try {
+      return parts.clock().join(parts.gate().snapshot(context, ReadGuard.LEADER));
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package io.rutile.backup.log;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.proto.backup.StreamBackupTaskInfo;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds GC at a task's global checkpoint, from where any region may have to be scanned again.
+ *
+ * <p>Every store renews the same service safe point for as long as the task runs, whether or not
+ * its flushes succeed. It outlives a pause, or an outage of all stores, by its TTL. Owned by: the
+ * task watcher.
+ */
+final class SafePointKeeper {
+  private static final Duration TTL = Duration.ofHours(24);
+  private static final Duration RENEWAL = Duration.ofMinutes(1);
+
+  private final LogCluster cluster;
+  private final Clock clock;
+  private @Nullable LogTask known;
+  private long heldTs;
+  private long renewedNanos;
+
+  SafePointKeeper(LogCluster cluster, Clock clock) {
+    this.cluster = cluster;
+    this.clock = clock;
+  }
+
+  /** Follows the task that PD has now, if any. */
+  void update(@Nullable LogTask task) {
+    if (known != null && (task == null || !task.isSameTask(known))) {
+      release(cluster, known.info());
+      heldTs = 0;
+    }
+    known = task;
+    if (task == null || task.state() != LogTask.State.RUNNING) {
+      return;
+    }
+    long now = clock.monotonicNanos();
+    if ((task.resumeTs() != heldTs || now - renewedNanos >= RENEWAL.toNanos())
+        && hold(cluster, task.info(), task.resumeTs())) {
+      heldTs = task.resumeTs();
+      renewedNanos = now;
+    }
+  }
+
+  /** Returns false when GC has already passed the timestamp. */
+  static boolean hold(LogCluster cluster, StreamBackupTaskInfo task, long timestamp) {
+    return cluster.setServiceSafePoint(serviceId(task), TTL.toSeconds(), timestamp);
+  }
+
+  static void release(LogCluster cluster, StreamBackupTaskInfo task) {
+    cluster.setServiceSafePoint(serviceId(task), 0, 0);
+  }
+
+  /** The start ts keeps a late release from removing the safe point of a successor. */
+  private static String serviceId(StreamBackupTaskInfo task) {
+    return "backup-stream-" + task.getName() + "-" + Long.toUnsignedString(task.getStartTs());
+  }
+}

@@ -1,0 +1,90 @@
+package io.rutile.backup.log;
+
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.TimeStamp;
+import java.time.Duration;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+
+/** What the jobs of one {@link LogSession} share. Safe for use by any thread. */
+final class TaskContext {
+  private static final Duration LAG_MARGIN = Duration.ofSeconds(5);
+
+  final LogBackup.Parts parts;
+  final Clock clock;
+  final LogCluster cluster;
+  final LogTasks tasks;
+  final LogMemory memory;
+  final ObservedRegions regions;
+  final TaskHealth health;
+
+  private final Supplier<LogSettings> settings;
+  private volatile LogTask task;
+  private volatile boolean stopped;
+  private volatile boolean sawLog;
+
+  TaskContext(
+      LogTask task, LogBackup.Parts parts, Supplier<LogSettings> settings, LongAdder failures) {
+    this.task = task;
+    this.parts = parts;
+    this.settings = settings;
+    this.clock = parts.clock();
+    this.cluster = parts.cluster();
+    this.tasks = new LogTasks(parts.board());
+    this.memory = new LogMemory(() -> settings.get().bytesMax());
+    this.regions = new ObservedRegions(task, parts, memory);
+    this.health = new TaskHealth(task, parts.storeId(), clock, failures);
+  }
+
+  LogSettings settings() {
+    return settings.get();
+  }
+
+  /** The task as the store last saw it in PD. */
+  LogTask task() {
+    return task;
+  }
+
+  void update(LogTask reloaded) {
+    task = reloaded;
+  }
+
+  void stop() {
+    stopped = true;
+    regions.clear();
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  /** Whether a checkpoint is older than regular flushes explain. */
+  boolean isLagging(long checkpoint, long nowTs) {
+    LogSettings now = settings();
+    Duration usual = now.flushInterval().plus(now.resolveInterval());
+    return TimeStamp.physicalMillis(nowTs) - TimeStamp.physicalMillis(checkpoint)
+        > usual.multipliedBy(2).plus(LAG_MARGIN).toMillis();
+  }
+
+  /**
+   * Opens the task's storage. A volume that gets unmounted leaves an empty directory behind, which
+   * must not pass for the log.
+   */
+  ObjectStorage openStorage() {
+    ObjectStorage storage = parts.storages().open(task.info().getStorage());
+    try {
+      if (storage.exists(LogLayout.BACKUP_META)) {
+        sawLog = true;
+      } else if (sawLog) {
+        throw new LogBackupException(
+            LogBackupException.Kind.NO_LOG,
+            "the log has disappeared from its storage; check that the volume is still mounted");
+      }
+      return storage;
+    } catch (RuntimeException e) {
+      storage.close();
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,158 @@
+package io.rutile.backup.log;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
+import io.rutile.proto.backup.S3;
+import io.rutile.proto.backup.StreamBackupError;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What currently keeps this store from advancing a task's checkpoint. It becomes the store's last
+ * error in PD, which status, BR and the dashboard show. Safe for use by any thread.
+ */
+final class TaskHealth {
+  private static final Logger LOG = LoggerFactory.getLogger(TaskHealth.class);
+
+  /** The jobs of a session, most fundamental first. */
+  enum Job {
+    FLUSH("flush", "KV:BackupStream:Flush"),
+    SCAN("initial scan", "KV:LogBackup:RaftStore"),
+    LOCKS("lock resolution", "KV:LogBackup:Txn"),
+    ADVANCE("checkpoint update", "KV:LogBackup:Pd");
+
+    private final String label;
+    private final String code;
+
+    Job(String label, String code) {
+      this.label = label;
+      this.code = code;
+    }
+  }
+
+  /**
+   * @param failure false when the job itself works but has found something to wait for
+   */
+  private record Problem(String message, boolean failure, long sinceMillis) {}
+
+  private final Map<Job, Problem> problems = new EnumMap<>(Job.class);
+  private final LogTask task;
+  private final long storeId;
+  private final Clock clock;
+  private final LongAdder failures;
+  private volatile @Nullable StreamBackupError fatal;
+
+  TaskHealth(LogTask task, long storeId, Clock clock, LongAdder failures) {
+    this.task = task;
+    this.storeId = storeId;
+    this.clock = clock;
+    this.failures = failures;
+  }
+
+  /** A job failed and will be retried. */
+  void onFailure(Job job, RuntimeException failure) {
+    onFailure(job, describe(failure), failure);
+  }
+
+  void onFailure(Job job, long regionId, RuntimeException failure) {
+    onFailure(job, "region " + regionId + ": " + describe(failure), failure);
+  }
+
+  private void onFailure(Job job, String reason, RuntimeException failure) {
+    failures.increment();
+    if (set(job, job.label + " failed: " + reason, true)) {
+      LOG.atWarn()
+          .addKeyValue("task", task.name())
+          .addKeyValue("store_id", storeId)
+          .addKeyValue("err", reason)
+          .setCause(failure instanceof RutileException ? null : failure)
+          .log("log backup {} failed, will retry", job.label);
+    }
+  }
+
+  /** A job has found why the checkpoint lags. */
+  void onStall(Job job, String reason) {
+    if (set(job, reason, false)) {
+      LOG.atInfo()
+          .addKeyValue("task", task.name())
+          .addKeyValue("reason", reason)
+          .log("log backup checkpoint is lagging");
+    }
+  }
+
+  /** Returns whether the message is news. */
+  private synchronized boolean set(Job job, String message, boolean failure) {
+    Problem before = problems.get(job);
+    if (before != null && before.message().equals(message)) {
+      return false;
+    }
+    problems.put(job, new Problem(message, failure, clock.wallMillis()));
+    return true;
+  }
+
+  synchronized void onSuccess(Job job) {
+    problems.remove(job);
+  }
+
+  /** The log can no longer be made complete: the task has to stop. */
+  void onFatal(LogBackupException error) {
+    LOG.atError()
+        .addKeyValue("task", task.name())
+        .addKeyValue("err", error.getMessage())
+        .log("log backup task met a fatal error and will be paused");
+    fatal = error(error.code(), describe(error), clock.wallMillis());
+  }
+
+  @Nullable StreamBackupError fatal() {
+    return fatal;
+  }
+
+  synchronized boolean isFailing(Job job) {
+    Problem problem = problems.get(job);
+    return problem != null && problem.failure();
+  }
+
+  synchronized boolean isFailing() {
+    return fatal != null || problems.values().stream().anyMatch(Problem::failure);
+  }
+
+  /** All current problems as one error; null when there are none. */
+  synchronized @Nullable StreamBackupError lastError() {
+    if (problems.isEmpty()) {
+      return null;
+    }
+    return error(
+        problems.keySet().stream()
+            .filter(this::isFailing)
+            .map(job -> job.code)
+            .findFirst()
+            .orElse(LogTask.STALL_CODE),
+        problems.values().stream().map(Problem::message).collect(Collectors.joining("; ")),
+        problems.values().stream().mapToLong(Problem::sinceMillis).max().orElseThrow());
+  }
+
+  private StreamBackupError error(String code, String message, long atMillis) {
+    return StreamBackupError.newBuilder()
+        .setStoreId(storeId)
+        .setErrorCode(code)
+        .setErrorMessage(message)
+        .setHappenAt(atMillis)
+        .build();
+  }
+
+  /** The text of a failure without the task's credentials, which a server may have echoed. */
+  String describe(RuntimeException failure) {
+    String text = failure.getMessage() == null ? failure.toString() : failure.getMessage();
+    S3 s3 = task.info().getStorage().getS3();
+    for (String secret : List.of(s3.getSessionToken(), s3.getSecretAccessKey())) {
+      text = secret.isEmpty() ? text : text.replace(secret, "xxxxxx");
+    }
+    return text;
+  }
+}

@@ -1,0 +1,114 @@
+package io.rutile.backup.log;
+
+import io.rutile.base.clock.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls PD for tasks, starts and ends sessions accordingly, and keeps the task's safe point and
+ * this store's last error up to date. It never touches external storage. Owned by: its thread.
+ */
+final class TaskWatcher {
+  private static final Logger LOG = LoggerFactory.getLogger(TaskWatcher.class);
+  private static final Duration IDLE_POLL = Duration.ofSeconds(3);
+  private static final Duration ACTIVE_POLL = Duration.ofSeconds(1);
+
+  private final LogBackup.Parts parts;
+  private final Supplier<LogSettings> settings;
+  private final FlushSignals signals;
+  private final LogReadings readings;
+  private final Consumer<@Nullable TaskContext> onSwitch;
+  private final SafePointKeeper safePoint;
+  private @Nullable LogSession session;
+  private volatile boolean stopped;
+
+  /**
+   * @param onSwitch stops the previous session, and attaches the next one to the store
+   */
+  TaskWatcher(
+      LogBackup.Parts parts,
+      Supplier<LogSettings> settings,
+      FlushSignals signals,
+      LogReadings readings,
+      Consumer<@Nullable TaskContext> onSwitch) {
+    this.parts = parts;
+    this.settings = settings;
+    this.signals = signals;
+    this.readings = readings;
+    this.onSwitch = onSwitch;
+    this.safePoint = new SafePointKeeper(parts.cluster(), parts.clock());
+  }
+
+  void run() {
+    Clock clock = parts.clock();
+    boolean warned = false;
+    do {
+      try {
+        poll();
+        warned = false;
+      } catch (RuntimeException e) {
+        // Without a task there is nothing to say: the PD client reports an outage itself.
+        if (!warned && !stopped && (session != null || e instanceof LogBackupException)) {
+          LOG.atWarn()
+              .addKeyValue("err", e.getMessage())
+              .log("failed to sync log backup task with PD");
+          warned = true;
+        }
+      }
+      CompletableFuture<String> request = session == null ? signals.takeRequest() : null;
+      if (request != null) {
+        request.complete("no log backup task is running");
+      }
+    } while (!stopped
+        && clock.awaitMonotonic(
+            clock.monotonicNanos() + (session == null ? IDLE_POLL : ACTIVE_POLL).toNanos())
+        && !stopped);
+  }
+
+  /** Any thread. */
+  void stop() {
+    stopped = true;
+  }
+
+  private void poll() {
+    List<LogTask> all = new LogTasks(parts.board()).all();
+    readings.onTasks(all);
+    LogTask running =
+        all.stream().filter(task -> task.state() == LogTask.State.RUNNING).findFirst().orElse(null);
+    follow(running);
+    safePoint.update(running != null || all.isEmpty() ? running : all.getFirst());
+    if (session != null) {
+      session.report();
+    }
+  }
+
+  private void follow(@Nullable LogTask task) {
+    if (session != null) {
+      LogTask before = session.context().task();
+      if (task != null && task.isSameTask(before)) {
+        session.context().update(task);
+        return;
+      }
+      LOG.atInfo().addKeyValue("task", before.name()).log("log backup task was paused or stopped");
+      session = null;
+      onSwitch.accept(null);
+    }
+    if (task != null) {
+      LOG.atInfo()
+          .addKeyValue("task", task.name())
+          .addKeyValue("checkpoint_ts", task.resumeTs())
+          .log("log backup task started");
+      LogSession started =
+          new LogSession(new TaskContext(task, parts, settings, readings.failures()));
+      session = started;
+      onSwitch.accept(started.context());
+      started.start(signals);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.rutile.server.node;
+
+import io.rutile.backup.log.GapRecorder;
+import io.rutile.backup.log.LogBackup;
+import io.rutile.backup.log.LogCluster;
+import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.RemoteLogCluster;
+import io.rutile.backup.log.TaskBoard;
+import io.rutile.backup.log.UnloggedWrites;
+import io.rutile.backup.storage.StorageOpener;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.server.config.TikvConfig;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/**
+ * Gives log backup its threads and its way to the cluster. Gaps are recorded even with {@code
+ * log-backup.enable = false}, because the region may move to a store that does log it.
+ */
+final class LogBackupWiring implements AutoCloseable {
+  /** Platform threads, because scans call into RocksDB. */
+  private final ExecutorService jobs =
+      Executors.newThreadPerTaskExecutor(
+          Thread.ofPlatform().daemon().name("log-backup-", 0).factory());
+
+  private final ExecutorService pdCalls =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("log-gap-", 0).factory());
+  private final LogBackup log;
+  private final UnloggedWrites unlogged;
+
+  LogBackupWiring(LogBackup log, TikvConfig config, DataMovement.Parts with) {
+    APIVersion api = config.storage().api();
+    TaskBoard board = new PdTaskBoard(with.pd());
+    LogCluster cluster = new RemoteLogCluster(with.pd(), with.channels(), api, with.clock());
+    this.log = log;
+    this.unlogged = new GapRecorder(board, cluster, pdCalls);
+    if (config.logBackup().enable()) {
+      log.start(
+          new LogBackup.Parts(
+              with.store().storeId(),
+              with.store(),
+              api,
+              board,
+              cluster,
+              StorageOpener.REAL,
+              with.clock(),
+              jobs,
+              with.resolvedTs()::onFollowed));
+    }
+    with.metrics().readings(log.readings());
+    with.metrics()
+        .gauge("tikv_log_backup_enabled", "Whether this store takes part in log backups")
+        .labels()
+        .callback(() -> log.isEnabled() ? 1 : 0);
+  }
+
+  UnloggedWrites unloggedWrites() {
+    return unlogged;
+  }
+
+  /** Waits for the jobs, which hold snapshots of the store. */
+  @Override
+  public void close() {
+    log.close();
+    pdCalls.shutdownNow();
+    jobs.shutdownNow();
+    jobs.close();
+  }
+}

@@ -1,0 +1,77 @@
+package io.rutile.server.service;
+
+import com.google.protobuf.ByteString;
+import io.rutile.backup.log.LogGap;
+import io.rutile.backup.log.UnloggedWrites;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
+import io.rutile.proto.kvrpcpb.DeleteRangeResponse;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
+import io.rutile.region.ReadGuard.KeyRange;
+import io.rutile.region.RegionErrorException;
+import io.rutile.txn.storage.TxnKv;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Range deletions leave no commit record, so log backup has to be told of them: a restore would
+ * bring their keys back. Safe for use by any thread.
+ */
+record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
+  /** How the keys of TiDB's tables start: a letter and the top byte of an encoded id. */
+  private static final ByteString TABLE_PREFIX = ByteString.copyFrom(new byte[] {'t', (byte) 0x80});
+
+  CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
+    if (request.getNotifyOnly()) {
+      return txn.deleteRange(request);
+    }
+    return recorded(
+        request.getStartKey(),
+        request.getEndKey(),
+        () -> txn.deleteRange(request),
+        refusal -> DeleteRangeResponse.newBuilder().setRegionError(refusal.error()).build());
+  }
+
+  /**
+   * TiDB's GC destroys only tables and indexes that no schema refers to any more. A restore that
+   * brings them back wastes space but is correct, so it must not be refused.
+   */
+  CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(
+      UnsafeDestroyRangeRequest request) {
+    if (isOfTable(request.getStartKey()) && isOfTable(request.getEndKey())) {
+      return txn.unsafeDestroyRange(request);
+    }
+    return recorded(
+        request.getStartKey(),
+        request.getEndKey(),
+        () -> txn.unsafeDestroyRange(request),
+        refusal -> UnsafeDestroyRangeResponse.newBuilder().setRegionError(refusal.error()).build());
+  }
+
+  private static boolean isOfTable(ByteString key) {
+    int keyspacePrefix = key.size() > 4 && key.byteAt(0) == 'x' ? 4 : 0;
+    return key.substring(keyspacePrefix).startsWith(TABLE_PREFIX);
+  }
+
+  private <T> CompletionStage<T> recorded(
+      ByteString start,
+      ByteString end,
+      Supplier<CompletionStage<T>> deletion,
+      Function<RegionErrorException, T> refused) {
+    KeyRange range =
+        new KeyRange(KeyCodec.encode(start.toByteArray()), KeyCodec.encode(end.toByteArray()));
+    if (Bytes.compare(range.start(), range.end()) >= 0) {
+      return deletion.get(); // empty or invalid, so nothing is deleted
+    }
+    return unlogged
+        .run(LogGap.Kind.DELETE_RANGE, range, deletion)
+        .exceptionallyCompose(failure ->
+            failure.getCause() instanceof RegionErrorException refusal
+                ? CompletableFuture.completedFuture(refused.apply(refusal))
+                : CompletableFuture.failedFuture(failure));
+  }
+}
