@@ -15,6 +15,8 @@ import java.util.List;
 
 /** A {@code tidb-server} on a cluster. Each call uses a session of its own. */
 final class Tidb implements AutoCloseable {
+  private static final long STATEMENT_MILLIS_MAX = 300_000;
+
   private final int port = FreePorts.next();
   private final Program server;
 
@@ -60,7 +62,11 @@ final class Tidb implements AutoCloseable {
   }
 
   Connection connect() throws SQLException {
-    return DriverManager.getConnection("jdbc:mariadb://127.0.0.1:" + port + "/test?user=root");
+    return DriverManager.getConnection(
+        "jdbc:mariadb://127.0.0.1:"
+            + port
+            + "/test?user=root&socketTimeout="
+            + STATEMENT_MILLIS_MAX);
   }
 
   /** Runs the statements in one session; returns the cells of the last result, row by row. */

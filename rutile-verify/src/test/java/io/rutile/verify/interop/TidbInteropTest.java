@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -73,9 +74,12 @@ class TidbInteropTest {
           Program backup = br(source, "backup", "full", "--storage=" + full)) {
         killAndRestart(source, 0, transfers);
         backup.finish();
-        source.kill(1);
-        tidb.run("ALTER TABLE bank.accounts ADD INDEX by_balance (balance)");
-        restart(source, 1, transfers);
+        FutureTask<List<String>> addIndex =
+            new FutureTask<>(
+                () -> tidb.run("ALTER TABLE bank.accounts ADD INDEX by_balance (balance)"));
+        Thread.startVirtualThread(addIndex);
+        killAndRestart(source, 1, transfers);
+        addIndex.get();
       }
       expected = checkAccounts(tidb);
       restoredTs = patiently(kv.txn()::timestamp);
@@ -160,13 +164,9 @@ class TidbInteropTest {
     }
   }
 
+  /** Kills a store, and restarts it once transfers have been committed without it. */
   private static void killAndRestart(ClusterProcesses cluster, int store, Transfers transfers) {
     cluster.kill(store);
-    restart(cluster, store, transfers);
-  }
-
-  /** Restarts a killed store once transfers have been committed without it. */
-  private static void restart(ClusterProcesses cluster, int store, Transfers transfers) {
     int before = transfers.committed();
     cluster.await("transfers without a store", () -> transfers.committed() > before + 20);
     cluster.restart(store);

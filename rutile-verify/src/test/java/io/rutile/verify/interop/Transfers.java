@@ -16,8 +16,6 @@ final class Transfers implements AutoCloseable {
       "SELECT COUNT(*), SUM(balance), BIT_XOR(CRC32(CONCAT_WS(',', id, balance, note)))"
           + " FROM bank.accounts";
 
-  private static final int REGIONS = 4;
-
   private final AtomicInteger committed = new AtomicInteger();
   private final CompletableFuture<Void> running;
   private volatile boolean closed;
@@ -33,7 +31,7 @@ final class Transfers implements AutoCloseable {
     tidb.run(
         "CREATE DATABASE bank",
         "CREATE TABLE bank.accounts (id INT PRIMARY KEY, balance BIGINT, note TEXT)",
-        "SPLIT TABLE bank.accounts BETWEEN (0) AND (" + ACCOUNTS + ") REGIONS " + REGIONS,
+        "SPLIT TABLE bank.accounts BY (500), (1000), (1500)",
         "SET cte_max_recursion_depth = " + 2 * ACCOUNTS,
         ("INSERT INTO bank.accounts WITH RECURSIVE ids(id) AS (SELECT 0 UNION ALL SELECT id + 1"
                 + " FROM ids WHERE id + 1 < %d) SELECT id, %d, REPEAT(MD5(id), 12) FROM ids")
