@@ -1,10 +1,12 @@
 package io.rutile.base.codec;
 
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.memory.MemoryAccount;
 import java.util.Arrays;
 
 /** A growing byte buffer with the encodings of {@link ByteReader}. Not thread-safe. */
 public final class ByteWriter {
-  private static final int MAX_SIZE = Integer.MAX_VALUE - 8;
+  private final MemoryAccount memory;
 
   private byte[] bytes;
   private int size;
@@ -14,7 +16,14 @@ public final class ByteWriter {
   }
 
   public ByteWriter(int capacity) {
-    bytes = new byte[capacity];
+    this.memory = MemoryAccount.UNLIMITED;
+    this.bytes = new byte[capacity];
+  }
+
+  /** A buffer that reserves its memory as it grows. */
+  public ByteWriter(MemoryAccount memory) {
+    this.memory = memory;
+    this.bytes = Bytes.EMPTY;
   }
 
   public int size() {
@@ -122,13 +131,8 @@ public final class ByteWriter {
   }
 
   private void ensure(int more) {
-    if (bytes.length - size >= more) {
-      return;
+    if (bytes.length - size < more) {
+      bytes = memory.ensureCapacity(bytes, (long) size + more);
     }
-    long wanted = Math.max((long) size + more, bytes.length + (bytes.length >> 1) + 16L);
-    if ((long) size + more > MAX_SIZE) {
-      throw new IllegalStateException("a buffer cannot hold " + ((long) size + more) + " bytes");
-    }
-    bytes = Arrays.copyOf(bytes, (int) Math.min(wanted, MAX_SIZE));
   }
 }

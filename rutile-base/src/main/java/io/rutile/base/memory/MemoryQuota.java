@@ -51,6 +51,26 @@ public final class MemoryQuota {
     return false;
   }
 
+  /**
+   * Accounts for {@code bytes} more of a request that has acquired {@code held} so far. Large
+   * requests that grow side by side could refuse each other forever, so one of them wins: a request
+   * may pass the limit while all others together hold at most half of it.
+   */
+  public boolean tryGrow(long held, long bytes) {
+    long before = used.getAndAdd(bytes);
+    long most = limit;
+    if (before + bytes <= most || before - held <= most / 2) {
+      return true;
+    }
+    used.addAndGet(-bytes);
+    return false;
+  }
+
+  /** The most that one decoded request message may take; see {@link #tryGrow}. */
+  public long messageLimitBytes() {
+    return limit / 2;
+  }
+
   /** Accounts for bytes that are there already, past the limit if need be. */
   public void charge(long bytes) {
     used.addAndGet(bytes);
@@ -60,12 +80,21 @@ public final class MemoryQuota {
     used.addAndGet(-bytes);
   }
 
-  /** What a refused caller is told. */
+  /** The message for a request that may fit later. */
   public String refusal() {
-    return "the memory for requests and answers is used up: "
+    return "memory quota exceeded: "
         + used.get()
         + " of "
         + limit
-        + " bytes (server.grpc-memory-pool-quota); retry later, ask for less, or raise the quota";
+        + " bytes are in use (server.grpc-memory-pool-quota); retry later";
+  }
+
+  /** The message for a request that needs {@code bytes} and so can never fit. */
+  public String tooLarge(long bytes) {
+    return "request is too large: it needs at least "
+        + bytes
+        + " bytes of memory, and server.grpc-memory-pool-quota is "
+        + limit
+        + " bytes; send or read less data per request, or raise the quota and the heap size";
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.cli.tikvctl;
 
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.TempDirectory;
@@ -144,7 +145,7 @@ final class LocalStore implements StoreView {
         engine,
         from,
         to.length == 0 ? DataKeys.endOf(Bytes.EMPTY) : to,
-        (key, info) -> {
+        MemoryAccount.UNLIMITED, (key, info) -> {
           visitor.accept(key, info);
           return ++seen[0] != limit;
         });

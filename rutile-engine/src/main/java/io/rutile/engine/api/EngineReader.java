@@ -1,5 +1,7 @@
 package io.rutile.engine.api;
 
+import java.util.function.IntFunction;
+import java.util.Arrays;
 import io.rutile.base.bytes.Bytes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -9,17 +11,33 @@ import org.jspecify.annotations.Nullable;
  * is its own affair. I/O failures and corruption are thrown as {@link EngineException}.
  */
 public interface EngineReader {
-  /** The value, or null when the key is absent. The array belongs to the caller. */
+  /** Bytes of values after which a {@link #multiGet} reads no further key. */
+  int MULTI_GET_BYTES = 1 << 20;
+
+/** The value, or null when the key is absent. The array belongs to the caller. */
   byte @Nullable [] get(Cf cf, byte[] key);
 
   /**
-   * The values of several keys, each null when its key is absent, in the order of the keys. Cheaper
-   * than as many gets where the engine can look them up together.
+   * The values of the first keys, each null when its key is absent, in the order of the keys.
+   * Cheaper than as many gets where the engine can look them up together. The result is shorter than
+   * the keys, but never empty, when the values pass {@link #MULTI_GET_BYTES}.
    */
   default byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
-    byte[] @Nullable [] values = new byte[keys.size()] @Nullable [];
+    return readMissing(new byte[keys.size()] @Nullable [], i -> get(cf, keys.get(i)));
+  }
+
+  /** Completes a {@link #multiGet}: reads the values that are still null, up to its limit. */
+  static byte[] @Nullable [] readMissing(
+      byte[] @Nullable [] values, IntFunction<byte @Nullable []> read) {
+    long bytes = 0;
     for (int i = 0; i < values.length; i++) {
-      values[i] = get(cf, keys.get(i));
+      if (values[i] == null) {
+        if (bytes > MULTI_GET_BYTES) {
+          return Arrays.copyOf(values, i);
+        }
+        values[i] = read.apply(i);
+      }
+      bytes += values[i] == null ? 0 : values[i].length;
     }
     return values;
   }

@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.DataFiles;
@@ -72,7 +73,7 @@ public final class RocksKvEngine implements KvEngine {
   private final ColumnFamilyHandle[] families;
   private final UseGate gate;
   private final Set<NativeChild> children = ConcurrentHashMap.newKeySet();
-  private final org.rocksdb.ReadOptions pointReads = new org.rocksdb.ReadOptions();
+  private final org.rocksdb.ReadOptions pointReads = new org.rocksdb.ReadOptions().setValueSizeSoftLimit(MULTI_GET_BYTES);
   private final WriteOptions synced = new WriteOptions().setSync(true);
   private final WriteOptions unsynced = new WriteOptions();
   private final RocksMetrics metrics;
@@ -505,8 +506,8 @@ public final class RocksKvEngine implements KvEngine {
 
   /**
    * Reads several keys with one crossing into native code. RocksJava gives null for a key that
-   * could not be read for lack of a working disk, as for one that is absent; so what comes back
-   * null is read again alone, which tells the two apart.
+   * could not be read, or that RocksDB skipped because the values passed the size limit, as for one
+   * that is absent; so what comes back null is read again alone, which tells them apart.
    */
   byte[] @Nullable [] readAll(Cf cf, org.rocksdb.ReadOptions how, List<byte[]> keys) {
     if (keys.isEmpty()) {
@@ -518,13 +519,7 @@ public final class RocksKvEngine implements KvEngine {
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": read failed", e);
     }
-    byte[] @Nullable [] values = found.toArray(new byte[keys.size()] @Nullable []);
-    for (int i = 0; i < values.length; i++) {
-      if (values[i] == null) {
-        values[i] = read(cf, how, keys.get(i));
-      }
-    }
-    return values;
+    return EngineReader.readMissing(found.toArray(new byte[keys.size()] @Nullable []), i -> read(cf, how, keys.get(i)));
   }
 
   /** Opens a cursor on the current state or on a snapshot that the caller holds open. */

@@ -1,5 +1,7 @@
 package io.rutile.server.service;
 
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.txn.read.RequestMemory;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
@@ -77,13 +79,14 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   private final Store store;
   private final KvEngine engine;
   private final StoreRecords records;
+private final MemoryQuota quota;
   private final MetricRegistry metrics;
   private final OnlineConfig config;
   private final APIVersion apiVersion;
   private final Executor executor;
 
-  /** What a store keeps. */
-  record Data(KvEngine engine, RaftLog log) {}
+  /** What a store keeps, and the quota for reading it. */
+record Data(KvEngine engine, RaftLog log, MemoryQuota quota) {}
 
   /**
    * @param executor runs requests, which block
@@ -97,6 +100,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
       Executor executor) {
     this.store = store;
     this.engine = data.engine();
+this.quota = data.quota();
     this.records = new StoreRecords(data.engine(), data.log());
     this.metrics = metrics;
     this.config = config;
@@ -207,8 +211,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   public void scanMvcc(ScanMvccRequest request, StreamObserver<ScanMvccResponse> call) {
     MvccStream stream = new MvccStream(call);
     executor.execute(() -> {
-      try {
-        stream.send(engine, request);
+      try (RequestMemory memory = new RequestMemory(quota)) { stream.send(engine, request, memory);
       } catch (RuntimeException e) {
         call.onError(status(e));
       }

@@ -1,5 +1,6 @@
 package io.rutile.server.service;
 
+import io.rutile.txn.read.RequestMemory;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -22,7 +23,7 @@ final class MvccStream {
     this.call = new ReadyStream<>(call);
   }
 
-  void send(EngineReader engine, ScanMvccRequest request) {
+  void send(EngineReader engine, ScanMvccRequest request, RequestMemory memory) {
     byte[] from = request.getFromKey().toByteArray();
     byte[] to = request.getToKey().toByteArray();
     if (!ofData(from) || (to.length > 0 && !ofData(to))) {
@@ -36,13 +37,15 @@ final class MvccStream {
         engine,
         from,
         to.length == 0 ? KeyCodec.dataEndKey(Bytes.EMPTY) : to,
-        (key, info) -> {
+        memory, (key, info) -> {
           ScanMvccResponse response =
               ScanMvccResponse.newBuilder()
                   .setKey(UnsafeByteOperations.unsafeWrap(key))
                   .setInfo(info)
                   .build();
-          return call.send(response) && ++sent[0] != request.getLimit();
+          boolean open = call.send(response);
+memory.close();
+return open && ++sent[0] != request.getLimit();
         });
     call.complete();
   }

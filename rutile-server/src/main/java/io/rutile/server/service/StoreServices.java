@@ -120,7 +120,7 @@ public final class StoreServices implements AutoCloseable {
                 parts.storage().deadlockDetector(), parts.storage().lockManager(), streams),
             new DebugService(
                 store,
-                new DebugService.Data(parts.engine(), parts.raftLog()),
+                new DebugService.Data(parts.engine(), parts.raftLog(), parts.memory()),
                 parts.metrics(),
                 parts.config(),
                 parts.apiVersion(),

@@ -15,7 +15,7 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
-import io.rutile.txn.read.ResponseMemory;
+import io.rutile.txn.read.RequestMemory;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import java.util.List;
@@ -85,14 +85,14 @@ public final class BufferBatchGet implements ReadCommand<BufferBatchGetResponse>
       MvccReader reader,
       byte[] key,
       Lock lock,
-      ResponseMemory memory) {
+      RequestMemory memory) {
     if (lock.type() != LockType.PUT && lock.type() != LockType.DELETE) {
       return;
     }
     KvPair.Builder pair = KvPair.newBuilder().setKey(unsafeWrap(KeyCodec.decode(key)));
     if (lock.type() == LockType.PUT) {
       byte[] value = reader.value(key, lock);
-      memory.add(value.length);
+      memory.reserveRow(key.length + (long) value.length);
       pair.setValue(unsafeWrap(value));
     }
     response.addPairs(pair);

@@ -1,5 +1,9 @@
 package io.rutile.txn.command;
 
+import io.rutile.proto.kvrpcpb.MvccInfo;
+import org.jspecify.annotations.Nullable;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.txn.read.RequestMemory;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.CommitResponse;
@@ -18,7 +22,9 @@ import io.rutile.txn.mvcc.MvccReader;
  * committed refuses the whole request; keys that were committed before count as done.
  */
 public final class Commit extends Command<CommitResponse> {
-  private final CommitRequest request;
+  private static final int DEBUG_INFO_BYTES = 1 << 20;
+
+private final CommitRequest request;
 
   public Commit(CommitRequest request) {
     super("commit", request.getContext(), Requests.encode(request.getKeysList()));
@@ -60,10 +66,20 @@ public final class Commit extends Command<CommitResponse> {
               lost.startTs(),
               lost.commitTs(),
               lost.key(),
-              MvccInfos.of(env.snapshot(), key, env.statistics()))
+              debugInfo(env, key))
           .exception();
     }
     return refused;
+  }
+
+  /** The key's versions, or null when they are too many to attach to an error. */
+  private static @Nullable MvccInfo debugInfo(CommandEnv env, byte[] key) {
+    RequestMemory memory = new RequestMemory(new MemoryQuota(DEBUG_INFO_BYTES));
+    try {
+      return MvccInfos.of(env.snapshot(), key, env.statistics(), memory);
+    } catch (TxnException tooLarge) {
+      return null;
+    }
   }
 
   @Override

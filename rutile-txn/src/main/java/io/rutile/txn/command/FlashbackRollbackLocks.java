@@ -26,7 +26,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   /** Properties of every entry that a flashback writes. */
   static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(false, true, false);
 
-  private static final int BATCH_LOCKS = 256;
+  
 
   private final PrepareFlashbackToVersionRequest request;
   private final byte[] from;
@@ -63,8 +63,9 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   @Override
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     check();
-    List<KeyLock> locks =
-        LockScanner.scan(env.snapshot(), from, end, this::isOthers, BATCH_LOCKS, env.statistics());
+    LockScanner.Batch batch = new LockScanner.Batch();
+LockScanner.scan(env.snapshot(), from, end, this::isOthers, batch, env.statistics());
+List<KeyLock> locks = batch.locks();
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       for (KeyLock lock : locks) {
@@ -72,9 +73,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
       }
     }
     Command<PrepareFlashbackToVersionResponse> next =
-        locks.size() < BATCH_LOCKS
-            ? new FlashbackPrepare(request)
-            : new FlashbackRollbackLocks(request, Bytes.next(locks.getLast().encodedKey()));
+        batch.isFull() ? new FlashbackRollbackLocks(request, Bytes.next(locks.getLast().encodedKey())) : new FlashbackPrepare(request);
     return WriteResult.<PrepareFlashbackToVersionResponse>builder()
         .changes(changes)
         .flags(FLAGS)

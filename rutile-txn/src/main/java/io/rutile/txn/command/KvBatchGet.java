@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.proto.kvrpcpb.KeyError;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
@@ -16,7 +17,7 @@ import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.KvRow;
 import io.rutile.txn.mvcc.PointGetter;
 import io.rutile.txn.mvcc.ReadSpec;
-import io.rutile.txn.read.ResponseMemory;
+import io.rutile.txn.read.RequestMemory;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -85,22 +86,25 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
     return response.setExecDetailsV2(env.execDetails()).build();
   }
 
-  private @Nullable KvPair read(PointGetter getter, int index, ResponseMemory memory) {
+  private @Nullable KvPair read(PointGetter getter, int index, RequestMemory memory) {
+    KvRow row;
     try {
-      KvRow row = getter.get(encodedKeys.get(index));
-      if (row == null) {
-        return null;
-      }
-      memory.add(row.value().length);
-      KvPair.Builder pair =
-          KvPair.newBuilder().setKey(request.getKeys(index)).setValue(unsafeWrap(row.value()));
-      if (request.getNeedCommitTs()) {
-        pair.setCommitTs(row.commitTs());
-      }
-      return pair.build();
+      row = getter.get(encodedKeys.get(index));
     } catch (TxnException refused) {
-      return KvPair.newBuilder().setError(KeyErrors.of(refused)).build();
+      KeyError error = KeyErrors.of(refused);
+      memory.reserveRow(error.getSerializedSize());
+      return KvPair.newBuilder().setError(error).build();
     }
+    if (row == null) {
+      return null;
+    }
+    memory.reserveRow(row.value().length);
+    KvPair.Builder pair =
+        KvPair.newBuilder().setKey(request.getKeys(index)).setValue(unsafeWrap(row.value()));
+    if (request.getNeedCommitTs()) {
+      pair.setCommitTs(row.commitTs());
+    }
+    return pair.build();
   }
 
   @Override

@@ -106,7 +106,7 @@ public final class KvGet implements ReadCommand<GetResponse> {
       if (row == null) {
         response.setNotFound(true);
       } else {
-        env.memory().add(row.value().length);
+        env.memory().reserveRow(row.value().length);
         response.setValue(unsafeWrap(row.value()));
         if (getter.gotNewest() && spec.fillCache()) {
           env.snapshot().keep(Cf.WRITE, encodedKey, new HotRow(row.commitTs(), row.value()));

@@ -41,7 +41,7 @@ public final class MvccGetByKey implements ReadCommand<MvccGetByKeyResponse> {
   public MvccGetByKeyResponse read(ReadEnv env) {
     byte[] key = KeyCodec.encode(request.getKey().toByteArray());
     return MvccGetByKeyResponse.newBuilder()
-        .setInfo(MvccInfos.of(env.snapshot(), key, env.statistics()))
+        .setInfo(MvccInfos.of(env.snapshot(), key, env.statistics(), env.memory()))
         .build();
   }
 

@@ -52,7 +52,7 @@ public final class MvccGetByStartTs implements ReadCommand<MvccGetByStartTsRespo
     }
     return response
         .setKey(unsafeWrap(KeyCodec.decode(key)))
-        .setInfo(MvccInfos.of(env.snapshot(), key, env.statistics()))
+        .setInfo(MvccInfos.of(env.snapshot(), key, env.statistics(), env.memory()))
         .build();
   }
 

@@ -19,7 +19,7 @@ import java.util.List;
  * memory or stored. Holds no latches.
  */
 public final class PessimisticRollbackScan extends Command<PessimisticRollbackResponse> {
-  private static final int BATCH_LOCKS = 256;
+  
 
   private final PessimisticRollbackRequest request;
   private final byte[] fromKey;
@@ -37,16 +37,13 @@ public final class PessimisticRollbackScan extends Command<PessimisticRollbackRe
   @Override
   public WriteResult<PessimisticRollbackResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getStartVersion());
-    List<KeyLock> found =
-        LockScanner.scan(
-            env.snapshot(), fromKey, Bytes.EMPTY, this::matches, BATCH_LOCKS, env.statistics());
+    LockScanner.Batch batch = new LockScanner.Batch();
+LockScanner.scan(env.snapshot(), fromKey, Bytes.EMPTY, this::matches, batch, env.statistics());
     WriteResult.Builder<PessimisticRollbackResponse> result = WriteResult.builder();
-    if (!found.isEmpty()) {
-      List<byte[]> keys = found.stream().map(KeyLock::encodedKey).toList();
+    if (!batch.locks().isEmpty()) {
+      List<byte[]> keys = batch.locks().stream().map(KeyLock::encodedKey).toList();
       PessimisticRollbackScan rest =
-          found.size() < BATCH_LOCKS
-              ? null
-              : new PessimisticRollbackScan(request, Bytes.next(keys.getLast()));
+          batch.isFull() ? new PessimisticRollbackScan(request, Bytes.next(keys.getLast())) : null;
       result.next(new PessimisticRollback(request, keys, rest));
     }
     return result.build(PessimisticRollbackResponse.getDefaultInstance());

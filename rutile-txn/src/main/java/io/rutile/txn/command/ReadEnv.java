@@ -3,7 +3,7 @@ package io.rutile.txn.command;
 import io.rutile.proto.kvrpcpb.ExecDetailsV2;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.mvcc.ReadStatistics;
-import io.rutile.txn.read.ResponseMemory;
+import io.rutile.txn.read.RequestMemory;
 
 /** What a read sees of the world. The snapshot is closed by whoever made the environment. */
 public interface ReadEnv {
@@ -13,7 +13,7 @@ public interface ReadEnv {
   ReadStatistics statistics();
 
   /** Is told of each row that the response is going to hold. */
-  ResponseMemory memory();
+  RequestMemory memory();
 
   /** Called once at the end of the read: its statistics, and whatever times are known. */
   ExecDetailsV2 execDetails();
@@ -22,8 +22,8 @@ public interface ReadEnv {
   static ReadEnv of(RegionSnapshot snapshot, ReadStatistics statistics) {
     record Plain(RegionSnapshot snapshot, ReadStatistics statistics) implements ReadEnv {
       @Override
-      public ResponseMemory memory() {
-        return ResponseMemory.unlimited();
+      public RequestMemory memory() {
+        return RequestMemory.unlimited();
       }
 
       @Override

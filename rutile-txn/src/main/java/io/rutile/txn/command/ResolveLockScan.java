@@ -22,8 +22,7 @@ import java.util.Map;
  * hands them to {@link ResolveLock}, which comes back here for more. Holds no latches.
  */
 public final class ResolveLockScan extends Command<ResolveLockResponse> {
-  /** Locks that one step resolves at most. */
-  static final int BATCH_LOCKS = 256;
+  
 
   private final ResolveLockRequest request;
   private final Map<Long, Long> commitTsByStartTs;
@@ -65,9 +64,9 @@ public final class ResolveLockScan extends Command<ResolveLockResponse> {
         Requests.checkCommitTs(startTs, commitTs);
       }
     });
-    List<KeyLock> locks =
-        LockScanner.scan(
-            env.snapshot(), fromKey, Bytes.EMPTY, this::isKnown, BATCH_LOCKS, env.statistics());
+    LockScanner.Batch batch = new LockScanner.Batch();
+LockScanner.scan(env.snapshot(), fromKey, Bytes.EMPTY, this::isKnown, batch, env.statistics());
+List<KeyLock> locks = batch.locks();
     ResolveLockResponse done = ResolveLockResponse.getDefaultInstance();
     if (locks.isEmpty()) {
       return WriteResult.of(done);

@@ -26,7 +26,10 @@ import java.util.List;
  * members count, each as one lock.
  */
 public final class ScanLock implements ReadCommand<ScanLockResponse> {
-  private final ScanLockRequest request;
+  /** The objects of one listed lock. */
+private static final int LOCK_INFO_BYTES = 256;
+
+private final ScanLockRequest request;
   private final byte[] start;
   private final byte[] end;
 
@@ -82,20 +85,19 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
 
   @Override
   public ScanLockResponse read(ReadEnv env) {
-    int limit = request.getLimit() == 0 ? Integer.MAX_VALUE : request.getLimit() & ~(1 << 31);
+    int limit = request.getLimit() <= 0 ? Integer.MAX_VALUE : request.getLimit();
     ScanLockResponse.Builder response = ScanLockResponse.newBuilder();
-    List<KeyLock> found =
-        LockScanner.scan(env.snapshot(), start, end, this::hasOld, limit, env.statistics());
-    int left = limit;
-    for (KeyLock keyLock : found) {
-      if (left == 0) {
-        break;
-      }
-      LockRecord shown = limited(keyLock.lock(), left);
-      left -= shown instanceof SharedLocks shared ? shared.members().size() : 1;
-      env.memory().add(keyLock.encodedKey().length);
-      response.addLocks(info(keyLock, shown));
-    }
+    int[] left = {limit};
+    LockScanner.Visitor collect =
+        (keyLock, bytes) -> {
+          LockRecord shown = limited(keyLock.lock(), left[0]);
+          int locks = shown instanceof SharedLocks shared ? shared.members().size() : 1;
+          env.memory().reserve(bytes + (long) locks * LOCK_INFO_BYTES);
+          response.addLocks(info(keyLock, shown));
+          left[0] -= locks;
+          return left[0] > 0;
+        };
+    LockScanner.scan(env.snapshot(), start, end, this::hasOld, collect, env.statistics());
     return response.setExecDetailsV2(env.execDetails()).build();
   }
 

@@ -462,6 +462,14 @@ public sealed interface TxnError {
     }
   }
 
+  /** A request that needs more memory than the store's whole quota. */
+  record RequestTooLarge(String text) implements Abort {
+    @Override
+    public String code() {
+      return ErrorCodes.STORAGE_UNKNOWN;
+    }
+  }
+
   /** A request that no correct client sends; the message says what is wrong with it. */
   record BadRequest(String message) implements Abort {
     @Override

@@ -1,42 +1,85 @@
 package io.rutile.txn.mvcc;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.LockRecord;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.function.Predicate;
 
 /** Lists the locks of a range in key order. */
 public final class LockScanner {
+  private static final int BATCH_LOCKS = 256;
+
+  /** A lock may carry a large primary key, or the secondaries of an async commit. */
+  private static final int BATCH_BYTES = 1 << 20;
+
+  /** Receives the locks of a scan. */
+  @FunctionalInterface
+  public interface Visitor {
+    /**
+     * Returns whether the scan should continue.
+     *
+     * @param bytes the size of its key and record
+     */
+    boolean visit(KeyLock lock, int bytes);
+  }
+
+  /** The locks that one step of a command handles, bounded by number and by bytes. */
+  public static final class Batch implements Visitor {
+    private final List<KeyLock> locks = new ArrayList<>();
+    private long totalBytes;
+
+    @Override
+    public boolean visit(KeyLock lock, int bytes) {
+      locks.add(lock);
+      totalBytes += bytes;
+      return !isFull();
+    }
+
+    public List<KeyLock> locks() {
+      return locks;
+    }
+
+    /** Whether more locks may follow the last one. */
+    public boolean isFull() {
+      return locks.size() >= BATCH_LOCKS || totalBytes >= BATCH_BYTES;
+    }
+  }
+
   private LockScanner() {}
 
-  /** Locks of [start, end) that {@code filter} takes, at most {@code limit}. */
-  public static List<KeyLock> scan(
+  /** Visits the locks of [start, end) that {@code filter} accepts. */
+  public static void scan(
       RegionSnapshot snapshot,
       byte[] encodedStart,
       byte[] encodedEnd,
       Predicate<LockRecord> filter,
-      int limit,
+      Visitor visitor,
       ReadStatistics statistics) {
-    List<KeyLock> found = new ArrayList<>();
     try (EngineIterator iterator =
         snapshot.iterator(Cf.LOCK, encodedStart, encodedEnd, ReadOptions.DEFAULT)) {
-      boolean valid = iterator.seek(encodedStart);
+      boolean more = iterator.seek(encodedStart);
       statistics.lock().seek++;
-      while (valid && found.size() < limit) {
-        LockRecord record = LockCodec.decode(iterator.value());
+      while (more) {
+        byte[] value = iterator.value();
+        LockRecord record = LockCodec.decode(value);
         if (filter.test(record)) {
-          found.add(new KeyLock(iterator.key(), record));
+          byte[] key = iterator.key();
+          more = visitor.visit(new KeyLock(key, record), key.length + value.length);
           statistics.lock().processedKeys++;
         }
-        valid = iterator.next();
+        more &= iterator.next();
         statistics.lock().next++;
       }
     }
-    return found;
   }
+
+  
 }

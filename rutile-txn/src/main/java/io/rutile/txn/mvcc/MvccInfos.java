@@ -1,5 +1,6 @@
 package io.rutile.txn.mvcc;
 
+import io.rutile.base.memory.MemoryAccount;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
@@ -28,11 +29,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Everything that stands under a key, for those who debug. */
 public final class MvccInfos {
-  private MvccInfos() {}
+  /** The objects of one listed record. */
+private static final int RECORD_BYTES = 160;
 
-  public static MvccInfo of(RegionSnapshot snapshot, byte[] encodedKey, ReadStatistics statistics) {
+private MvccInfos() {}
+
+  /** Lists all versions of a key, for each of which it reserves memory. */
+public static MvccInfo of(RegionSnapshot snapshot, byte[] encodedKey, ReadStatistics statistics, MemoryAccount memory) {
     try (MvccReader reader = new MvccReader(snapshot, statistics)) {
-      return of(snapshot, encodedKey, reader.loadLock(encodedKey), statistics);
+      return of(snapshot, encodedKey, reader.loadLock(encodedKey), statistics, memory);
     }
   }
 
@@ -40,15 +45,16 @@ public final class MvccInfos {
    * Shows the keys of [start, end) of an engine under which transactions left anything, in order,
    * each without a timestamp. Locks that are in memory only are not seen.
    *
+   * @param memory is reserved for one key after the other; the visitor releases it
    * @param visitor says whether it wants more
    */
   public static void scan(
-      EngineReader engine, byte[] start, byte[] end, BiPredicate<byte[], MvccInfo> visitor) {
+      EngineReader engine, byte[] start, byte[] end, MemoryAccount memory, BiPredicate<byte[], MvccInfo> visitor) {
     byte[] key = nextKey(engine, start, end);
     while (key != null) {
       byte[] lock = engine.get(Cf.LOCK, key);
       LockRecord record = lock == null ? null : LockCodec.decode(lock);
-      if (!visitor.test(key, of(engine, key, record, new ReadStatistics()))) {
+      if (!visitor.test(key, of(engine, key, record, new ReadStatistics(), memory))) {
         return;
       }
       key = nextKey(engine, Bytes.next(KeyCodec.appendTimestamp(key, 0)), end);
@@ -73,8 +79,7 @@ public final class MvccInfos {
   private static MvccInfo of(
       EngineReader snapshot,
       byte[] encodedKey,
-      @Nullable LockRecord record,
-      ReadStatistics statistics) {
+      @Nullable LockRecord record, ReadStatistics statistics, MemoryAccount memory) {
     MvccInfo.Builder info = MvccInfo.newBuilder();
     if (record instanceof Lock lock) {
       info.setLock(lock(lock));
@@ -83,16 +88,20 @@ public final class MvccInfos {
     byte[] upper = Bytes.next(KeyCodec.appendTimestamp(encodedKey, 0));
     try (EngineIterator writes = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
       for (boolean valid = writes.seek(lower); valid; valid = writes.next()) {
-        info.addWrites(write(WriteCodec.decode(writes.value()), KeyCodec.timestamp(writes.key())));
+        byte[] value = writes.value();
+memory.reserve(RECORD_BYTES + (long) value.length);
+info.addWrites(write(WriteCodec.decode(value), KeyCodec.timestamp(writes.key())));
         statistics.write().next++;
       }
     }
     try (EngineIterator values = snapshot.iterator(Cf.DEFAULT, lower, upper, ReadOptions.DEFAULT)) {
       for (boolean valid = values.seek(lower); valid; valid = values.next()) {
-        info.addValues(
+        byte[] value = values.value();
+memory.reserve(RECORD_BYTES + (long) value.length);
+info.addValues(
             MvccValue.newBuilder()
                 .setStartTs(KeyCodec.timestamp(values.key()))
-                .setValue(unsafeWrap(values.value())));
+                .setValue(unsafeWrap(value)));
         statistics.data().next++;
       }
     }

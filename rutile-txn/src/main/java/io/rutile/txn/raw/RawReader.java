@@ -58,13 +58,14 @@ final class RawReader {
     return format.visible(stored, nowSeconds);
   }
 
-  /** The values of several keys, null for each that is absent, in their order. */
+  /**
+   * The values of the first keys, null for each that is absent: of at least one, and of all unless
+   * they are large.
+   */
   List<@Nullable RawValue> getAll(List<byte[]> userKeys) {
     List<@Nullable RawValue> values = new ArrayList<>(userKeys.size());
     if (format.versioned()) {
-      for (byte[] userKey : userKeys) {
-        values.add(get(userKey));
-      }
+      values.add(get(userKeys.getFirst()));
       return values;
     }
     List<byte[]> keys = userKeys.stream().map(format::encodeKey).toList();

@@ -1,5 +1,8 @@
 package io.rutile.txn.raw;
 
+import io.rutile.proto.errorpb.RaftEntryTooLarge;
+import io.rutile.txn.error.TxnError;
+import io.rutile.txn.error.TxnException;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import com.google.protobuf.ByteString;
@@ -31,7 +34,7 @@ import io.rutile.txn.read.Encoded;
 import io.rutile.txn.read.PairEncoder;
 import io.rutile.txn.read.PairSink;
 import io.rutile.txn.read.Read;
-import io.rutile.txn.read.ResponseMemory;
+import io.rutile.txn.read.RequestMemory;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -44,7 +47,7 @@ public final class RawReads {
   private static final RawGetResponse NOT_FOUND =
       RawGetResponse.newBuilder().setNotFound(true).build();
 
-  /** Keys of a batch that are looked up together: their values are there before they count. */
+  /** Keys of a batch that are looked up together at most. */
   private static final int KEYS_AT_ONCE = 64;
 
   private final RawSettings settings;
@@ -87,7 +90,7 @@ public final class RawReads {
           if (value == null) {
             return NOT_FOUND;
           }
-          memory.add(value.value().length);
+          memory.reserveRow(value.value().length);
           return RawGetResponse.newBuilder().setValue(unsafeWrap(value.value())).build();
         },
         error -> RawGetResponse.newBuilder().setRegionError(error).build(),
@@ -116,8 +119,7 @@ public final class RawReads {
           RawReader reader = reader(snapshot, request.getCf(), context);
           RawBatchGetResponse.Builder response = RawBatchGetResponse.newBuilder();
           Consumer<KvPair> sink = gathering(memory, response::addPairs);
-          for (int from = 0; from < keys.size(); from += KEYS_AT_ONCE) {
-            getAll(reader, keys.subList(from, Math.min(from + KEYS_AT_ONCE, keys.size())), sink);
+          for (int from = 0; from < keys.size(); ) { from += getAll(reader, keys.subList(from, Math.min(from + KEYS_AT_ONCE, keys.size())), sink);
           }
           return response.build();
         },
@@ -125,7 +127,8 @@ public final class RawReads {
         text -> RawBatchGetResponse.newBuilder().addPairs(failure(text)).build());
   }
 
-  private static void getAll(RawReader reader, List<byte[]> keys, Consumer<KvPair> sink) {
+  /** Looks up the first keys and returns how many; see {@link RawReader#getAll}. */
+private static int getAll(RawReader reader, List<byte[]> keys, Consumer<KvPair> sink) {
     List<@Nullable RawValue> values = reader.getAll(keys);
     for (int i = 0; i < values.size(); i++) {
       RawValue value = values.get(i);
@@ -133,16 +136,13 @@ public final class RawReads {
         sink.accept(
             KvPair.newBuilder()
                 .setKey(unsafeWrap(keys.get(i)))
-                .setValue(unsafeWrap(value.value()))
-                .build());
-      }
-    }
-  }
+                .setValue(unsafeWrap(value.value())).build());}}
+return values.size();}
 
   /** A sink that refuses a pair for which there is no memory. */
-  private static Consumer<KvPair> gathering(ResponseMemory memory, Consumer<KvPair> pairs) {
+  private static Consumer<KvPair> gathering(RequestMemory memory, Consumer<KvPair> pairs) {
     return pair -> {
-      memory.add(pair.getKey().size() + pair.getValue().size());
+      memory.reserveRow(pair.getKey().size() + (long) pair.getValue().size());
       pairs.accept(pair);
     };
   }
@@ -284,7 +284,7 @@ public final class RawReads {
   private record RawRead<R>(
       Context context,
       Runnable checks,
-      BiFunction<RegionSnapshot, ResponseMemory, R> body,
+      BiFunction<RegionSnapshot, RequestMemory, R> body,
       Function<Error, R> regionErrors,
       Function<String, R> refusals,
       Supplier<Read.@Nullable PointKey> point)
@@ -292,7 +292,7 @@ public final class RawReads {
     RawRead(
         Context context,
         Runnable checks,
-        BiFunction<RegionSnapshot, ResponseMemory, R> body,
+        BiFunction<RegionSnapshot, RequestMemory, R> body,
         Function<Error, R> regionErrors,
         Function<String, R> refusals) {
       this(context, checks, body, regionErrors, refusals, () -> null);
@@ -314,7 +314,7 @@ public final class RawReads {
     }
 
     @Override
-    public R read(RegionSnapshot snapshot, ResponseMemory memory) {
+    public R read(RegionSnapshot snapshot, RequestMemory memory) {
       return body.apply(snapshot, memory);
     }
 
@@ -323,8 +323,20 @@ public final class RawReads {
       return regionErrors.apply(error);
     }
 
+    /**
+     * Raw clients ignore the error of a pair, and would take a refused scan for a complete one. The
+     * one region error that they report without retrying is RaftEntryTooLarge.
+     */
     @Override
     public R refused(RutileException refusal) {
+      if (refusal instanceof TxnException e && e.error() instanceof TxnError.RequestTooLarge) {
+        return regionError(
+            Error.newBuilder()
+                .setMessage(e.error().text())
+                .setRaftEntryTooLarge(
+                    RaftEntryTooLarge.newBuilder().setRegionId(context.getRegionId()))
+                .build());
+      }
       return refusals.apply(refusal.getMessage());
     }
   }

@@ -28,7 +28,7 @@ public final class PairEncoder implements PairSink {
   private static final int CHUNK_BYTES_MAX = 256 << 10;
 
   private final int field;
-  private final ResponseMemory memory;
+  private final RequestMemory memory;
   private final List<ByteString> chunks = new ArrayList<>();
   private byte[] chunk = Bytes.EMPTY;
   private int end;
@@ -38,7 +38,7 @@ public final class PairEncoder implements PairSink {
    * @param field the number of the response's pairs, at most 15
    * @param memory refuses a pair for which there is no room
    */
-  public PairEncoder(int field, ResponseMemory memory) {
+  public PairEncoder(int field, RequestMemory memory) {
     this.field = field;
     this.memory = memory;
   }
@@ -88,13 +88,15 @@ public final class PairEncoder implements PairSink {
   }
 
   private void begin(int pairBytes) {
-    memory.add(pairBytes);
+    
     int needed = 1 + computeUInt32SizeNoTag(pairBytes) + pairBytes;
     if (needed > chunk.length - end) {
       int grown = Math.clamp(2L * chunk.length, FIRST_CHUNK_BYTES, CHUNK_BYTES_MAX);
       closeChunk();
       // Whole pairs of this size fill it, so that little is left over.
-      chunk = new byte[Math.max(1, grown / needed) * needed];
+      int length = Math.max(1, grown / needed) * needed;
+memory.reserve(length);
+chunk = new byte[length];
     }
     putHead(field, pairBytes);
     count++;

@@ -32,7 +32,7 @@ final class PrefetchedSnapshot extends ForwardingSnapshot {
 
   @Override
   public byte @Nullable [] get(Cf family, byte[] key) {
-    return family == cf && Arrays.equals(key, keys.get(current))
+    return family == cf && current < values.length && Arrays.equals(key, keys.get(current))
         ? values[current]
         : super.get(family, key);
   }

@@ -38,7 +38,7 @@ public interface Read<R> {
    *
    * @param memory accounts for what the response is going to hold
    */
-  R read(RegionSnapshot snapshot, ResponseMemory memory);
+  R read(RegionSnapshot snapshot, RequestMemory memory);
 
   /** The response to a request that the region did not take. */
   R regionError(Error error);

@@ -191,7 +191,7 @@ public final class ReadExecutor {
   private <R> void finish(
       Group<R> group, RegionContext context, CompletableFuture<RegionSnapshot> taken) {
     try (RegionSnapshot snapshot = taken.join();
-        ResponseMemory gathered = new ResponseMemory(memory)) {
+        RequestMemory gathered = new RequestMemory(memory)) {
       RegionErrorException useless = uselessness(group, context);
       if (useless != null) {
         group.failAll(useless);
@@ -271,7 +271,7 @@ public final class ReadExecutor {
       }
     }
 
-    void read(RegionSnapshot taken, ResponseMemory memory, Runnable check) {
+    void read(RegionSnapshot taken, RequestMemory memory, Runnable check) {
       PrefetchedSnapshot prefetched = prefetch(taken);
       RegionSnapshot snapshot = prefetched == null ? new WatchedSnapshot(taken, check) : prefetched;
       for (int position = 0; position < open.length; position++) {
@@ -283,10 +283,20 @@ public final class ReadExecutor {
           }
           response = reads.get(index).read(snapshot, memory);
         } catch (RuntimeException | Error e) {
+          memory.close();
           refuse(index, e);
+          sink.settled();
           continue;
         }
+        // The writer accounts for a large response from here on, so the next read starts at zero.
+        boolean large = memory.isLarge();
+        if (large) {
+          memory.close();
+        }
         sink.answered(index, response);
+        if (large) {
+          sink.settled();
+        }
       }
       end();
     }

@@ -28,13 +28,16 @@ final class AdmissionControl {
     memoryQuota = newMemoryQuota;
   }
 
-  /** Whether the work is taken in; if so, {@link #leave} must follow with the same bytes. */
+  /**
+   * Whether the work is admitted; if so, {@link #leave} must follow with the same bytes. Its own size
+   * does not count, or a write larger than a limit would be refused as busy forever.
+   */
   boolean enter(long bytes, boolean exempt) {
     long memory = bytes + COMMAND_OVERHEAD_BYTES;
     boolean busy =
         !exempt
             && (pendingWriteBytes.get() >= pendingWriteThreshold
-                || memoryBytes.get() + memory > memoryQuota
+                || memoryBytes.get() >= memoryQuota
                 || !flow.admits(bytes));
     if (busy) {
       return false;

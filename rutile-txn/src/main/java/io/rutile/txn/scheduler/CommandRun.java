@@ -1,5 +1,7 @@
 package io.rutile.txn.scheduler;
 
+import io.rutile.txn.read.MeteredSnapshot;
+import io.rutile.txn.read.RequestMemory;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.error.RutileException;
@@ -44,6 +46,7 @@ final class CommandRun<R extends Message> {
   private final LatchHold latches;
   private final SchedulerMetrics.Kind metrics;
   private final long startedNanos;
+private final RequestMemory memory;
   private final ReadStatistics statistics = new ReadStatistics();
 
   /** Whether the command is being processed, or was refused before it could be. */
@@ -64,6 +67,7 @@ final class CommandRun<R extends Message> {
     this.reply = reply;
     this.context = context;
     this.priority = turn.priority();
+this.memory = new RequestMemory(scheduler.parts().memory());
     this.pool = scheduler.pool(turn);
     this.latches = scheduler.latches().prepare(work.latchKeys(), this::latched);
     this.metrics = scheduler.parts().metrics().kind(work.tag());
@@ -213,7 +217,7 @@ final class CommandRun<R extends Message> {
       }
       long began = scheduler.parts().clock().monotonicNanos();
       term = snapshot.term();
-      result = work.process(snapshot, statistics);
+      result = work.process(new MeteredSnapshot(snapshot, memory), statistics);
       processNanos = scheduler.parts().clock().monotonicNanos() - began;
       metrics.processed(processNanos, statistics);
     } catch (RuntimeException | Error e) {
@@ -327,6 +331,7 @@ final class CommandRun<R extends Message> {
   }
 
   private void leave() {
+memory.close();
     scheduler.admission().leave(work.writeBytes());
     scheduler.latches().release(latches);
   }

@@ -1,5 +1,6 @@
 package io.rutile.txn.scheduler;
 
+import io.rutile.base.memory.MemoryQuota;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
@@ -41,6 +42,7 @@ public final class TxnScheduler {
    * @param groups tell whose commands run first
    * @param locks hears of locks that come and go
    * @param statuses is told which transactions were committed
+   * @param memory limits what commands read
    */
   public record Parts(
       RegionGate gate,
@@ -50,8 +52,7 @@ public final class TxnScheduler {
       Timers timers,
       FlowControl flow,
       LockEvents locks,
-      TxnStatusCache statuses,
-      SchedulerMetrics metrics) {}
+      TxnStatusCache statuses, SchedulerMetrics metrics, MemoryQuota memory) {}
 
   /**
    * Limits ({@code storage.scheduler-concurrency}, {@code

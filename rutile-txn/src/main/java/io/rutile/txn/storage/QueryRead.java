@@ -10,7 +10,7 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.read.AnswerRoom;
 import io.rutile.txn.read.Read;
-import io.rutile.txn.read.ResponseMemory;
+import io.rutile.txn.read.RequestMemory;
 
 /**
  * A read that is measured by itself: of a query it is known what it cost, unlike of a get. It waits
@@ -41,7 +41,7 @@ record QueryRead<R extends Message>(
   }
 
   @Override
-  public R read(RegionSnapshot snapshot, ResponseMemory memory) {
+  public R read(RegionSnapshot snapshot, RequestMemory memory) {
     long began = clock.monotonicNanos();
     ReadStatistics statistics = new ReadStatistics();
     R response = read.read(snapshot, memory, statistics);

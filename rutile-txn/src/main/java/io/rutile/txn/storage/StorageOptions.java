@@ -79,6 +79,11 @@ public record StorageOptions(
     }
   }
 
+  /** What follows from the heap size, by key. A write is copied several times on its way. */
+  public static Map<String, String> derivedFromHeap(long heapBytes) {
+    return Map.of("storage.memory-quota", Math.clamp(heapBytes / 12, 8 << 20, 256 << 20) + "");
+  }
+
   /** What follows from the number of processors, by key. */
   public static Map<String, String> derived(int cores) {
     int writers = cores >= 16 ? 8 : Math.clamp(cores / 2, 1, 4);
@@ -138,8 +143,7 @@ public record StorageOptions(
               online = true)
           long pendingWriteThreshold,
       @Setting(
-              about = "Memory that writes under way may take together.",
-              byDefault = "256MB",
+              about = "Memory for writes in flight, above which new ones are refused as busy.", byDefault = "256MB", derived = true,
               min = "1MB",
               bytes = true,
               online = true)

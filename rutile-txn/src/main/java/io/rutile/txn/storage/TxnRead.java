@@ -15,7 +15,7 @@ import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.read.Read;
-import io.rutile.txn.read.ResponseMemory;
+import io.rutile.txn.read.RequestMemory;
 import org.jspecify.annotations.Nullable;
 
 /** A transactional read as the read pool runs it. Owned by one thread at a time. */
@@ -60,12 +60,12 @@ final class TxnRead<R> implements Read<R> {
   }
 
   @Override
-  public R read(RegionSnapshot snapshot, ResponseMemory memory) {
+  public R read(RegionSnapshot snapshot, RequestMemory memory) {
     return read(snapshot, memory, new ReadStatistics());
   }
 
   /** The same, with what it does to the engine counted there. */
-  R read(RegionSnapshot snapshot, ResponseMemory memory, ReadStatistics statistics) {
+  R read(RegionSnapshot snapshot, RequestMemory memory, ReadStatistics statistics) {
     long flashback = snapshot.flashbackStartTs();
     if (flashback != 0 && Long.compareUnsigned(command.readTs(), flashback) >= 0) {
       throw RegionErrors.flashbackInProgress(snapshot.regionId(), flashback);
@@ -90,7 +90,7 @@ final class TxnRead<R> implements Read<R> {
   private record TimedEnv(
       RegionSnapshot snapshot,
       ReadStatistics statistics,
-      ResponseMemory memory,
+      RequestMemory memory,
       Clock clock,
       long arrivedNanos,
       long startedNanos)

@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import io.rutile.base.memory.MemoryQuota;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.metric.Gauge;
@@ -136,9 +137,7 @@ public final class TxnStorage implements AutoCloseable {
                 options.clock(),
                 options.timers(),
                 flow,
-                lockManager,
-                statuses,
-                metrics),
+                lockManager, statuses, metrics, options.memory()),
             new TxnScheduler.Limits(
                 settings.writes().latchSlots(),
                 settings.writes().pendingWriteThreshold(),
@@ -299,7 +298,10 @@ public final class TxnStorage implements AutoCloseable {
     return answer;
   }
 
-  /** Regions of this store that such a read needs beside its own. */
+  /** The quota for requests and responses in flight. */
+public MemoryQuota memory() { return options.memory(); }
+
+/** Regions of this store that such a read needs beside its own. */
   public FurtherRegions furtherRegions() {
     return new FurtherRegions(options.gate(), concurrency);
   }

@@ -16,7 +16,7 @@ class PairEncoderTest {
   private static final int[] LENGTHS = {0, 1, 7, 8, 60, 124, 127, 128, 16_383, 16_384, 300_000};
 
   private final PairEncoder pairs =
-      new PairEncoder(ScanResponse.PAIRS_FIELD_NUMBER, ResponseMemory.unlimited());
+      new PairEncoder(ScanResponse.PAIRS_FIELD_NUMBER, RequestMemory.unlimited());
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 30, 300})

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Reads that would take more memory than there is are refused whole, never shortened. */
 @Timeout(60)
-class ResponseMemoryTest {
+class RequestMemoryTest {
   private static final int ROWS = 32;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[100 << 10]);
   private static final List<ByteString> KEYS =

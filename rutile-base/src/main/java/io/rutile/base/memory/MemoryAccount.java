@@ -1,0 +1,51 @@
+package io.rutile.base.memory;
+
+import java.util.Arrays;
+
+/**
+ * Where a buffer or collection whose size a client controls reserves its memory, before it
+ * allocates it. Whoever opened the account releases everything in the end, so a buffer releases only
+ * what it drops earlier.
+ */
+public interface MemoryAccount {
+  /** Accepts every reservation. */
+  MemoryAccount UNLIMITED =
+      new MemoryAccount() {
+        @Override
+        public void reserve(long bytes) {}
+
+        @Override
+        public void release(long bytes) {}
+      };
+
+  /** Reserves memory, or throws and reserves nothing. */
+  void reserve(long bytes);
+
+  void release(long bytes);
+
+  /**
+   * Replaces an array by a copy of another length. Both exist while the bytes are copied, so both
+   * are reserved meanwhile.
+   */
+  default byte[] resize(byte[] array, int length) {
+    reserve(length);
+    byte[] resized = Arrays.copyOf(array, length);
+    release(array.length);
+    return resized;
+  }
+
+  /** The array, or a larger copy of it, with room for {@code needed} bytes. */
+  default byte[] ensureCapacity(byte[] array, long needed) {
+    if (needed <= array.length) {
+      return array;
+    }
+    long largest = Integer.MAX_VALUE - 8;
+    if (needed > largest) {
+      reserve(needed); // so that an account with a limit reports it
+      throw new IllegalStateException("a buffer cannot hold " + needed + " bytes");
+    }
+    // Large arrays grow by half: their slack counts against the limit too.
+    long grown = array.length + (long) (array.length < 1 << 20 ? array.length : array.length / 2);
+    return resize(array, (int) Math.min(largest, Math.max(needed, grown)));
+  }
+}
