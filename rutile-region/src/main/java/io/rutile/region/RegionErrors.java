@@ -271,4 +271,18 @@ public final class RegionErrors {
   private static String describe(Peer peer) {
     return "id: " + peer.getId() + " store_id: " + peer.getStoreId();
   }
+
+  /**
+   * A request that can never fit into memory, for responses that have no other error which clients
+   * look at. RaftEntryTooLarge is the one region error that they report instead of retrying.
+   */
+  public static RegionErrorException requestTooLarge(String message) {
+    return new RegionErrorException(
+        "KV:Raftstore:RaftEntryTooLarge",
+        ErrorCategory.CALLER,
+        Error.newBuilder()
+            .setRaftEntryTooLarge(RaftEntryTooLarge.getDefaultInstance())
+            .setMessage(message)
+            .build());
+  }
 }

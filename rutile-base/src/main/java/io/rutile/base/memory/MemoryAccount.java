@@ -4,8 +4,8 @@ import java.util.Arrays;
 
 /**
  * Where a buffer or collection whose size a client controls reserves its memory, before it
- * allocates it. Whoever opened the account releases everything in the end, so a buffer releases only
- * what it drops earlier.
+ * allocates it. Whoever opened the account releases everything in the end, so a buffer releases
+ * only what it drops earlier.
  */
 public interface MemoryAccount {
   /** Accepts every reservation. */

@@ -93,8 +93,8 @@ public final class MemoryQuota {
   public String tooLarge(long bytes) {
     return "request is too large: it needs at least "
         + bytes
-        + " bytes of memory, and server.grpc-memory-pool-quota is "
+        + " bytes of memory, more than one request may take of server.grpc-memory-pool-quota ("
         + limit
-        + " bytes; send or read less data per request, or raise the quota and the heap size";
+        + " bytes); send or read less data per request, or raise the quota and the heap size";
   }
 }

@@ -114,7 +114,7 @@ public final class CoprBench implements Callable<Integer> {
                     new ReadStatistics()),
             Query.Page.ALL,
             Clock.system());
-    Query.Result result = query.run(bytes -> {});
+    Query.Result result = query.run(() -> {});
     if (result.response().hasError() || result.response().getChunksCount() == 0) {
       throw new IllegalStateException("a query failed: " + result.response().getError());
     }

@@ -1,9 +1,9 @@
 package io.rutile.cli.tikvctl;
 
-import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.TempDirectory;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
@@ -145,7 +145,8 @@ final class LocalStore implements StoreView {
         engine,
         from,
         to.length == 0 ? DataKeys.endOf(Bytes.EMPTY) : to,
-        MemoryAccount.UNLIMITED, (key, info) -> {
+        MemoryAccount.UNLIMITED,
+        (key, info) -> {
           visitor.accept(key, info);
           return ++seen[0] != limit;
         });

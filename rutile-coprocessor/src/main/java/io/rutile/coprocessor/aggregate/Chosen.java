@@ -12,6 +12,7 @@ import java.util.Arrays;
 final class Chosen implements Aggregate {
   private static final int NONE = -1;
   private static final int GARBAGE_MIN = 1024;
+  private static final int GARBAGE_BYTES_MIN = 1 << 20;
 
   /** Whether a value takes the place of the one that was chosen before it. */
   @FunctionalInterface
@@ -22,9 +23,12 @@ final class Chosen implements Aggregate {
   private final Choice choice;
   private final boolean nulls;
   private Column chosen;
-  private Column spare;
+
   private int[] places = new int[1];
   private int groupCount;
+
+  /** The bytes of the chosen values after the last rewrite. */
+  private long liveBytes;
 
   /**
    * @param nulls whether NULL may be chosen too
@@ -32,8 +36,7 @@ final class Chosen implements Aggregate {
   Chosen(EvalType type, boolean nulls, Choice choice) {
     this.choice = choice;
     this.nulls = nulls;
-    this.chosen = Column.of(type);
-    this.spare = Column.of(type);
+    this.chosen = Column.retained(type);
   }
 
   @Override
@@ -57,22 +60,23 @@ final class Chosen implements Aggregate {
         chosen.appendFrom(values, row);
       }
     }
-    if (chosen.size() > 2 * groupCount + GARBAGE_MIN) {
+    if (chosen.size() > 2 * groupCount + GARBAGE_MIN
+        || chosen.valueBytes() > 2 * liveBytes + GARBAGE_BYTES_MIN) {
       rewrite();
     }
   }
 
   private void rewrite() {
-    spare.clear();
+    Column kept = Column.retained(chosen.type());
     for (int group = 0; group < groupCount; group++) {
       if (places[group] != NONE) {
-        spare.appendFrom(chosen, places[group]);
-        places[group] = spare.size() - 1;
+        kept.appendFrom(chosen, places[group]);
+        places[group] = kept.size() - 1;
       }
     }
-    Column old = chosen;
-    chosen = spare;
-    spare = old;
+    chosen.free();
+    chosen = kept;
+    liveBytes = kept.valueBytes();
   }
 
   @Override

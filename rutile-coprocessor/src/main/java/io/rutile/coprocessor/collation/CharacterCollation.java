@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.collation;
 
+import io.rutile.coprocessor.type.Utf8;
 import java.util.Arrays;
 
 /**

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.PlanException;
+import io.rutile.coprocessor.type.Utf8;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -39,7 +40,11 @@ public enum CharacterSet {
     throw new PlanException("Unsupported charset: " + name);
   }
 
-  /** The text's bytes in this set. */
+  /**
+   * The text's bytes in this set. As in TiKV, GBK has the euro sign as 0x80 (which it does not
+   * decode) and any character that it lacks as an HTML reference; only GBK and GB18030 change the
+   * bytes.
+   */
   public byte[] encode(byte[] text, int from, int to) {
     if (this != GBK && this != GB18030) {
       return Arrays.copyOfRange(text, from, to);
@@ -53,7 +58,7 @@ public enum CharacterSet {
       }
       at += Utf8.width(character);
       int code = this == GBK ? GbCodes.gbk(character) : GbCodes.gb18030(character);
-      if (character >= 0x80 && this == GBK && code <= 0xFF) {
+      if (code == 0 && character != 0) {
         bytes.writeBytes(("&#" + character + ";").getBytes(UTF_8));
         continue;
       }

@@ -1,6 +1,7 @@
 package io.rutile.coprocessor.collation;
 
 import io.rutile.coprocessor.eval.PlanException;
+import io.rutile.coprocessor.type.Utf8;
 
 /**
  * The order of text under one of MySQL's collations, and which texts are equal in it.

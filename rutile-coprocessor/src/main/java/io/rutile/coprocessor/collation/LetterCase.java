@@ -2,6 +2,7 @@ package io.rutile.coprocessor.collation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rutile.coprocessor.type.Utf8;
 import java.util.Arrays;
 import java.util.function.IntUnaryOperator;
 

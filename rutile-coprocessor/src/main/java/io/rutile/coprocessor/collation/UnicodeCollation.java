@@ -1,5 +1,7 @@
 package io.rutile.coprocessor.collation;
 
+import io.rutile.coprocessor.memory.QueryMemory;
+import io.rutile.coprocessor.type.Utf8;
 import java.util.Arrays;
 
 /**
@@ -110,6 +112,7 @@ final class UnicodeCollation extends Collation {
     Cursor cursor = new Cursor(text, from, end(text, from, to));
     for (int weight = cursor.next(); weight >= 0; weight = cursor.next()) {
       if (length == key.length) {
+        QueryMemory.reserveScratch(4L * length); // the larger array, and its final copy
         key = Arrays.copyOf(key, Math.addExact(length * 2, 16));
       }
       key[length++] = (byte) (weight >> 8);

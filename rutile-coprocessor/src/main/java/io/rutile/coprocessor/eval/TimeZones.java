@@ -8,9 +8,16 @@ import java.util.Map;
 public final class TimeZones {
   private static final int DAY_SECONDS = 24 * 3600;
 
-  /** Zones of the tz database that Java leaves out, by their hours east of UTC. */
-  private static final Map<String, Integer> MORE =
-      Map.of("EST", -5, "MST", -7, "HST", -10, "GMT+0", 0, "GMT-0", 0);
+  /** Names in TiKV's copy of the tz database that Java leaves out, and the zones that they mean. */
+  private static final Map<String, String> ALIASES =
+      Map.of(
+          "EST", "Etc/GMT+5",
+          "MST", "Etc/GMT+7",
+          "HST", "Etc/GMT+10",
+          "GMT+0", "Etc/GMT",
+          "GMT-0", "Etc/GMT",
+          "ROC", "Asia/Taipei",
+          "US/Pacific-New", "America/Los_Angeles");
 
   private TimeZones() {}
 
@@ -28,14 +35,11 @@ public final class TimeZones {
     if (name.equalsIgnoreCase("System")) {
       return Zone.of(ZoneId.systemDefault());
     }
-    Integer hours = MORE.get(name);
-    if (hours != null) {
-      return Zone.ofOffset(hours * 3600);
-    }
-    if (!ZoneRulesProvider.getAvailableZoneIds().contains(name)) {
+    String id = ALIASES.getOrDefault(name, name);
+    if (!ZoneRulesProvider.getAvailableZoneIds().contains(id)) {
       throw unknown(name);
     }
-    return Zone.of(ZoneId.of(name));
+    return Zone.of(ZoneId.of(id));
   }
 
   private static PlanException unknown(String zone) {

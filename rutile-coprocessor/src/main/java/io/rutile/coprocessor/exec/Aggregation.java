@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.aggregate.AggregateCall;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
@@ -13,12 +14,17 @@ import java.util.List;
  * functions' columns first, then those of the groups.
  */
 abstract class Aggregation extends Executor {
+  /** What a function keeps for a group, on average, with the slack of its arrays. */
+  private static final int STATE_BYTES = 48;
+
   final Executor source;
   final Term[] keys;
   private final AggregateCall[] calls;
   private final Term[] arguments;
   private final Batch output;
   private final Column[] results;
+  private final MemoryAccount memory;
+  private int reservedGroups;
   int[] groups = new int[ROWS_MAX];
 
   /** The parts of an aggregation, made ready before its schema is known. */
@@ -45,6 +51,7 @@ abstract class Aggregation extends Executor {
   Aggregation(Execution execution, Executor source, Parts parts) {
     super(execution, parts.schema());
     this.source = source;
+    this.memory = execution.memory().retained();
     this.keys = parts.keys();
     this.calls = parts.calls();
     this.arguments = new Term[calls.length];
@@ -53,11 +60,6 @@ abstract class Aggregation extends Executor {
     }
     this.output = new Batch(schema());
     this.results = schema().stream().map(t -> Column.of(t.evalType())).toArray(Column[]::new);
-  }
-
-  /** How many functions keep a state for each group. */
-  final int stateCount() {
-    return calls.length;
   }
 
   /** Makes room for the groups of so many rows. */
@@ -76,6 +78,10 @@ abstract class Aggregation extends Executor {
   }
 
   final void openGroup(int group) {
+    if (group == reservedGroups) {
+      memory.reserve((long) STATE_BYTES * calls.length);
+      reservedGroups++;
+    }
     for (AggregateCall call : calls) {
       call.states().open(group);
     }
@@ -96,7 +102,7 @@ abstract class Aggregation extends Executor {
     }
   }
 
-  /** The results of the first {@code count} groups. */
+  /** The results of the first {@code count} groups; the batch shares the columns of the keys. */
   final Batch write(int count, Column[] keyColumns, Batch.End end) {
     output.open(count, end);
     for (int i = 0; i < results.length; i++) {
@@ -110,10 +116,8 @@ abstract class Aggregation extends Executor {
       }
       first += call.results().size();
     }
-    for (int i = 0; i < keyColumns.length; i++) {
-      for (int group = 0; group < count; group++) {
-        results[first + i].appendFrom(keyColumns[i], group);
-      }
+    for (int i = 0; count > 0 && i < keyColumns.length; i++) {
+      output.setColumn(first + i, keyColumns[i]);
     }
     return output;
   }

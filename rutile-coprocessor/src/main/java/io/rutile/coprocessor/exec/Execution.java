@@ -6,6 +6,7 @@ import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.expr.Expression;
 import io.rutile.coprocessor.expr.ExpressionCompiler;
 import io.rutile.coprocessor.function.Functions;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.Expr;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +17,9 @@ import java.util.List;
  * @param context of its expressions
  * @param clock times the executors
  * @param page rows that the answer is to have at most, roughly; 0 for no such limit
+ * @param paged whether the client continues a response that ends early
  */
-public record Execution(EvalContext context, Clock clock, long page) {
+public record Execution(EvalContext context, Clock clock, long page, boolean paged) {
   private static final ExpressionCompiler COMPILER = new ExpressionCompiler(Functions.all());
 
   /** Makes the compiler, and with it all functions, if it is not made yet. */
@@ -27,6 +29,10 @@ public record Execution(EvalContext context, Clock clock, long page) {
 
   static ExpressionCompiler compiler() {
     return COMPILER;
+  }
+
+  QueryMemory memory() {
+    return QueryMemory.current();
   }
 
   Expression compile(Expr tree, List<FieldType> schema) {

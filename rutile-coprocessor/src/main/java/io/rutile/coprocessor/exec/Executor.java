@@ -49,11 +49,6 @@ public abstract class Executor {
 
   abstract Batch produce(int rows);
 
-  /** About how much memory it holds for rows of earlier batches. */
-  long heldBytes() {
-    return 0;
-  }
-
   /** Time spent here and in the executors below. */
   public final long nanos() {
     return nanos;

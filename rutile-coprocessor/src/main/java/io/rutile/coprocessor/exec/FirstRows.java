@@ -10,12 +10,15 @@ import java.util.List;
 
 /**
  * The first rows of an order, out of all that are offered: a heap with the last of them on top.
- * Rows that were pushed out stay in memory until they are as many as those that count.
+ * Rows that were pushed out stay in memory until they are as many, or as large, as those that
+ * count.
  *
  * <p>Owned by the thread that runs the request.
  */
 final class FirstRows {
   private static final int GARBAGE_MIN = Executor.ROWS_MAX;
+
+  private static final int GARBAGE_BYTES_MIN = 1 << 20;
 
   private final long limit;
   private final Term[] terms;
@@ -23,13 +26,16 @@ final class FirstRows {
   private final ValueOrder[] orders;
   private final KeptRows rows;
   private final Column[] offered;
-  private Column[] values;
+  private final Column[] values;
 
   /** Numbers of the kept rows; none of the first {@code done} is in the heap any more. */
   private int[] places = new int[32];
 
   private int done;
   private int count;
+
+  /** {@link #valueBytes} after the last compaction. */
+  private long liveBytes;
 
   FirstRows(Execution execution, List<FieldType> schema, List<ByItem> order, long limit) {
     this.limit = limit;
@@ -42,13 +48,10 @@ final class FirstRows {
     }
     this.rows = new KeptRows(execution.context(), schema);
     this.offered = new Column[terms.length];
-    this.values = emptyValues();
-  }
-
-  private Column[] emptyValues() {
-    return Arrays.stream(terms)
-        .map(term -> Column.of(term.type().evalType()))
-        .toArray(Column[]::new);
+    this.values =
+        Arrays.stream(terms)
+            .map(term -> Column.retained(term.type().evalType()))
+            .toArray(Column[]::new);
   }
 
   /** Evaluates what the batch's rows are ordered by. */
@@ -69,7 +72,8 @@ final class FirstRows {
     } else if (limit > 0 && compare(offered, row, values, places[done]) < 0) {
       places[done] = add(batch, row);
       siftDown(0, count - done);
-      if (rows.size() > 2 * count + GARBAGE_MIN) {
+      if (rows.size() > 2 * count + GARBAGE_MIN
+          || valueBytes() > 2 * liveBytes + GARBAGE_BYTES_MIN) {
         dropPushedOut();
       }
     }
@@ -83,14 +87,11 @@ final class FirstRows {
   }
 
   private void dropPushedOut() {
-    Column[] kept = emptyValues();
-    for (int i = 0; i < kept.length; i++) {
-      for (int at = 0; at < count; at++) {
-        kept[i].appendFrom(values[i], places[at]);
-      }
+    for (int i = 0; i < values.length; i++) {
+      values[i] = values[i].compact(places, count);
     }
     rows.keep(places, count);
-    values = kept;
+    liveBytes = valueBytes();
     for (int at = 0; at < count; at++) {
       places[at] = at;
     }
@@ -106,14 +107,13 @@ final class FirstRows {
     done = count;
   }
 
-  /** About how much memory the kept rows have. */
-  long heldBytes() {
-    return rows.heldBytes() + KeptRows.heldBytes(values) + (long) Integer.BYTES * places.length;
+  private long valueBytes() {
+    return rows.valueBytes() + KeptRows.valueBytes(values);
   }
 
-  /** Whether there are rows that are finished. */
-  boolean hasFinished() {
-    return done > 0;
+  /** How many rows are finished. */
+  int finished() {
+    return done;
   }
 
   /** Gives the finished rows. The batch is good until {@link #dropFinished}. */

@@ -3,6 +3,7 @@ package io.rutile.coprocessor.exec;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.expr.ValueOrder;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.vector.Column;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,20 +36,13 @@ final class Groups {
       all.add(new ValueOrder(type));
     }
     this.orders = all.toArray(ValueOrder[]::new);
-    this.keys = types.stream().map(type -> Column.of(type.evalType())).toArray(Column[]::new);
+    this.keys = types.stream().map(type -> Column.retained(type.evalType())).toArray(Column[]::new);
     this.numbers =
         types.size() == 1 && types.getFirst().evalType() == EvalType.INT ? new NumberTable() : null;
   }
 
   int count() {
     return count;
-  }
-
-  /** About how much memory it has. */
-  long heldBytes() {
-    return (long) Integer.BYTES * (hashes.length + slots.length)
-        + (numbers == null ? 0 : numbers.heldBytes())
-        + KeptRows.heldBytes(keys);
   }
 
   /** The groups' keys, a column each. Text is that of the group's first row. */
@@ -137,6 +131,7 @@ final class Groups {
   }
 
   private void grow() {
+    QueryMemory.current().retained().reserve((long) Integer.BYTES * (count + slots.length));
     hashes = Arrays.copyOf(hashes, count * 2);
     slots = new int[slots.length * 2];
     int mask = slots.length - 1;

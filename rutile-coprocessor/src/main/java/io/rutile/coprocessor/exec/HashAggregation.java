@@ -12,20 +12,12 @@ import java.util.List;
 final class HashAggregation extends Aggregation {
   private static final Column[] NO_KEYS = {};
 
-  /** What most functions have for a group. */
-  private static final int STATE_BYTES = 32;
-
   private final Groups table;
   private int count;
 
   HashAggregation(Execution execution, Executor source, List<Expr> groupBy, List<Expr> functions) {
     super(execution, source, Parts.of(execution, source, groupBy, functions));
     this.table = new Groups(Arrays.stream(keys).map(Term::type).toList());
-  }
-
-  @Override
-  long heldBytes() {
-    return table.heldBytes() + (long) STATE_BYTES * count * stateCount();
   }
 
   @Override
@@ -47,6 +39,9 @@ final class HashAggregation extends Aggregation {
     long page = execution().page();
     if (page > 0 && count >= page) {
       end = Batch.End.PAGE;
+    }
+    if (end != Batch.End.MORE) {
+      execution().memory().beginGatheredBatch();
     }
     return write(end == Batch.End.MORE ? 0 : count, keys.length == 0 ? NO_KEYS : table.keys(), end);
   }

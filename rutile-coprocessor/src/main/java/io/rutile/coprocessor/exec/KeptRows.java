@@ -2,6 +2,7 @@ package io.rutile.coprocessor.exec;
 
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.RowReader;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.txn.mvcc.RowBlock;
@@ -18,7 +19,8 @@ final class KeptRows {
   private final EvalContext context;
   private final List<FieldType> schema;
   private @Nullable Column[] columns = {};
-  private RowBlock block = new RowBlock();
+  private @Nullable Column[] ordered = {};
+  private RowBlock block = new RowBlock(QueryMemory.current().retained());
   private @Nullable RowReader reader;
   private int[] storedColumns = {};
   private int size;
@@ -32,15 +34,15 @@ final class KeptRows {
     return size;
   }
 
-  /** About how much memory they have. */
-  long heldBytes() {
-    return block.keys().length + block.values().length + heldBytes(columns);
+  /** The total length of their stored rows and of their values that have bytes. */
+  long valueBytes() {
+    return block.usedBytes() + valueBytes(columns);
   }
 
-  static long heldBytes(@Nullable Column[] columns) {
+  static long valueBytes(@Nullable Column[] columns) {
     long bytes = 0;
     for (Column column : columns) {
-      bytes += column == null ? 0 : column.heldBytes();
+      bytes += column == null ? 0 : column.valueBytes();
     }
     return bytes;
   }
@@ -66,12 +68,14 @@ final class KeptRows {
   /** The first batch decides which columns are kept as they are stored. */
   private void open(Batch batch) {
     columns = new Column[schema.size()];
+    ordered = new Column[schema.size()];
     for (int i = 0; i < columns.length; i++) {
       if (batch.isStored(i)) {
         RowReader source = batch.reader();
         reader = source == null || reader != null ? reader : source.another();
       } else {
-        columns[i] = Column.of(schema.get(i).evalType());
+        columns[i] = Column.retained(schema.get(i).evalType());
+        ordered[i] = Column.of(schema.get(i).evalType());
       }
     }
     storedColumns = batch.storedColumns().clone();
@@ -82,18 +86,15 @@ final class KeptRows {
     for (int i = 0; i < columns.length; i++) {
       Column old = columns[i];
       if (old != null) {
-        Column kept = Column.of(old.type());
-        for (int row = 0; row < count; row++) {
-          kept.appendFrom(old, rows[row]);
-        }
-        columns[i] = kept;
+        columns[i] = old.compact(rows, count);
       }
     }
     if (reader != null) {
-      RowBlock kept = new RowBlock();
+      RowBlock kept = new RowBlock(QueryMemory.current().retained());
       for (int row = 0; row < count; row++) {
         kept.add(block, rows[row]);
       }
+      block.free();
       block = kept;
     }
     size = count;
@@ -109,12 +110,13 @@ final class KeptRows {
     }
     for (int i = 0; i < columns.length; i++) {
       Column column = columns[i];
-      if (column != null) {
-        Column ordered = Column.of(column.type());
+      Column values = ordered[i];
+      if (column != null && values != null) {
+        values.clear();
         for (int row = 0; row < count; row++) {
-          ordered.appendFrom(column, rows[row]);
+          values.appendFrom(column, rows[row]);
         }
-        output.setColumn(i, ordered);
+        output.setColumn(i, values);
       }
     }
   }

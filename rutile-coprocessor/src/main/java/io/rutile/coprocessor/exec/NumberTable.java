@@ -1,5 +1,8 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.memory.MemoryAccount;
+import io.rutile.coprocessor.memory.QueryMemory;
+
 /**
  * The groups of numbers: an open hash table with the numbers themselves in it, so that finding a
  * group among many touches one place in memory. Owned by the thread that runs the request.
@@ -69,6 +72,8 @@ final class NumberTable {
 
   private void grow() {
     long[] old = slots;
+    MemoryAccount memory = QueryMemory.current().retained();
+    memory.reserve(2L * Long.BYTES * old.length);
     long[] table = new long[old.length * 2];
     for (int from = 0; from < old.length; from += 2) {
       if (old[from + 1] != 0) {
@@ -81,9 +86,6 @@ final class NumberTable {
       }
     }
     slots = table;
-  }
-
-  long heldBytes() {
-    return (long) Long.BYTES * slots.length;
+    memory.release((long) Long.BYTES * old.length);
   }
 }

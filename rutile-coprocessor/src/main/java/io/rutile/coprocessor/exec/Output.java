@@ -1,19 +1,28 @@
 package io.rutile.coprocessor.exec;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.codec.ChunkWriter;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.PlanException;
+import io.rutile.coprocessor.memory.QueryMemory;
+import io.rutile.proto.tipb.Chunk;
 import io.rutile.proto.tipb.EncodeType;
 import java.util.List;
 
 /** Writes the columns that an answer is to have: row by row as datums, or column by column. */
 final class Output {
+  /** From this size on a chunk takes the buffer with it instead of a copy. */
+  private static final int HAND_OVER_BYTES = 2 << 20;
+
+  private final QueryMemory memory = QueryMemory.current();
   private final EvalContext context;
   private final List<FieldType> schema;
   private final int[] offsets;
   private final boolean chunks;
+  private ByteWriter out = new ByteWriter(memory.batch());
 
   /**
    * @param wanted places of the columns
@@ -40,7 +49,24 @@ final class Output {
     return chunks ? EncodeType.TypeChunk : EncodeType.TypeDefault;
   }
 
-  void write(Batch batch, ByteWriter out) {
+  /** Encodes a batch for the response, whose memory stays reserved. */
+  Chunk encode(Batch batch) {
+    out.clear();
+    write(batch);
+    ByteString rows;
+    if (out.size() < HAND_OVER_BYTES) {
+      memory.retained().reserve(out.size());
+      rows = ByteString.copyFrom(out.array(), 0, out.size());
+    } else {
+      memory.batch().release(out.array().length);
+      memory.retained().reserve(out.array().length);
+      rows = UnsafeByteOperations.unsafeWrap(out.array(), 0, out.size());
+      out = new ByteWriter(memory.batch());
+    }
+    return Chunk.newBuilder().setRowsData(rows).build();
+  }
+
+  private void write(Batch batch) {
     if (chunks) {
       for (int offset : offsets) {
         ChunkWriter.write(schema.get(offset), batch.column(context, offset), batch.size(), out);

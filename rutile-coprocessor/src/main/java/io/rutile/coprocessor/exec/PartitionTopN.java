@@ -43,11 +43,6 @@ final class PartitionTopN extends Executor {
   }
 
   @Override
-  long heldBytes() {
-    return first.heldBytes();
-  }
-
-  @Override
   Batch produce(int rows) {
     if (limit == 0) {
       output.open(0, Batch.End.LAST);
@@ -57,7 +52,7 @@ final class PartitionTopN extends Executor {
     if (page > 0 && limit > page / 2) {
       return source.next(rows);
     }
-    if (first.hasFinished()) {
+    if (first.finished() > 0) {
       first.dropFinished();
     }
     Batch batch = source.next(ROWS_MAX);
@@ -76,13 +71,18 @@ final class PartitionTopN extends Executor {
         first.offer(batch, row);
       }
     }
-    if (batch.end() != Batch.End.MORE) {
+    Batch.End end = batch.end();
+    if (end == Batch.End.MORE && page > 0 && produced() + first.finished() >= page) {
+      end = Batch.End.PAGE; // the next request starts after the open partition's rows
+    }
+    if (end != Batch.End.MORE) {
       first.finish();
     }
-    if (first.hasFinished()) {
-      first.write(output, batch.end());
+    if (first.finished() > 0) {
+      execution().memory().beginGatheredBatch();
+      first.write(output, end);
     } else {
-      output.open(0, batch.end());
+      output.open(0, end);
     }
     return output;
   }

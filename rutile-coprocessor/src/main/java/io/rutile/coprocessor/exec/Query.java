@@ -1,8 +1,6 @@
 package io.rutile.coprocessor.exec;
 
-import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
@@ -11,7 +9,6 @@ import io.rutile.coprocessor.eval.TimeZones;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
-import io.rutile.proto.tipb.Chunk;
 import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.EncodeType;
 import io.rutile.proto.tipb.Error;
@@ -46,18 +43,20 @@ public final class Query {
   public record Page(long rows, long bytes, long keys) {
     public static final Page ALL = new Page(0, 0, 0);
 
+    /** Whether the client asks for the rest of a response that ends early. */
+    boolean isContinued() {
+      return rows > 0 || bytes > 0;
+    }
+
     boolean isLimited() {
-      return rows > 0 || bytes > 0 || keys > 0;
+      return isContinued() || keys > 0;
     }
   }
 
   /** Is asked between batches whether the request is still wanted; throws when it is not. */
   @FunctionalInterface
   public interface Checkpoint {
-    /**
-     * @param bytes that were added to the answer, and to what executors hold, since the last call
-     */
-    void pass(long bytes);
+    void pass();
   }
 
   /**
@@ -81,9 +80,7 @@ public final class Query {
   private static final class Channel {
     private final Output output;
     private final IntermediateOutput.Builder response;
-    private final ByteWriter out = new ByteWriter();
     private long rows;
-    private long bytes;
 
     Channel(Output output) {
       this.output = output;
@@ -91,12 +88,8 @@ public final class Query {
     }
 
     void write(Batch entries) {
-      out.clear();
-      output.write(entries, out);
-      response.addChunks(
-          Chunk.newBuilder().setRowsData(ByteString.copyFrom(out.array(), 0, out.size())));
+      response.addChunks(output.encode(entries));
       rows += entries.size();
-      bytes += out.size();
     }
   }
 
@@ -108,7 +101,7 @@ public final class Query {
     boolean chunks = request.getEncodeType() == EncodeType.TypeChunk;
     PlanBuilder plan =
         new PlanBuilder(
-            new Execution(context, clock, page.rows()),
+            new Execution(context, clock, page.rows(), this.page.isContinued()),
             store,
             ranges,
             this.page.isLimited(),
@@ -198,23 +191,13 @@ public final class Query {
 
   private Result answer(Checkpoint checkpoint) {
     SelectResponse.Builder response = SelectResponse.newBuilder();
-    ByteWriter out = new ByteWriter();
     long answered = 0;
-    long held = 0;
-    long entryBytes = 0;
     for (int rows = FIRST_ROWS; ; rows = Math.min(rows * 2, Executor.ROWS_MAX)) {
-      long holding = heldBytes();
-      long entryBytesNow = channels.stream().mapToLong(channel -> channel.bytes).sum();
-      checkpoint.pass(out.size() + entryBytesNow - entryBytes + Math.max(0, holding - held));
-      entryBytes = entryBytesNow;
-      held = Math.max(held, holding);
-      out.clear();
+      checkpoint.pass();
       Batch batch = root.next(rows);
       batch.check();
       if (batch.size() > 0) {
-        output.write(batch, out);
-        response.addChunks(
-            Chunk.newBuilder().setRowsData(ByteString.copyFrom(out.array(), 0, out.size())));
+        response.addChunks(output.encode(batch));
         answered += batch.size();
       }
       long entries = channels.stream().mapToLong(channel -> channel.rows).sum();
@@ -224,14 +207,6 @@ public final class Query {
         return new Result(response.build(), partial ? scan.takeScanned() : null, isCacheable());
       }
     }
-  }
-
-  private long heldBytes() {
-    long bytes = 0;
-    for (Executor executor : executors) {
-      bytes += executor == null ? 0 : executor.heldBytes();
-    }
-    return bytes;
   }
 
   private boolean isPageFull(long answered) {

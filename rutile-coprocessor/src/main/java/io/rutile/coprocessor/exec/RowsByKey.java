@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
@@ -15,7 +16,8 @@ import java.util.List;
 final class RowsByKey extends Executor {
   private final TableRows reader;
   private final Deque<RangeScan> scans = new ArrayDeque<>();
-  private final RowBlock block = new RowBlock();
+  private final QueryMemory memory = QueryMemory.current();
+  private final RowBlock block = new RowBlock(memory.batch());
   private final Batch output;
 
   /** Rows that are read together: their keys, ascending. */
@@ -70,7 +72,8 @@ final class RowsByKey extends Executor {
   }
 
   @Override
-  Batch produce(int rows) {
+  Batch produce(int wanted) {
+    int rows = memory.beginBatch(wanted);
     block.clear();
     RuntimeException failure = null;
     try {
@@ -80,8 +83,12 @@ final class RowsByKey extends Executor {
         }
       }
     } catch (RuntimeException e) {
+      if (memory.hasRefused()) {
+        throw e;
+      }
       failure = e;
     }
+    memory.batchHas(block.size());
     reader.locate(block);
     output.open(reader, schema().isEmpty() ? 0 : block.size(), Batch.End.MORE);
     output.setFailure(failure);

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.DirectColumns;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowReader;
@@ -7,12 +8,18 @@ import io.rutile.txn.mvcc.RowBlock;
 import io.rutile.txn.mvcc.RowSink;
 import org.jspecify.annotations.Nullable;
 
-/** The lowest executor: stored rows, or index entries, of the request's ranges. */
+/**
+ * The lowest executor: stored rows, or index entries, of the request's ranges.
+ *
+ * <p>It also ends a page that holds too much memory. Every executor above then emits the rows that
+ * it has gathered, so the client can continue after the last key that was read.
+ */
 public final class Scan extends Executor {
   private final RangeScan source;
   private final RowReader reader;
   private final @Nullable DirectColumns direct;
-  private final RowBlock block = new RowBlock();
+  private final QueryMemory memory = QueryMemory.current();
+  private final RowBlock block = new RowBlock(memory.batch());
   private final Batch output;
   private Batch.End end = Batch.End.MORE;
 
@@ -42,6 +49,10 @@ public final class Scan extends Executor {
 
   @Override
   Batch produce(int rows) {
+    if (execution().paged() && memory.isPageFull() && source.rows() > 0) {
+      output.open(0, Batch.End.PAGE);
+      return output;
+    }
     return direct == null ? produceStored(rows) : produceDirect(direct, rows);
   }
 
@@ -70,9 +81,13 @@ public final class Scan extends Executor {
   private @Nullable RuntimeException fill(RowSink rows, int wanted) {
     end = Batch.End.MORE;
     try {
-      end = source.fill(rows, wanted) ? Batch.End.MORE : Batch.End.LAST;
+      end = source.fill(rows, memory.beginBatch(wanted)) ? Batch.End.MORE : Batch.End.LAST;
+      memory.batchHas(rows.size());
       return null;
     } catch (RuntimeException e) {
+      if (memory.hasRefused()) {
+        throw e;
+      }
       return e;
     }
   }

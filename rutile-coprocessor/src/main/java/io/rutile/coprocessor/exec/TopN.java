@@ -19,11 +19,6 @@ final class TopN extends Executor {
   }
 
   @Override
-  long heldBytes() {
-    return first.heldBytes();
-  }
-
-  @Override
   Batch produce(int rows) {
     if (limit == 0) {
       output.open(0, Batch.End.LAST);
@@ -46,7 +41,8 @@ final class TopN extends Executor {
       output.open(0, Batch.End.MORE);
     } else {
       first.finish();
-      first.write(output, Batch.End.LAST);
+      execution().memory().beginGatheredBatch();
+      first.write(output, batch.end());
     }
     return output;
   }

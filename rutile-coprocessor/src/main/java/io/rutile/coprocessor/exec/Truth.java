@@ -34,6 +34,9 @@ final class Truth {
         into[count++] = row;
       }
     }
+    if (numbers != values) {
+      numbers.free();
+    }
     return count;
   }
 
@@ -81,6 +84,7 @@ final class Truth {
         numbers.appendFrom(cast.evaluate(context, new Column[] {one}, 1), 0);
       }
     }
+    one.free();
     return numbers;
   }
 }

@@ -1,7 +1,9 @@
 package io.rutile.coprocessor.expr;
 
 import io.rutile.coprocessor.eval.EvalContext;
+import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.vector.Column;
 import java.util.BitSet;
 
@@ -82,6 +84,10 @@ public abstract sealed class Expression {
 
   /** A function of other expressions. */
   public static final class Call extends Expression {
+    private static final int LARGE_BYTES = 256 << 10;
+    private static final int COPIES = 2;
+    private static final int JSON_COPIES = 8;
+
     private final Function function;
     private final Expression[] arguments;
     private final Column[] values;
@@ -106,10 +112,19 @@ public abstract sealed class Expression {
     public Column evaluate(EvalContext context, Column[] input, int rows) {
       for (int i = 0; i < arguments.length; i++) {
         values[i] = arguments[i].evaluate(context, input, rows);
+        reserveScratch(values[i]);
       }
       result.clear();
       function.evaluate(context, values, rows, result);
       return result;
+    }
+
+    /** Functions copy one value at a time, or split a JSON value into objects. */
+    private static void reserveScratch(Column argument) {
+      if (argument.valueBytes() > LARGE_BYTES) {
+        long copies = argument.type() == EvalType.JSON ? JSON_COPIES : COPIES;
+        QueryMemory.reserveScratch(copies * argument.longestValue());
+      }
     }
   }
 }

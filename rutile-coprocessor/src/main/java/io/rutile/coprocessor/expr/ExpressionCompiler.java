@@ -3,6 +3,7 @@ package io.rutile.coprocessor.expr;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.PlanException;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.Expr;
 import io.rutile.proto.tipb.ScalarFuncSig;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * and decodes constants. Everything that it refuses is a {@link PlanException}.
  */
 public final class ExpressionCompiler {
+  /** The objects of one node of an expression, with the first arrays of its column. */
+  private static final int NODE_BYTES = 384;
+
   private final FunctionTable functions;
 
   public ExpressionCompiler(FunctionTable functions) {
@@ -26,6 +30,7 @@ public final class ExpressionCompiler {
    * @param schema types of the columns that the expression may refer to
    */
   public Expression compile(EvalContext context, Expr tree, List<FieldType> schema) {
+    QueryMemory.current().fixed().reserve(NODE_BYTES + (long) tree.getVal().size());
     FieldType type = FieldType.of(tree.getFieldType());
     return switch (tree.getTp()) {
       case ColumnRef -> reference(tree, schema);

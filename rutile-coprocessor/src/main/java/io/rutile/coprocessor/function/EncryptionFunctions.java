@@ -5,10 +5,12 @@ import static io.rutile.coprocessor.eval.EvalType.INT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.rutile.base.clock.Randoms;
+import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.expr.Signature;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.io.ByteArrayOutputStream;
@@ -158,13 +160,13 @@ public final class EncryptionFunctions {
       return;
     }
     long length = size <= HEAD ? 0 : length(text, row);
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    ByteWriter all = QueryMemory.scratchBuffer();
     long inflated =
         size <= HEAD
             ? 0
             : inflate(text.bytes(), text.startAt(row) + HEAD, text.endAt(row), length, all);
     if (inflated > 0 && inflated <= length) {
-      result.appendBytes(all.toByteArray());
+      result.appendBytes(all.array(), 0, all.size());
       return;
     }
     if (inflated > length) {
@@ -180,7 +182,7 @@ public final class EncryptionFunctions {
   }
 
   /** How long the text is, of which no more than {@code most} is kept; 0 if it cannot be read. */
-  private static long inflate(byte[] text, int from, int to, long most, ByteArrayOutputStream all) {
+  private static long inflate(byte[] text, int from, int to, long most, ByteWriter all) {
     try (Inflater inflater = new Inflater()) {
       inflater.setInput(text, from, to - from);
       byte[] piece = new byte[PIECE];

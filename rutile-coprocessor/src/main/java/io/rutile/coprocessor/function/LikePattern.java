@@ -2,7 +2,7 @@ package io.rutile.coprocessor.function;
 
 import io.rutile.coprocessor.collation.Collation;
 import io.rutile.coprocessor.collation.Collation.Characters;
-import io.rutile.coprocessor.collation.Utf8;
+import io.rutile.coprocessor.type.Utf8;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package io.rutile.coprocessor.function;
 
-import io.rutile.coprocessor.collation.Utf8;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
+import io.rutile.coprocessor.type.Utf8;
 import io.rutile.coprocessor.type.Whitespace;
 import java.math.BigDecimal;
 import java.math.RoundingMode;

@@ -4,8 +4,8 @@ import static io.rutile.coprocessor.eval.EvalType.BYTES;
 import static io.rutile.coprocessor.eval.EvalType.INT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.collation.Collation;
-import io.rutile.coprocessor.collation.Utf8;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.PlanException;
@@ -13,12 +13,13 @@ import io.rutile.coprocessor.expr.CallSite;
 import io.rutile.coprocessor.expr.Function;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.expr.Signature;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.regexp.Matches;
 import io.rutile.coprocessor.regexp.Regexp;
 import io.rutile.coprocessor.regexp.RegexpException;
+import io.rutile.coprocessor.type.Utf8;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
-import java.io.ByteArrayOutputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,9 @@ public final class RegexpFunctions {
 
   /** What a replacement can name: the match and nine groups. */
   private static final int GROUPS = 10;
+
+  /** What the syntax tree of a pattern takes for each of its characters. */
+  private static final int PARSED_CHARACTER_BYTES = 128;
 
   private RegexpFunctions() {}
 
@@ -107,6 +111,7 @@ public final class RegexpFunctions {
     private final @Nullable Regexp constant;
     private @Nullable Regexp last;
     private String lastPattern = "";
+    private long reservedBytes;
 
     Patterns(CallSite site, int matchType, int positions) {
       this.anyCase = Collation.of(site.type().collate()).isCaseInsensitive();
@@ -143,10 +148,16 @@ public final class RegexpFunctions {
       String whole = (flags.isEmpty() ? "" : "(?" + flags + ")") + text(pattern, row);
       Regexp compiled = last;
       if (compiled == null || !whole.equals(lastPattern)) {
+        QueryMemory.reserveScratch((long) PARSED_CHARACTER_BYTES * whole.length());
         try {
           compiled = Regexp.compile(whole, positions);
         } catch (RegexpException e) {
           throw error("Invalid regexp pattern: " + e.getMessage());
+        }
+        long more = compiled.sizeBytes() - reservedBytes;
+        if (more > 0) {
+          QueryMemory.current().fixed().reserve(more);
+          reservedBytes += more;
         }
         last = compiled;
         lastPattern = whole;
@@ -258,7 +269,7 @@ public final class RegexpFunctions {
     long occurrence = arguments.length > 4 ? arguments[4].longAt(row) : 0;
     int[] found = new int[GROUPS * 2];
     Matches matches = new Matches(regexp, text.bytes(), start, text.endAt(row), found);
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    ByteWriter all = QueryMemory.scratchBuffer();
     int written = text.startAt(row);
     boolean there = matches.next(occurrence == 0 ? 1 : Math.max(1, occurrence));
     while (there) {
@@ -269,17 +280,17 @@ public final class RegexpFunctions {
       there = occurrence == 0 && matches.next();
     }
     all.write(text.bytes(), written, text.endAt(row) - written);
-    result.appendBytes(all.toByteArray());
+    result.appendBytes(all.array(), 0, all.size());
   }
 
   /** Digits after a backslash are groups, other characters after one stand for themselves. */
   private static void replacement(
-      Column pattern, int row, byte[] text, int[] found, ByteArrayOutputStream all) {
+      Column pattern, int row, byte[] text, int[] found, ByteWriter all) {
     byte[] bytes = pattern.bytes();
     int end = pattern.endAt(row);
     for (int i = pattern.startAt(row); i < end; i++) {
       if (bytes[i] != '\\') {
-        all.write(bytes[i]);
+        all.writeByte(bytes[i]);
         continue;
       }
       if (++i == end) {
@@ -287,7 +298,7 @@ public final class RegexpFunctions {
       }
       int group = bytes[i] - '0';
       if (group < 0 || group >= GROUPS) {
-        all.write(bytes[i]);
+        all.writeByte(bytes[i]);
       } else if (found[group * 2] < 0) {
         throw error("Substitution number is out of range: " + group);
       } else {

@@ -6,17 +6,18 @@ import static io.rutile.coprocessor.eval.EvalType.REAL;
 import static io.rutile.coprocessor.function.Texts.ofTwoTexts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.collation.Collation;
-import io.rutile.coprocessor.collation.Utf8;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.expr.CallSite;
 import io.rutile.coprocessor.expr.Function;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.expr.Signature;
+import io.rutile.coprocessor.memory.QueryMemory;
+import io.rutile.coprocessor.type.Utf8;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
-import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -260,7 +261,7 @@ public final class SearchFunctions {
       result.appendFrom(text, row);
       return;
     }
-    ByteArrayOutputStream all = new ByteArrayOutputStream(end - at);
+    ByteWriter all = QueryMemory.scratchBuffer();
     while (found != Search.NONE) {
       all.write(text.bytes(), at, found - at);
       all.write(other.bytes(), other.startAt(row), other.endAt(row) - other.startAt(row));
@@ -269,7 +270,7 @@ public final class SearchFunctions {
       found = find(text, at, part, row);
     }
     all.write(text.bytes(), at, end - at);
-    result.appendBytes(all.toByteArray());
+    result.appendBytes(all.array(), 0, all.size());
   }
 
   private static int find(Column text, int from, Column part, int row) {

@@ -10,7 +10,6 @@ import static io.rutile.coprocessor.eval.EvalType.REAL;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.rutile.coprocessor.collation.Collation;
-import io.rutile.coprocessor.collation.Utf8;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.EvalType;
@@ -24,6 +23,7 @@ import io.rutile.coprocessor.type.Durations;
 import io.rutile.coprocessor.type.Json;
 import io.rutile.coprocessor.type.Reals;
 import io.rutile.coprocessor.type.Times;
+import io.rutile.coprocessor.type.Utf8;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.Arrays;
@@ -172,7 +172,8 @@ public final class StringCasts {
         result.appendBytes(text, from, end);
         return;
       }
-      byte[] longer = Arrays.copyOf(Arrays.copyOfRange(text, from, end), Texts.checkLength(length));
+      byte[] longer =
+          Arrays.copyOf(Arrays.copyOfRange(text, from, end), Texts.reserveLength(length));
       result.appendBytes(longer);
     }
 

@@ -6,12 +6,12 @@ import static io.rutile.coprocessor.function.Texts.ofText;
 import static io.rutile.coprocessor.function.Texts.ofTextAndNumber;
 
 import io.rutile.coprocessor.collation.Collation;
-import io.rutile.coprocessor.collation.Utf8;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.expr.CallSite;
 import io.rutile.coprocessor.expr.Function;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.expr.Signature;
+import io.rutile.coprocessor.type.Utf8;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.Arrays;
@@ -212,7 +212,7 @@ public final class StringFunctions {
     for (Column text : arguments) {
       length += text.endAt(row) - text.startAt(row);
     }
-    byte[] all = new byte[Texts.checkLength(length)];
+    byte[] all = new byte[Texts.reserveLength(length)];
     int at = 0;
     for (Column text : arguments) {
       at = copy(text, row, all, at);
@@ -260,7 +260,7 @@ public final class StringFunctions {
         parts++;
       }
     }
-    byte[] all = new byte[Texts.checkLength(length + (long) between * Math.max(parts - 1, 0))];
+    byte[] all = new byte[Texts.reserveLength(length + (long) between * Math.max(parts - 1, 0))];
     int at = 0;
     for (int i = 1; i < arguments.length; i++) {
       if (isChosen(arguments[i], row, bits, i)) {
@@ -347,7 +347,7 @@ public final class StringFunctions {
   private static void repeat(byte[] text, int from, int to, long number, Column result) {
     int length = to - from;
     long times = length == 0 ? 0 : Math.clamp(number, 0, Integer.MAX_VALUE);
-    byte[] all = new byte[Texts.checkLength(length * times)];
+    byte[] all = new byte[Texts.reserveLength(length * times)];
     for (int at = 0; at < all.length; at += length) {
       System.arraycopy(text, from, all, at, length);
     }
@@ -360,7 +360,7 @@ public final class StringFunctions {
       result.appendNull();
       return;
     }
-    byte[] spaces = new byte[(int) Math.max(number, 0)];
+    byte[] spaces = new byte[Texts.reserveLength(Math.max(number, 0))];
     Arrays.fill(spaces, (byte) ' ');
     result.appendBytes(spaces);
   }

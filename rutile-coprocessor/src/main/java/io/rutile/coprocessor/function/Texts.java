@@ -6,6 +6,7 @@ import static io.rutile.coprocessor.eval.EvalType.INT;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.expr.Signature;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.vector.Column;
 import java.util.List;
 
@@ -19,13 +20,19 @@ final class Texts {
 
   private Texts() {}
 
-  /** Fails for a result that is too long to be made. */
-  static int checkLength(long length) {
+  /** Reserves memory for a result that is about to be built; fails if it is too long. */
+  static int reserveLength(long length) {
+    checkLength(length);
+    QueryMemory.reserveScratch(length);
+    return (int) length;
+  }
+
+  /** Fails for a result that is too long, whatever the memory quota. */
+  static void checkLength(long length) {
     if (length > MOST_BYTES) {
       throw new EvalException(
           EvalException.UNKNOWN, "Result of " + length + " bytes is longer than " + MOST_BYTES);
     }
-    return (int) length;
   }
 
   /** Appends the value for one text. */

@@ -5,11 +5,11 @@ import static io.rutile.coprocessor.eval.EvalType.INT;
 import static io.rutile.coprocessor.function.Texts.ofText;
 import static io.rutile.coprocessor.function.Texts.ofTwoTexts;
 
-import io.rutile.coprocessor.collation.Utf8;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.expr.Signature;
+import io.rutile.coprocessor.type.Utf8;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.Arrays;
@@ -167,7 +167,7 @@ public final class TrimFunctions {
             ? missing % padLength
             : Utf8.offset(pad.bytes(), padStart, pad.endAt(row), missing % padLength) - padStart;
     int whole = missing / padLength * padBytes;
-    byte[] all = new byte[textBytes + whole + last];
+    byte[] all = new byte[Texts.reserveLength((long) textBytes + whole + last)];
     int at = left ? 0 : textBytes;
     for (int i = 0; i < whole; i += padBytes) {
       System.arraycopy(pad.bytes(), padStart, all, at + i, padBytes);

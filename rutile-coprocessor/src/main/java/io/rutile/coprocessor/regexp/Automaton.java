@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.regexp;
 
-import io.rutile.coprocessor.collation.Utf8;
 import io.rutile.coprocessor.regexp.Node.Place;
+import io.rutile.coprocessor.type.Utf8;
 import java.nio.IntBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.regexp;
 
-import io.rutile.coprocessor.collation.Utf8;
+import io.rutile.coprocessor.type.Utf8;
 
 /**
  * The matches in a text, one after the other. None overlap, and no empty one follows where another

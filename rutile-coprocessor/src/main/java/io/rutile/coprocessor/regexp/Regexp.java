@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.regexp;
 
-import io.rutile.coprocessor.collation.Utf8;
 import io.rutile.coprocessor.regexp.Node.Place;
+import io.rutile.coprocessor.type.Utf8;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -243,5 +243,10 @@ public final class Regexp {
 
   private boolean isBefore(CharacterClass set, int at) {
     return at < to && set.contains(Utf8.codePoint(text, at, to));
+  }
+
+  /** Roughly the memory of its program and of the state of a search. */
+  public long sizeBytes() {
+    return (long) program.length() * (64 + 2 * Integer.BYTES * saved.length);
   }
 }

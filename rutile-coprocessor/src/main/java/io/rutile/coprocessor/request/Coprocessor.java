@@ -18,8 +18,6 @@ import io.rutile.coprocessor.statistics.Analyze;
 import io.rutile.coprocessor.statistics.Checksum;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
-import io.rutile.proto.coprocessor.StoreBatchTask;
-import io.rutile.proto.coprocessor.StoreBatchTaskResponse;
 import io.rutile.proto.tipb.AnalyzeReq;
 import io.rutile.proto.tipb.ChecksumRequest;
 import io.rutile.proto.tipb.DAGRequest;
@@ -28,10 +26,10 @@ import io.rutile.txn.pool.Priority;
 import io.rutile.txn.storage.FurtherRegions;
 import io.rutile.txn.storage.TxnStorage;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * Serves what TiDB pushes down: queries over the rows of one region, statistics and checksums. Any
@@ -89,88 +87,38 @@ public final class Coprocessor {
    * only if this store is broken.
    */
   public CompletionStage<Response> serve(Request request) {
-    CompletionStage<Response> answer = serveRegion(request);
-    if (request.getTasksCount() == 0) {
-      return answer;
-    }
-    List<CompletableFuture<StoreBatchTaskResponse>> tasks = new ArrayList<>();
-    for (StoreBatchTask task : request.getTasksList()) {
-      tasks.add(
-          serveRegion(ofTask(request, task))
-              .thenApply(response -> toTask(task, response))
-              .toCompletableFuture());
-    }
-    return CompletableFuture.allOf(tasks.toArray(CompletableFuture[]::new))
-        .thenCombine(
-            answer,
-            (done, response) ->
-                response.toBuilder()
-                    .addAllBatchResponses(tasks.stream().map(CompletableFuture::join).toList())
-                    .build());
+    Function<Request, CompletionStage<Response>> region = regionServer(request);
+    return request.getTasksCount() == 0
+        ? region.apply(request)
+        : new BatchedTasks(storage.memory()).serve(request, region);
   }
 
-  /** The same question to another region. Its answer is not kept by the client. */
-  private static Request ofTask(Request request, StoreBatchTask task) {
-    return request.toBuilder()
-        .clearTasks()
-        .setIsCacheEnabled(false)
-        .clearRanges()
-        .addAllRanges(task.getRangesList())
-        .setContext(
-            request.getContext().toBuilder()
-                .setRegionId(task.getRegionId())
-                .setRegionEpoch(task.getRegionEpoch())
-                .setPeer(task.getPeer()))
-        .build();
-  }
-
-  private static StoreBatchTaskResponse toTask(StoreBatchTask task, Response response) {
-    StoreBatchTaskResponse.Builder answer =
-        StoreBatchTaskResponse.newBuilder()
-            .setTaskId(task.getTaskId())
-            .setData(response.getData())
-            .setOtherError(response.getOtherError())
-            .setExecDetailsV2(response.getExecDetailsV2());
-    if (response.hasRegionError()) {
-      answer.setRegionError(response.getRegionError());
-    }
-    if (response.hasLocked()) {
-      answer.setLocked(response.getLocked());
-    }
-    return answer.build();
-  }
-
-  private CompletionStage<Response> serveRegion(Request request) {
-    RegionRead read;
+  /** Parses the plan, once for all regions of the request. */
+  private Function<Request, CompletionStage<Response>> regionServer(Request request) {
     try {
-      read = read(request);
+      if (request.getTp() == DAG) {
+        DAGRequest query = parse(request.getData(), DAGRequest.parser());
+        return one -> read(one, query.getStartTsFallback(), ranges -> query(query, one, ranges));
+      } else if (request.getTp() == ANALYZE) {
+        AnalyzeReq analyze = parse(request.getData(), AnalyzeReq.parser());
+        return one -> read(one, analyze.getStartTsFallback(), ranges -> analyze(analyze, ranges));
+      } else if (request.getTp() == CHECKSUM) {
+        ChecksumRequest sum = parse(request.getData(), ChecksumRequest.parser());
+        return one -> read(one, sum.getStartTsFallback(), ranges -> checksum(sum, ranges));
+      }
+      throw new PlanException("unsupported tp " + request.getTp());
     } catch (PlanException e) {
-      return CompletableFuture.completedFuture(
-          Response.newBuilder().setOtherError(String.valueOf(e.getMessage())).build());
+      Response error = Response.newBuilder().setOtherError(String.valueOf(e.getMessage())).build();
+      return one -> CompletableFuture.completedFuture(error);
     }
-    return storage.query(read);
   }
 
-  private RegionRead read(Request request) {
+  private CompletionStage<Response> read(
+      Request request, long fallbackTs, Function<List<KeyRange>, Work> work) {
     List<KeyRange> ranges = request.getRangesList().stream().map(KeyRange::of).toList();
-    long startTs = request.getStartTs();
-    Work work;
-    if (request.getTp() == DAG) {
-      DAGRequest query = parse(request.getData(), DAGRequest.parser());
-      startTs = startTs == 0 ? query.getStartTsFallback() : startTs;
-      work = query(query, request, ranges);
-    } else if (request.getTp() == ANALYZE) {
-      AnalyzeReq analyze = parse(request.getData(), AnalyzeReq.parser());
-      startTs = startTs == 0 ? analyze.getStartTsFallback() : startTs;
-      work = analyze(analyze, ranges);
-    } else if (request.getTp() == CHECKSUM) {
-      ChecksumRequest checksum = parse(request.getData(), ChecksumRequest.parser());
-      startTs = startTs == 0 ? checksum.getStartTsFallback() : startTs;
-      work = checksum(checksum, ranges);
-    } else {
-      throw new PlanException("unsupported tp " + request.getTp());
-    }
-    return new RegionRead(request, startTs, ranges, work, further, clock, settings);
+    long startTs = request.getStartTs() == 0 ? fallbackTs : request.getStartTs();
+    return storage.query(
+        new RegionRead(request, startTs, ranges, work.apply(ranges), further, clock, settings));
   }
 
   private Work query(DAGRequest query, Request request, List<KeyRange> ranges) {
@@ -201,13 +149,12 @@ public final class Coprocessor {
             Response.newBuilder()
                 .setData(
                     Analyze.collect(
-                            request,
-                            ranges,
-                            rows,
-                            clock,
-                            randoms.create("analyze-samples"),
-                            checkpoint)
-                        .toByteString()));
+                        request,
+                        ranges,
+                        rows,
+                        clock,
+                        randoms.create("analyze-samples"),
+                        checkpoint)));
   }
 
   /** Runs in a region that goes back to an earlier version, too: backups compare checksums then. */

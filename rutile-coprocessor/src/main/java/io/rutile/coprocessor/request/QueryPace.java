@@ -4,12 +4,11 @@ import io.rutile.base.clock.Clock;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.region.RegionErrors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
 
 /**
- * What a query does between its batches: it ends when its time is over, has its memory counted, and
- * when it has run for long, lets threads go first that wait for a processor. So many long queries
- * at once cost short reads little, which need a processor for some microseconds several times each.
+ * What a query does between its batches: it ends when its time is over, and when it has run for
+ * long, lets threads go first that wait for a processor. So many long queries at once cost short
+ * reads little, which need a processor for some microseconds several times each.
  *
  * <p>Owned by the thread that runs the request.
  */
@@ -21,29 +20,26 @@ final class QueryPace implements Checkpoint {
 
   private final Clock clock;
   private final long deadlineNanos;
-  private final LongConsumer memory;
+
   private long nextYieldNanos;
 
   /**
    * @param deadlineNanos by the monotonic clock
-   * @param memory takes bytes in addition to those before; throws when they are too many
    */
-  QueryPace(Clock clock, long deadlineNanos, LongConsumer memory) {
+  QueryPace(Clock clock, long deadlineNanos) {
     this.clock = clock;
     this.deadlineNanos = deadlineNanos;
-    this.memory = memory;
+
     this.nextYieldNanos = clock.monotonicNanos() + LONG_NANOS;
   }
 
   @Override
-  public void pass(long bytes) {
+  public void pass() {
     long now = clock.monotonicNanos();
     if (now - deadlineNanos >= 0) {
       throw RegionErrors.deadlineExceeded();
     }
-    if (bytes > 0) {
-      memory.accept(bytes);
-    }
+
     if (now - nextYieldNanos >= 0) {
       Thread.yield();
       nextYieldNanos = now + TURN_NANOS;

@@ -6,6 +6,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
@@ -111,10 +112,11 @@ final class RegionRead implements ReadCommand<Response> {
           .setLatestBucketsVersion(bucketsVersion)
           .build();
     }
-    Checkpoint checkpoint = new QueryPace(clock, deadlineNanos, env.memory()::add);
+    Checkpoint checkpoint = new QueryPace(clock, deadlineNanos);
     Response.Builder response;
-    try (SnapshotRows rows = new SnapshotRows(env, context, spec, further)) {
-      response = work.reading().run(rows, checkpoint);
+    try {
+      response =
+          QueryMemory.run(env.memory(), env.memory().limitBytes(), () -> attempt(env, checkpoint));
     } catch (PlanException | CorruptionException e) {
       response = Response.newBuilder().setOtherError(String.valueOf(e.getMessage()));
     }
@@ -125,6 +127,12 @@ final class RegionRead implements ReadCommand<Response> {
         .setExecDetailsV2(details)
         .setExecDetails(ExecDetails.newBuilder().setTimeDetail(details.getTimeDetail()))
         .build();
+  }
+
+  private Response.Builder attempt(ReadEnv env, Checkpoint checkpoint) {
+    try (SnapshotRows rows = new SnapshotRows(env, context, spec, further)) {
+      return work.reading().run(rows, checkpoint);
+    }
   }
 
   /** A client that divided its scan by older buckets is told the newer ones. */

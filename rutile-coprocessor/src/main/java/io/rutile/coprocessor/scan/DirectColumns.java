@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the thread that runs the request.
  */
 public final class DirectColumns implements RowSink {
-  private static final int FULL_BYTES = 4 << 20;
+  private static final int FULL_BYTES = 1 << 20;
   private static final int[] FIRST = {0};
 
   /** How the values of a column are stored. */

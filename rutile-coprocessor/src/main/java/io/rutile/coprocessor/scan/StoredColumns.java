@@ -9,6 +9,7 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.MysqlType;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.txn.mvcc.RowBlock;
 import java.util.Arrays;
@@ -48,7 +49,8 @@ public final class StoredColumns {
 
   private static final byte KEY_PADDED = 8;
 
-  private static final int FIRST_ROWS = 32;
+  /** What locates one value: its form, its bounds, and its place in the shape of its row. */
+  private static final int CELL_BYTES = 1 + 3 * Integer.BYTES;
 
   private final List<FieldType> types;
   private final byte[][] defaults;
@@ -87,7 +89,9 @@ public final class StoredColumns {
     finder = byColumn;
     Arrays.fill(found, byColumn == null);
     if (rows.size() > capacity) {
-      capacity = Math.max(rows.size(), Math.max(FIRST_ROWS, capacity * 2));
+      int grown = Math.max(rows.size(), capacity * 2);
+      QueryMemory.current().batch().reserve((long) CELL_BYTES * types.size() * (grown - capacity));
+      capacity = grown;
       forms = new byte[types.size() * capacity];
       starts = new int[types.size() * capacity];
       ends = new int[types.size() * capacity];

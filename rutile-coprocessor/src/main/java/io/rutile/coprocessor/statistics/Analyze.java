@@ -1,9 +1,12 @@
 package io.rutile.coprocessor.statistics;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.rutile.base.clock.Clock;
+import io.rutile.coprocessor.codec.MessageBytes;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;
@@ -18,8 +21,8 @@ import java.util.random.RandomGenerator;
 public final class Analyze {
   private Analyze() {}
 
-  /** The response that belongs to the request's type. */
-  public static MessageLite collect(
+  /** The encoded response that belongs to the request's type. */
+  public static ByteString collect(
       AnalyzeReq request,
       List<KeyRange> ranges,
       RowStore store,
@@ -28,17 +31,19 @@ public final class Analyze {
       Checkpoint checkpoint) {
     return switch (request.getTp()) {
       case TypeIndex, TypeCommonHandle ->
-          IndexStatistics.collect(
-              request.getIdxReq(),
-              request.getTp() == AnalyzeType.TypeCommonHandle,
-              ranges,
-              store,
-              checkpoint);
+          encode(
+              IndexStatistics.collect(
+                  request.getIdxReq(),
+                  request.getTp() == AnalyzeType.TypeCommonHandle,
+                  ranges,
+                  store,
+                  checkpoint));
       case TypeColumn -> {
         AnalyzeColumnsReq columns = request.getColReq();
-        yield new ColumnStatistics(
-                columns, new TableColumns(columns, ranges, store, clock), null, random)
-            .collect(checkpoint);
+        yield encode(
+            new ColumnStatistics(
+                    columns, new TableColumns(columns, ranges, store, clock), null, random)
+                .collect(checkpoint));
       }
       case TypeMixed -> {
         AnalyzeColumnsReq columns = request.getColReq();
@@ -47,20 +52,25 @@ public final class Analyze {
             new ColumnStatistics(
                     columns, new TableColumns(columns, ranges, store, clock), primary, random)
                 .collect(checkpoint);
-        yield AnalyzeMixedResp.newBuilder()
-            .setColumnsResp(response)
-            .setIndexResp(primary.toProto())
-            .build();
+        yield encode(
+            AnalyzeMixedResp.newBuilder()
+                .setColumnsResp(response)
+                .setIndexResp(primary.toProto())
+                .build());
       }
       case TypeFullSampling -> {
         AnalyzeColumnsReq columns = request.getColReq();
-        yield AnalyzeColumnsResp.newBuilder()
-            .setRowCollector(
-                new RowSamples(columns, new TableColumns(columns, ranges, store, clock), random)
-                    .collect(checkpoint))
-            .build();
+        yield MessageBytes.field(
+            AnalyzeColumnsResp.ROW_COLLECTOR_FIELD_NUMBER,
+            new RowSamples(columns, new TableColumns(columns, ranges, store, clock), random)
+                .collect(checkpoint));
       }
       case TypeSampleIndex -> throw new PlanException("Analyze of this kind not implemented");
     };
+  }
+
+  static ByteString encode(MessageLite message) {
+    QueryMemory.current().retained().reserve(message.getSerializedSize());
+    return message.toByteString();
   }
 }

@@ -2,6 +2,7 @@ package io.rutile.coprocessor.statistics;
 
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
@@ -30,13 +31,13 @@ public final class Checksum {
     byte[] written = request.getRule().getOldPrefix().toByteArray();
     byte[] stored = request.getRule().getNewPrefix().toByteArray();
     RangeScan scan = new RangeScan(store.open(false, false, false), ranges, false, false);
-    RowBlock block = new RowBlock();
+    RowBlock block = new RowBlock(QueryMemory.current().batch());
     Crc64 crc = new Crc64();
     long checksum = 0;
     long bytes = 0;
     boolean more = true;
     while (more) {
-      checkpoint.pass(0);
+      checkpoint.pass();
       block.clear();
       more = scan.fill(block, BATCH_ROWS);
       for (int row = 0; row < block.size(); row++) {

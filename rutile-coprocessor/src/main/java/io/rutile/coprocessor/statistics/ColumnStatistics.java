@@ -3,8 +3,10 @@ package io.rutile.coprocessor.statistics;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;
 import io.rutile.proto.tipb.AnalyzeColumnsResp;
 import io.rutile.proto.tipb.SampleCollector;
@@ -24,11 +26,15 @@ final class ColumnStatistics {
   private final EqualDepth handles;
   private final @Nullable IndexStatistics primary;
   private final List<Samples> samples = new ArrayList<>();
-  private final ByteWriter joined = new ByteWriter();
-  private final ByteWriter value = new ByteWriter();
+  private final ByteWriter joined = new ByteWriter(QueryMemory.current().fixed());
+  private final ByteWriter value = new ByteWriter(QueryMemory.current().fixed());
 
   /** One column's values. */
   private static final class Samples {
+    /** The objects around a sample. */
+    private static final int SAMPLE_BYTES = 56;
+
+    private final MemoryAccount memory = QueryMemory.current().retained();
     private final long samplesMax;
     private final RandomGenerator random;
     private final DistinctSketch distinct;
@@ -53,9 +59,12 @@ final class ColumnStatistics {
       }
       size += length - 1;
       if (values.size() < samplesMax) {
+        memory.reserve(SAMPLE_BYTES + (long) length);
         values.add(ByteString.copyFrom(bytes, 0, length));
       } else if (samplesMax > 0 && random.nextLong(count) < samplesMax) {
-        values.set(random.nextInt(values.size()), ByteString.copyFrom(bytes, 0, length));
+        memory.reserve(length);
+        int replaced = random.nextInt(values.size());
+        memory.release(values.set(replaced, ByteString.copyFrom(bytes, 0, length)).size());
       }
     }
 

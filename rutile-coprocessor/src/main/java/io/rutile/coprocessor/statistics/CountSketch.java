@@ -1,6 +1,7 @@
 package io.rutile.coprocessor.statistics;
 
 import com.google.protobuf.ByteString;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.CMSketch;
 import io.rutile.proto.tipb.CMSketchRow;
 import io.rutile.proto.tipb.CMSketchTopN;
@@ -10,10 +11,17 @@ import io.rutile.proto.tipb.CMSketchTopN;
  * may be listed. Owned by the thread that runs the request.
  */
 final class CountSketch {
+  /** A counter in the sketch and in its message. */
+  private static final int COUNTER_BYTES = 3 * Integer.BYTES;
+
+  private static final int ROW_BYTES = 128;
+
   private final int[][] rows;
   private final CMSketch.Builder proto = CMSketch.newBuilder();
 
   CountSketch(int depth, int width) {
+    long rowBytes = Math.min(Integer.MAX_VALUE, ROW_BYTES + (long) COUNTER_BYTES * width);
+    QueryMemory.current().retained().reserve(depth * rowBytes);
     this.rows = new int[depth][width];
   }
 

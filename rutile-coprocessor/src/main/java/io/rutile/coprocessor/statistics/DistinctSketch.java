@@ -1,5 +1,7 @@
 package io.rutile.coprocessor.statistics;
 
+import io.rutile.base.memory.MemoryAccount;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.FMSketch;
 import java.util.HashSet;
 import java.util.Set;
@@ -9,9 +11,14 @@ import java.util.Set;
  * many zero bits that they are not too many. Owned by the thread that runs the request.
  */
 final class DistinctSketch {
+  /** A hash in the set and in its message. */
+  private static final int HASH_BYTES = 64;
+
+  private final MemoryAccount memory = QueryMemory.current().retained();
   private final int size;
   private Set<Long> hashes = new HashSet<>();
   private long mask;
+  private int reservedHashes;
 
   DistinctSketch(long size) {
     this.size = Math.clamp(size, 0, Integer.MAX_VALUE);
@@ -25,6 +32,7 @@ final class DistinctSketch {
     if ((hash & mask) != 0) {
       return;
     }
+    reserve(hashes.size() + 1);
     hashes.add(hash);
     if (hashes.size() > size) {
       mask = mask << 1 | 1;
@@ -32,8 +40,16 @@ final class DistinctSketch {
     }
   }
 
+  private void reserve(int count) {
+    if (count > reservedHashes) {
+      memory.reserve((long) HASH_BYTES * (count - reservedHashes));
+      reservedHashes = count;
+    }
+  }
+
   /** Makes this one what the other is. */
   void copy(DistinctSketch other) {
+    reserve(other.hashes.size());
     hashes = new HashSet<>(other.hashes);
     mask = other.mask;
   }

@@ -1,6 +1,8 @@
 package io.rutile.coprocessor.statistics;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.memory.MemoryAccount;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.Bucket;
 import io.rutile.proto.tipb.Histogram;
 import java.util.ArrayList;
@@ -13,10 +15,16 @@ import java.util.List;
  * thread that runs the request.
  */
 final class EqualDepth {
+  /** The objects of a bucket and of its message. */
+  private static final int BUCKET_BYTES = 256;
+
+  private final MemoryAccount memory = QueryMemory.current().retained();
   private final int bucketsMax;
   private final boolean countsDistinct;
   private List<Part> parts = new ArrayList<>();
   private long depth = 1;
+  private int longestValue;
+  private long reservedBytes;
   private long distinct;
 
   /** A bucket; its count includes those before it. */
@@ -53,6 +61,7 @@ final class EqualDepth {
       return;
     }
     distinct++;
+    reserve(value);
     if (parts.size() >= bucketsMax && isLastFull()) {
       mergeNeighbours();
     }
@@ -65,6 +74,16 @@ final class EqualDepth {
       open.count++;
       open.repeats = 1;
       open.distinct += step;
+    }
+  }
+
+  /** Reserves for one more bucket, as if all bounds and their copies were of the longest value. */
+  private void reserve(byte[] value) {
+    longestValue = Math.max(longestValue, value.length);
+    long bytes = (parts.size() + 1) * (BUCKET_BYTES + 4L * longestValue);
+    if (bytes > reservedBytes) {
+      memory.reserve(bytes - reservedBytes);
+      reservedBytes = bytes;
     }
   }
 

@@ -1,10 +1,12 @@
 package io.rutile.coprocessor.statistics;
 
 import io.rutile.base.codec.ByteReader;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
@@ -31,6 +33,11 @@ final class IndexStatistics {
 
   /** A value and how often it came. */
   private record Frequent(byte[] value, int count) {
+    /** With the objects around it, and its copy in the response. */
+    long bytes() {
+      return 128 + 2L * value.length;
+    }
+
     static final Comparator<Frequent> ORDER =
         (a, b) ->
             a.count != b.count
@@ -38,6 +45,7 @@ final class IndexStatistics {
                 : Arrays.compareUnsigned(a.value, b.value);
   }
 
+  private final MemoryAccount memory = QueryMemory.current().retained();
   private final EqualDepth histogram;
   private final @Nullable CountSketch counts;
   private final DistinctSketch distinct;
@@ -81,10 +89,10 @@ final class IndexStatistics {
     int prefix = store.keyPrefix();
     ranges.forEach(range -> range.check(prefix));
     RangeScan scan = new RangeScan(store.open(false, true, false), ranges, false, false);
-    RowBlock block = new RowBlock();
+    RowBlock block = new RowBlock(QueryMemory.current().batch());
     boolean more = true;
     while (more) {
-      checkpoint.pass(0);
+      checkpoint.pass();
       block.clear();
       more = scan.fill(block, BATCH_ROWS);
       for (int row = 0; row < block.size(); row++) {
@@ -138,9 +146,11 @@ final class IndexStatistics {
 
   private void endCurrent() {
     if (repeats > 0) {
-      frequent.add(new Frequent(current, repeats));
+      Frequent ended = new Frequent(current, repeats);
+      memory.reserve(ended.bytes());
+      frequent.add(ended);
       if (frequent.size() > listed) {
-        frequent.remove();
+        memory.release(frequent.remove().bytes());
       }
     }
   }

@@ -2,7 +2,9 @@ package io.rutile.coprocessor.statistics;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.AnalyzeColumnGroup;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;
 import io.rutile.proto.tipb.RowSample;
@@ -21,6 +23,16 @@ import java.util.random.RandomGenerator;
  * thread that runs the request.
  */
 final class RowSamples {
+  /** The objects around a sample. */
+  private static final int SAMPLE_BYTES = 112;
+
+  /**
+   * A sampled row. It is kept encoded, as a collector with this one sample, because an object for
+   * each column would take several times the memory.
+   */
+  private record Sample(long weight, ByteString encoded) {}
+
+  private final MemoryAccount memory = QueryMemory.current().retained();
   private final TableColumns table;
   private final List<AnalyzeColumnGroup> groups;
   private final long samplesMax;
@@ -28,14 +40,14 @@ final class RowSamples {
   private final RandomGenerator random;
 
   /** The row with the least weight comes first: it is the next to go. */
-  private final PriorityQueue<RowSample> drawn =
-      new PriorityQueue<>(Comparator.comparingLong(RowSample::getWeight));
+  private final PriorityQueue<Sample> drawn =
+      new PriorityQueue<>(Comparator.comparingLong(Sample::weight));
 
-  private final List<RowSample> chosen = new ArrayList<>();
+  private final List<ByteString> chosen = new ArrayList<>();
   private final DistinctSketch[] distinct;
   private final long[] nulls;
   private final long[] sizes;
-  private final ByteWriter joined = new ByteWriter();
+  private final ByteWriter joined = new ByteWriter(QueryMemory.current().fixed());
   private final byte[][] sortKeys;
   private long count;
 
@@ -55,7 +67,8 @@ final class RowSamples {
     this.sortKeys = new byte[table.count()][];
   }
 
-  RowSampleCollector collect(Checkpoint checkpoint) {
+  /** Reads all rows and returns the encoded {@link RowSampleCollector}. */
+  ByteString collect(Checkpoint checkpoint) {
     table.read(this::add, checkpoint);
     for (int i = 0; i < groups.size(); i++) {
       if (groups.get(i).getColumnOffsetsCount() == 1) {
@@ -66,7 +79,7 @@ final class RowSamples {
         sizes[group] = sizes[column];
       }
     }
-    return toProto();
+    return encode();
   }
 
   private void add(ByteWriter[] datums) {
@@ -115,19 +128,25 @@ final class RowSamples {
   private void sample(ByteWriter[] datums) {
     if (samplesMax <= 0) {
       if (random.nextDouble() < rate) {
-        chosen.add(row(datums).build());
+        chosen.add(keep(row(datums)));
       }
       return;
     }
     long weight = random.nextLong(Long.MAX_VALUE);
     if (drawn.size() >= samplesMax) {
-      RowSample least = drawn.peek();
-      if (least != null && least.getWeight() >= weight) {
+      Sample least = drawn.peek();
+      if (least != null && least.weight() >= weight) {
         return;
       }
-      drawn.remove();
+      memory.release(SAMPLE_BYTES + (long) drawn.remove().encoded().size());
     }
-    drawn.add(row(datums).setWeight(weight).build());
+    drawn.add(new Sample(weight, keep(row(datums).setWeight(weight))));
+  }
+
+  private ByteString keep(RowSample.Builder row) {
+    RowSampleCollector one = RowSampleCollector.newBuilder().addSamples(row).build();
+    memory.reserve(SAMPLE_BYTES + (long) one.getSerializedSize());
+    return one.toByteString();
   }
 
   private static RowSample.Builder row(ByteWriter[] datums) {
@@ -138,12 +157,14 @@ final class RowSamples {
     return row;
   }
 
-  private RowSampleCollector toProto() {
-    RowSampleCollector.Builder collector =
-        RowSampleCollector.newBuilder().addAllSamples(chosen).addAllSamples(drawn).setCount(count);
+  private ByteString encode() {
+    RowSampleCollector.Builder collector = RowSampleCollector.newBuilder().setCount(count);
     for (int i = 0; i < distinct.length; i++) {
       collector.addNullCounts(nulls[i]).addFmSketch(distinct[i].toProto()).addTotalSize(sizes[i]);
     }
-    return collector.build();
+    List<ByteString> parts = new ArrayList<>(chosen);
+    drawn.forEach(sample -> parts.add(sample.encoded()));
+    parts.add(Analyze.encode(collector.build()));
+    return ByteString.copyFrom(parts);
   }
 }

@@ -15,6 +15,7 @@ import io.rutile.coprocessor.exec.Batch;
 import io.rutile.coprocessor.exec.Execution;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.exec.Scan;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
@@ -61,7 +62,7 @@ final class TableColumns {
             store.keyPrefix());
     this.scan =
         new Scan(
-            new Execution(context, clock, 0),
+            new Execution(context, clock, 0, false),
             new RangeScan(
                 store.open(false, rows.isKeyOnly(), false),
                 ranges,
@@ -71,7 +72,7 @@ final class TableColumns {
     this.types = rows.schema();
     this.datums = new ByteWriter[types.size()];
     for (int i = 0; i < datums.length; i++) {
-      datums[i] = new ByteWriter();
+      datums[i] = new ByteWriter(QueryMemory.current().fixed());
     }
   }
 
@@ -82,7 +83,7 @@ final class TableColumns {
   void read(Rows rows, Checkpoint checkpoint) {
     Batch batch;
     do {
-      checkpoint.pass(0);
+      checkpoint.pass();
       batch = scan.next(BATCH_ROWS);
       batch.check();
       for (int row = 0; row < batch.size(); row++) {

@@ -5,6 +5,7 @@ import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.coprocessor.eval.EvalException;
+import io.rutile.coprocessor.memory.QueryMemory;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * lie one after the other, and a view knows how deep it is.
  */
 public final class Json implements Comparable<Json> {
+  /** What one value takes as an object in a list, roughly. */
+  private static final int OBJECT_BYTES = 64;
+
   /** What a value is, with its type byte. */
   public enum Type {
     OBJECT(0x01),
@@ -529,5 +533,10 @@ public final class Json implements Comparable<Json> {
 
   private static CorruptionException corrupt(String what) {
     return new CorruptionException(ErrorCodes.CODEC_IO, "not a binary JSON document: " + what);
+  }
+
+  /** Reserves scratch memory for so many values that are held as objects at once. */
+  static void reserveObjects(long count) {
+    QueryMemory.reserveScratch(count * OBJECT_BYTES);
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.coprocessor.type;
 
 import io.rutile.coprocessor.eval.EvalException;
+import io.rutile.coprocessor.memory.QueryMemory;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -25,6 +26,7 @@ public final class JsonBuilder {
     if (size >= Integer.MAX_VALUE - 8) {
       throw new EvalException(EvalException.UNKNOWN, "A JSON document is too large");
     }
+    QueryMemory.reserveScratch(2 * size); // callers copy the document once more
     document = new byte[1 + (int) size];
     document[0] = (byte) type;
     INT.set(document, 1, count);

@@ -146,6 +146,7 @@ public final class JsonEdits {
           object = null;
         }
         merged.addAll(elements(value));
+        Json.reserveObjects(merged.size());
       } else if (object == null) {
         object = members(value);
       } else {

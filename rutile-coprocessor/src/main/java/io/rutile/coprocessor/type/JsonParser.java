@@ -32,6 +32,7 @@ final class JsonParser {
   private final byte[] text;
   private int at;
   private int nesting;
+  private long values;
 
   JsonParser(byte[] text) {
     this.text = text;
@@ -62,6 +63,7 @@ final class JsonParser {
   }
 
   private Json value() {
+    Json.reserveObjects(++values);
     int next = skipSpaces();
     return switch (next) {
       case '{' -> object();

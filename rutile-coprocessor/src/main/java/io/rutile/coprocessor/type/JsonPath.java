@@ -84,6 +84,7 @@ public final class JsonPath {
     boolean single = paths.size() == 1;
     for (JsonPath path : paths) {
       found.addAll(path.select(document));
+      Json.reserveObjects(found.size());
       single &= path.isSingle();
     }
     if (found.isEmpty()) {

@@ -1,51 +1,151 @@
 package io.rutile.coprocessor.type;
 
 import io.rutile.base.codec.ByteWriter;
+import io.rutile.coprocessor.eval.EvalException;
 
-/** UTF-8 in byte arrays. */
-final class Utf8 {
+/** Characters of UTF-8 text in place, without a {@link String}. */
+public final class Utf8 {
+  /** What {@link #codePoint} gives where no character begins. */
+  public static final int INVALID = -1;
+
   private Utf8() {}
 
-  /** Whether {@code bytes[from, to)} is well-formed: no overlong forms and no surrogates. */
-  static boolean isValid(byte[] bytes, int from, int to) {
+  /**
+   * The character that begins at {@code at}, or {@link #INVALID}: for surrogates, overlong forms
+   * and whatever else the standard does not allow, and where the text ends within a character.
+   */
+  public static int codePoint(byte[] text, int at, int end) {
+    int first = text[at];
+    if (first >= 0) {
+      return first;
+    }
+    int rest = end - at;
+    if (first < (byte) 0xE0) {
+      return first >= (byte) 0xC2 && rest > 1 && isTail(text[at + 1])
+          ? (first & 0x1F) << 6 | text[at + 1] & 0x3F
+          : INVALID;
+    }
+    if (first < (byte) 0xF0) {
+      if (rest < 3 || !isTail(text[at + 1]) || !isTail(text[at + 2])) {
+        return INVALID;
+      }
+      int value = (first & 0xF) << 12 | (text[at + 1] & 0x3F) << 6 | text[at + 2] & 0x3F;
+      return value < 0x800 || value >= 0xD800 && value < 0xE000 ? INVALID : value;
+    }
+    if (first > (byte) 0xF4
+        || rest < 4
+        || !isTail(text[at + 1])
+        || !isTail(text[at + 2])
+        || !isTail(text[at + 3])) {
+      return INVALID;
+    }
+    int value =
+        (first & 7) << 18
+            | (text[at + 1] & 0x3F) << 12
+            | (text[at + 2] & 0x3F) << 6
+            | text[at + 3] & 0x3F;
+    return value < 0x10000 || value > 0x10FFFF ? INVALID : value;
+  }
+
+  /** How many bytes a character takes. */
+  public static int width(int codePoint) {
+    if (codePoint < 0x80) {
+      return 1;
+    }
+    if (codePoint < 0x800) {
+      return 2;
+    }
+    return codePoint < 0x10000 ? 3 : 4;
+  }
+
+  /**
+   * How many bytes one replacement character stands for where {@link #codePoint} finds none: the
+   * beginning of a character whose rest is missing, or a single byte.
+   */
+  public static int malformedWidth(byte[] text, int at, int end) {
+    int first = text[at] & 0xFF;
+    if (first < 0xC2 || first > 0xF4 || at + 1 == end) {
+      return 1;
+    }
+    int second = text[at + 1] & 0xFF;
+    int least = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
+    int most = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
+    if (first < 0xE0 || second < least || second > most) {
+      return 1;
+    }
+    return first >= 0xF0 && at + 2 < end && isTail(text[at + 2]) ? 3 : 2;
+  }
+
+  public static boolean isValid(byte[] text, int from, int to) {
     int at = from;
     while (at < to) {
-      if (bytes[at] >= 0) {
+      if (text[at] >= 0) {
         at++;
         continue;
       }
-      int length = sequenceLength(bytes, at, to);
-      if (length == 0) {
+      int codePoint = codePoint(text, at, to);
+      if (codePoint == INVALID) {
         return false;
       }
-      at += length;
+      at += width(codePoint);
     }
     return true;
   }
 
-  /** Bytes of the character whose first byte is not ASCII; 0 where there is none. */
-  private static int sequenceLength(byte[] bytes, int at, int to) {
-    int first = bytes[at] & 0xFF;
-    int length = first < 0xC2 ? 0 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : first < 0xF5 ? 4 : 0;
-    if (length == 0 || length > to - at) {
-      return 0;
+  /** Number of characters. Fails where the text is no UTF-8. */
+  public static int count(byte[] text, int from, int to) {
+    int count = 0;
+    int at = from;
+    while (at < to) {
+      at += text[at] >= 0 ? 1 : width(requireCodePoint(text, at, to));
+      count++;
     }
-    int second = bytes[at + 1] & 0xFF;
-    int lowest = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
-    int highest = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
-    if (second < lowest || second > highest) {
-      return 0;
+    return count;
+  }
+
+  /** Fails where the text is no UTF-8. */
+  public static void require(byte[] text, int from, int to) {
+    if (!isValid(text, from, to)) {
+      throw invalid();
     }
-    for (int i = 2; i < length; i++) {
-      if ((bytes[at + i] & 0xC0) != 0x80) {
-        return 0;
-      }
+  }
+
+  private static int requireCodePoint(byte[] text, int at, int to) {
+    int codePoint = codePoint(text, at, to);
+    if (codePoint == INVALID) {
+      throw invalid();
     }
-    return length;
+    return codePoint;
+  }
+
+  private static EvalException invalid() {
+    return new EvalException(EvalException.UNKNOWN, "encoding failed");
+  }
+
+  /** Where the character with this number, from 0 on, begins in valid text; or the end. */
+  public static int offset(byte[] text, int from, int to, long number) {
+    int at = from;
+    for (long i = 0; i < number && at < to; i++) {
+      do {
+        at++;
+      } while (at < to && isTail(text[at]));
+    }
+    return at;
+  }
+
+  /** The same, counted from the end: where the last {@code number} characters begin. */
+  public static int offsetFromEnd(byte[] text, int from, int to, long number) {
+    int at = to;
+    for (long i = 0; i < number && at > from; i++) {
+      do {
+        at--;
+      } while (at > from && isTail(text[at]));
+    }
+    return at;
   }
 
   /** Writes a character that is no surrogate. */
-  static void write(ByteWriter out, int character) {
+  public static void write(ByteWriter out, int character) {
     if (character < 0x80) {
       out.writeByte(character);
     } else if (character < 0x800) {
@@ -60,5 +160,9 @@ final class Utf8 {
           .writeByte(0x80 | character >> 6 & 0x3F)
           .writeByte(0x80 | character & 0x3F);
     }
+  }
+
+  private static boolean isTail(byte value) {
+    return (value & 0xC0) == 0x80;
   }
 }

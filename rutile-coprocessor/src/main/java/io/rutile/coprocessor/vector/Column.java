@@ -1,7 +1,9 @@
 package io.rutile.coprocessor.vector;
 
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.coprocessor.eval.EvalType;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.type.Decimal;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,7 @@ public final class Column {
   private static final int DECIMAL_BYTES = 64;
 
   private final EvalType type;
+  private final MemoryAccount memory;
 
   /** All bits for a column with a value a row, none for a constant: {@code row & rowMask}. */
   private final int rowMask;
@@ -39,8 +42,12 @@ public final class Column {
   private byte[] bytes = {};
   private int[] ends = {};
 
-  private Column(EvalType type, int capacity, boolean constant) {
+  /** What it has reserved; its first, small arrays are not counted. */
+  private long reservedBytes;
+
+  private Column(EvalType type, int capacity, boolean constant, MemoryAccount memory) {
     this.type = type;
+    this.memory = memory;
     this.rowMask = constant ? 0 : -1;
     this.nulls = new boolean[capacity];
     if (type.hasLongs()) {
@@ -58,13 +65,19 @@ public final class Column {
     }
   }
 
+  /** A column for the rows of one batch; see {@link QueryMemory#batch}. */
   public static Column of(EvalType type) {
-    return new Column(type, FIRST_CAPACITY, false);
+    return new Column(type, FIRST_CAPACITY, false, QueryMemory.current().batch());
+  }
+
+  /** A column that collects values of many batches; see {@link QueryMemory#retained}. */
+  public static Column retained(EvalType type) {
+    return new Column(type, FIRST_CAPACITY, false, QueryMemory.current().retained());
   }
 
   /** A column whose one value, which the caller appends, stands for every row. */
   public static Column constant(EvalType type) {
-    return new Column(type, 1, true);
+    return new Column(type, 1, true, QueryMemory.current().batch());
   }
 
   public EvalType type() {
@@ -109,13 +122,24 @@ public final class Column {
     spread = rows;
   }
 
-  /** About how much memory it has. */
-  public long heldBytes() {
-    return nulls.length
-        + (long) Long.BYTES * (longs.length + doubles.length)
-        + (long) DECIMAL_BYTES * decimals.length
-        + bytes.length
-        + (long) Integer.BYTES * ends.length;
+  /** Releases the memory of a column that is dropped before its request ends. */
+  public void free() {
+    memory.release(reservedBytes);
+    reservedBytes = 0;
+  }
+
+  /** The total length of its values, for types that have bytes; else 0. */
+  public int valueBytes() {
+    return ends.length == 0 ? 0 : ends[size];
+  }
+
+  /** The length of its longest value, for types that have bytes; else 0. */
+  public int longestValue() {
+    int longest = 0;
+    for (int row = 0; ends.length > 0 && row < size; row++) {
+      longest = Math.max(longest, ends[row + 1] - ends[row]);
+    }
+    return longest;
   }
 
   public boolean isNull(int row) {
@@ -242,7 +266,7 @@ public final class Column {
     for (int i = 0; i < count; i++) {
       sum += lengths[i];
     }
-    reserveBytes(end, Math.toIntExact(sum));
+    reserveBytes(end, sum);
     for (int i = 0; i < count; i++) {
       OffHeap.copyTo(addresses[i], lengths[i], bytes, end);
       end += lengths[i];
@@ -304,6 +328,16 @@ public final class Column {
     size = count;
   }
 
+  /** A retained column of the first {@code count} of these rows, in any order. Frees this one. */
+  public Column compact(int[] rows, int count) {
+    Column kept = retained(type);
+    for (int i = 0; i < count; i++) {
+      kept.appendFrom(this, rows[i]);
+    }
+    free();
+    return kept;
+  }
+
   private int next() {
     if (isConstant() && size > 0) {
       throw new IllegalStateException("a constant has one value");
@@ -315,6 +349,14 @@ public final class Column {
   }
 
   private void grow(int capacity) {
+    long rowBytes =
+        1
+            + (type.hasLongs() || type == EvalType.REAL ? Long.BYTES : 0)
+            + (type == EvalType.DECIMAL ? DECIMAL_BYTES : 0)
+            + (type.hasBytes() ? Integer.BYTES : 0);
+    long more = rowBytes * (capacity - nulls.length);
+    memory.reserve(more);
+    reservedBytes += more;
     nulls = Arrays.copyOf(nulls, capacity);
     if (longs.length > 0) {
       longs = Arrays.copyOf(longs, capacity);
@@ -330,12 +372,16 @@ public final class Column {
     }
   }
 
-  private void reserveBytes(int start, int length) {
-    int needed = Math.addExact(start, length);
-    if (needed > bytes.length) {
-      bytes =
-          Arrays.copyOf(
-              bytes, (int) Math.min(Integer.MAX_VALUE - 8, Math.max(needed, bytes.length * 2L)));
+  private void reserveBytes(int start, long length) {
+    int capacity = bytes.length;
+    if (start + length <= capacity) {
+      return;
+    }
+    if (isConstant()) {
+      bytes = new byte[(int) length]; // its one value is in memory already, in the plan or a row
+    } else {
+      bytes = memory.ensureCapacity(bytes, start + length);
+      reservedBytes += bytes.length - capacity;
     }
   }
 }

@@ -123,7 +123,7 @@ final class CodecCases {
             new Query.Page(0, 0, 0),
             Clock.system());
     ByteArrayOutputStream answer = new ByteArrayOutputStream();
-    for (var chunk : query.run(bytes -> {}).response().getChunksList()) {
+    for (var chunk : query.run(() -> {}).response().getChunksList()) {
       ByteString data = chunk.getRowsData();
       data.writeTo(answer);
     }

@@ -62,7 +62,7 @@ final class ExecutorCases {
                     : rows.withPlaceUntil(block.bytes("local_until")),
                 page,
                 Clock.system())
-            .run(bytes -> {});
+            .run(() -> {});
     if (block.find("other_error") != null) {
       return "accepted, but should be refused: " + block.get("other_error");
     }

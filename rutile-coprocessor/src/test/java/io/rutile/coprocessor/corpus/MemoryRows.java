@@ -85,7 +85,7 @@ public final class MemoryRows implements RowStore {
 
     @Override
     public boolean fill(RowSink sink, int wanted) {
-      while (sink.size() < wanted) {
+      while (sink.size() < wanted && !sink.isFull()) {
         if (!range.hasNext()) {
           return false;
         }

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.corpus;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
@@ -55,7 +56,7 @@ final class StatisticsCases {
   private static @Nullable String checksum(RequestBlock block, MemoryRows rows) throws IOException {
     ChecksumResponse actual =
         Checksum.collect(
-            ChecksumRequest.parseFrom(block.bytes("request")), block.ranges(), rows, bytes -> {});
+            ChecksumRequest.parseFrom(block.bytes("request")), block.ranges(), rows, () -> {});
     return compare(block, ChecksumResponse.parseFrom(response(block)), actual);
   }
 
@@ -86,28 +87,34 @@ final class StatisticsCases {
 
   private static @Nullable String analyze(RequestBlock block, MemoryRows rows) throws IOException {
     AnalyzeReq request = AnalyzeReq.parseFrom(block.bytes("request"));
-    MessageLite actual =
+    ByteString actual =
         Analyze.collect(
             request,
             block.ranges(),
             rows,
             Clock.system(),
             Randoms.seeded(1).create("samples"),
-            bytes -> {});
-    return switch (actual) {
-      case AnalyzeIndexResp index ->
-          compare(block, ordered(AnalyzeIndexResp.parseFrom(response(block))), ordered(index));
-      case AnalyzeColumnsResp columns ->
-          compare(block, ordered(AnalyzeColumnsResp.parseFrom(response(block))), ordered(columns));
-      case AnalyzeMixedResp mixed -> {
+            () -> {});
+    return switch (request.getTp()) {
+      case TypeIndex, TypeCommonHandle, TypeSampleIndex ->
+          compare(
+              block,
+              ordered(AnalyzeIndexResp.parseFrom(response(block))),
+              ordered(AnalyzeIndexResp.parseFrom(actual)));
+      case TypeColumn, TypeFullSampling ->
+          compare(
+              block,
+              ordered(AnalyzeColumnsResp.parseFrom(response(block))),
+              ordered(AnalyzeColumnsResp.parseFrom(actual)));
+      case TypeMixed -> {
         AnalyzeMixedResp expected = AnalyzeMixedResp.parseFrom(response(block));
+        AnalyzeMixedResp mixed = AnalyzeMixedResp.parseFrom(actual);
         String columns =
             compare(block, ordered(expected.getColumnsResp()), ordered(mixed.getColumnsResp()));
         yield columns != null
             ? columns
             : compare(block, ordered(expected.getIndexResp()), ordered(mixed.getIndexResp()));
       }
-      default -> throw new IllegalStateException("no response of ANALYZE");
     };
   }
 

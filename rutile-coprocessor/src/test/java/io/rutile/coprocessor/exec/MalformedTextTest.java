@@ -85,7 +85,7 @@ class MalformedTextTest {
         .setTblScan(TableScan.newBuilder().setTableId(1).addColumns(column));
     List<KeyRange> all = List.of(new KeyRange(key(0), key(TEXTS.size())));
     return new Query(request.addExecutors(step).build(), all, store, Query.Page.ALL, Clock.system())
-        .run(bytes -> {})
+        .run(() -> {})
         .response();
   }
 

@@ -389,8 +389,7 @@ class RandomPlansTest {
       KeyRange range = new KeyRange(key(0), key(1 << 20));
       while (true) {
         Query.Result result =
-            new Query(request.build(), List.of(range), store, page, Clock.system())
-                .run(bytes -> {});
+            new Query(request.build(), List.of(range), store, page, Clock.system()).run(() -> {});
         assertFalse(result.response().hasError(), () -> result.response() + "for " + request);
         result.response().getChunksList().forEach(chunk -> read(chunk, found));
         KeyRange scanned = result.scanned();

@@ -1,9 +1,9 @@
 package io.rutile.engine.api;
 
-import java.util.function.IntFunction;
-import java.util.Arrays;
 import io.rutile.base.bytes.Bytes;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +14,13 @@ public interface EngineReader {
   /** Bytes of values after which a {@link #multiGet} reads no further key. */
   int MULTI_GET_BYTES = 1 << 20;
 
-/** The value, or null when the key is absent. The array belongs to the caller. */
+  /** The value, or null when the key is absent. The array belongs to the caller. */
   byte @Nullable [] get(Cf cf, byte[] key);
 
   /**
    * The values of the first keys, each null when its key is absent, in the order of the keys.
-   * Cheaper than as many gets where the engine can look them up together. The result is shorter than
-   * the keys, but never empty, when the values pass {@link #MULTI_GET_BYTES}.
+   * Cheaper than as many gets where the engine can look them up together. The result is shorter
+   * than the keys, but never empty, when the values pass {@link #MULTI_GET_BYTES}.
    */
   default byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
     return readMissing(new byte[keys.size()] @Nullable [], i -> get(cf, keys.get(i)));

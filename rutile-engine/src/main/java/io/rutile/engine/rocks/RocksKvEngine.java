@@ -1,12 +1,12 @@
 package io.rutile.engine.rocks;
 
-import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.DiskUse;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EngineStatistics;
 import io.rutile.engine.api.InPlaceCursor;
@@ -73,7 +73,8 @@ public final class RocksKvEngine implements KvEngine {
   private final ColumnFamilyHandle[] families;
   private final UseGate gate;
   private final Set<NativeChild> children = ConcurrentHashMap.newKeySet();
-  private final org.rocksdb.ReadOptions pointReads = new org.rocksdb.ReadOptions().setValueSizeSoftLimit(MULTI_GET_BYTES);
+  private final org.rocksdb.ReadOptions pointReads =
+      new org.rocksdb.ReadOptions().setValueSizeSoftLimit(MULTI_GET_BYTES);
   private final WriteOptions synced = new WriteOptions().setSync(true);
   private final WriteOptions unsynced = new WriteOptions();
   private final RocksMetrics metrics;
@@ -519,7 +520,8 @@ public final class RocksKvEngine implements KvEngine {
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": read failed", e);
     }
-    return EngineReader.readMissing(found.toArray(new byte[keys.size()] @Nullable []), i -> read(cf, how, keys.get(i)));
+    return EngineReader.readMissing(
+        found.toArray(new byte[keys.size()] @Nullable []), i -> read(cf, how, keys.get(i)));
   }
 
   /** Opens a cursor on the current state or on a snapshot that the caller holds open. */

@@ -38,7 +38,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   RocksSnapshot(RocksKvEngine engine, Snapshot snapshot) {
     super(engine, new UseGate("the snapshot", 1));
     this.snapshot = snapshot;
-    this.pointReads = new org.rocksdb.ReadOptions().setSnapshot(snapshot).setValueSizeSoftLimit(MULTI_GET_BYTES);
+    this.pointReads =
+        new org.rocksdb.ReadOptions().setSnapshot(snapshot).setValueSizeSoftLimit(MULTI_GET_BYTES);
   }
 
   @Override

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -423,5 +424,27 @@ class KvEngineContractTest {
 
   private static byte[] bytes(String text) {
     return text.getBytes(UTF_8);
+  }
+
+  @Test
+  void multiGetStopsAfterLargeValues() {
+    byte[] value = new byte[EngineReader.MULTI_GET_BYTES / 3];
+    List<byte[]> keys = new ArrayList<>();
+    WriteBatch batch = engine().newWriteBatch();
+    for (byte i = 1; i <= 40; i++) {
+      keys.add(new byte[] {'z', i});
+      batch.put(Cf.DEFAULT, keys.getLast(), value);
+    }
+    engine().write(batch, false);
+    for (boolean flushed : new boolean[] {false, true}) {
+      if (flushed) {
+        engine().compactRange(Cf.DEFAULT, new byte[0], new byte[0], false);
+      }
+      try (EngineSnapshot snapshot = engine().snapshot()) {
+        assertThat(Arrays.asList(snapshot.multiGet(Cf.DEFAULT, keys)))
+            .hasSizeBetween(3, 6)
+            .doesNotContainNull();
+      }
+    }
   }
 }

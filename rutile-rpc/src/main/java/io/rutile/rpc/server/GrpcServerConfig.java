@@ -27,7 +27,8 @@ public record GrpcServerConfig(
         int streamWindowBytes,
     @Setting(
             key = QUOTA,
-            about = "Bytes of requests and answers that may be under way at once.",
+            about =
+                "Memory for requests in flight: their messages, working memory and responses. A request that needs more on its own fails.",
             byDefault = "32MB",
             derived = true,
             min = "1MB",

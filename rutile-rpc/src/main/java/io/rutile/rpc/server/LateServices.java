@@ -36,7 +36,7 @@ final class LateServices extends HandlerRegistry {
   }
 
   void add(BindableService service) {
-    services.addService(service);
+    services.addService(ReservingMarshaller.install(service.bindService()));
   }
 
   @Override

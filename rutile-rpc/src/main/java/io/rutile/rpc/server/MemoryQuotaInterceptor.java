@@ -2,7 +2,6 @@ package io.rutile.rpc.server;
 
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -21,20 +20,16 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     if (quota.isUsedUp()) {
-      call.close(refusal(), new Metadata());
+      call.close(Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal()), new Metadata());
       return new ServerCall.Listener<>() {};
     }
     ServerCall.Listener<Q> handler = next.startCall(call, headers);
-    return call.getMethodDescriptor().getType() == MethodType.UNARY
+    return call.getMethodDescriptor().getType().clientSendsOneMessage()
         ? new UnaryListener<>(call, handler)
         : handler;
   }
 
-  private Status refusal() {
-    return Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal());
-  }
-
-  private final class UnaryListener<Q, R> extends SimpleForwardingServerCallListener<Q> {
+  private static final class UnaryListener<Q, R> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, R> call;
     private boolean refused;
 
@@ -45,9 +40,10 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
 
     @Override
     public void onMessage(Q message) {
-      if (MemoryQuotaTracer.currentCallRefused()) {
+      Status refusal = MemoryQuotaTracer.currentRefusal();
+      if (refusal != null) {
         refused = true;
-        call.close(refusal(), new Metadata());
+        call.close(refusal, new Metadata());
         return;
       }
       super.onMessage(message);

@@ -7,6 +7,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.rutile.base.memory.MemoryQuota;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the bytes of one unary call, the request's from its arrival and the answer's from when it
@@ -23,7 +24,8 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   private final MemoryQuota quota;
   private final AtomicLong held = new AtomicLong();
   private volatile boolean unary;
-  private volatile boolean refused;
+  private volatile boolean oneRequest;
+  private volatile @Nullable Status refusal;
 
   private MemoryQuotaTracer(MemoryQuota quota) {
     this.quota = quota;
@@ -38,10 +40,39 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     };
   }
 
-  /** Whether the current call's message did not fit any more. */
-  static boolean currentCallRefused() {
+  /** Why the current call's request was refused, or null. */
+  static @Nullable Status currentRefusal() {
     MemoryQuotaTracer tracer = KEY.get();
-    return tracer != null && tracer.refused;
+    return tracer == null ? null : tracer.refusal;
+  }
+
+  /** Raises what the current call holds to the decoded size of its request, or refuses the call. */
+  static boolean reserveForCurrentCall(long bytes) {
+    MemoryQuotaTracer tracer = KEY.get();
+    if (tracer == null) {
+      return true;
+    }
+    if (bytes > tracer.quota.messageLimitBytes()) {
+      tracer.refusePermanently(bytes);
+    } else {
+      tracer.reserve(Math.max(0, bytes - tracer.held.get()));
+    }
+    return tracer.refusal == null;
+  }
+
+  private void reserve(long bytes) {
+    if (bytes > quota.limitBytes()) {
+      refusePermanently(bytes);
+    } else if (quota.tryAcquire(bytes)) {
+      hold(bytes);
+    } else {
+      refusal = Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal());
+    }
+  }
+
+  /** Not RESOURCE_EXHAUSTED, which clients retry. */
+  private void refusePermanently(long bytes) {
+    refusal = Status.INVALID_ARGUMENT.withDescription(quota.tooLarge(bytes));
   }
 
   @Override
@@ -52,18 +83,14 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   @Override
   public void serverCallStarted(ServerCallInfo<?, ?> call) {
     unary = call.getMethodDescriptor().getType() == MethodType.UNARY;
+    oneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
   }
 
   @Override
   public void inboundUncompressedSize(long bytes) {
-    if (!unary) {
-      return;
+    if (oneRequest) {
+      reserve(bytes);
     }
-    if (!quota.tryAcquire(bytes)) {
-      refused = true;
-      return;
-    }
-    hold(bytes);
   }
 
   @Override

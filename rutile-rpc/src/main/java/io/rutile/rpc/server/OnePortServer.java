@@ -51,6 +51,7 @@ public final class OnePortServer implements AutoCloseable {
   private static final int PERMIT_PING_MILLIS = 500;
   private static final int MAX_METADATA_BYTES = 64 << 10;
   private static final long CLOSE_MILLIS = 1_000;
+  private static final long MESSAGE_BYTES = 32 << 20;
 
   private final Server server;
   private final HealthStatusManager health;
@@ -281,7 +282,7 @@ public final class OnePortServer implements AutoCloseable {
       if (config.gzip() != null) {
         builder.intercept(config.gzip());
       }
-      services.forEach(builder::addService);
+      services.forEach(service -> builder.addService(ReservingMarshaller.install(service)));
       builder.addService(health.getHealthService());
       builder.addService(ProtoReflectionServiceV1.newInstance());
       return listen(builder.build(), health, limit, late);
@@ -299,6 +300,12 @@ public final class OnePortServer implements AutoCloseable {
       return new OnePortServer(server, health, limit, late, virtualThreads);
     }
 
+    /** A message is on the heap before it can be refused, so it gets less than a large quota. */
+    private static int messageBytesMax(MemoryQuota limit) {
+      long most = Math.max(limit.messageLimitBytes(), Math.min(limit.limitBytes(), MESSAGE_BYTES));
+      return Math.clamp(most, 1, Integer.MAX_VALUE);
+    }
+
     private void limits(NettyServerBuilder builder, MemoryQuota limit) {
       builder
           // An HTTP/1.1 connection never completes what gRPC calls a handshake; silence is the
@@ -311,7 +318,7 @@ public final class OnePortServer implements AutoCloseable {
           .maxConcurrentCallsPerConnection(config.concurrentStreams())
           .flowControlWindow(config.streamWindowBytes())
           .maxInboundMetadataSize(MAX_METADATA_BYTES)
-          .maxInboundMessageSize(Math.clamp(limit.limitBytes(), 1, Integer.MAX_VALUE))
+          .maxInboundMessageSize(messageBytesMax(limit))
           .withOption(ChannelOption.SO_REUSEADDR, true)
           .withChildOption(ChannelOption.TCP_NODELAY, true);
     }

@@ -186,7 +186,7 @@ public record TikvConfig(
     items.put("rocksdb.max-sub-compactions", String.valueOf(Math.clamp(jobCount / 3, 1, 3)));
     items.putAll(GrpcServerConfig.derived(machine.heapBytes()));
     items.putAll(StorageOptions.derived(cores));
-items.putAll(StorageOptions.derivedFromHeap(machine.heapBytes()));
+    items.putAll(StorageOptions.derivedFromHeap(machine.heapBytes()));
     items.putAll(RaftstoreConfig.derived(raftstore.split().regionSplitBytes()));
     items.putAll(BackupSettings.derived(cores, raftstore.split().regionMaxBytes()));
     items.putAll(FeedSettings.derived(machine.heapBytes()));

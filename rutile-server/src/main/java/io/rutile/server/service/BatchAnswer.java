@@ -10,12 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One BatchCommandsResponse, encoded. Items are written as what they hold, so that no object is
- * made that only says of which kind the answer is. Immutable.
+ * One BatchCommandsResponse, ready to be encoded. Items are written as what they hold, so that no
+ * object is made that only says of which kind the answer is. Immutable.
  *
- * @param encoded the message; nobody changes it
+ * @param size of the encoded message
  */
-record BatchAnswer(byte[] encoded) {
+record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
   /** Stands for the kind of answers that are whole items already. */
   static final int ITEMS = 0;
 
@@ -83,18 +83,14 @@ record BatchAnswer(byte[] encoded) {
 
     BatchAnswer build() {
       BatchCommandsResponse others = rest.build();
-      byte[] encoded = new byte[Math.addExact(itemBytes, others.getSerializedSize())];
-      CodedOutputStream out = CodedOutputStream.newInstance(encoded);
-      try {
-        for (Part part : parts) {
-          write(part, out);
-        }
-        others.writeTo(out);
-      } catch (IOException e) {
-        throw new IllegalStateException("an answer is larger than it said", e);
-      }
-      out.checkNoSpaceLeft();
-      return new BatchAnswer(encoded);
+      return new BatchAnswer(
+          Math.addExact(itemBytes, others.getSerializedSize()),
+          out -> {
+            for (Part part : parts) {
+              write(part, out);
+            }
+            others.writeTo(out);
+          });
     }
 
     private static void write(Part part, CodedOutputStream out) throws IOException {

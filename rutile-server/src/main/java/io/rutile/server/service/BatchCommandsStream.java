@@ -97,7 +97,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     int count = frame.count();
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
-    if (context.memory().tryAcquire(frame.encoded().length)) {
+    if (context.memory().tryAcquire(frame.memoryBytes())) {
       Asker.ask(call::isCancelled, () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
@@ -180,13 +180,39 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     /** Takes the items in their order, up to the first one that ends the stream. */
     void takeAll(int count) {
       for (int i = 0; i < count && !refused; i++) {
-        take(i);
+        if (!refuseIfSkipped(i)) {
+          take(i);
+        }
       }
+    }
+
+    /** An item that only the rest of its frame left no room for is busy; alone it would fit. */
+    private boolean refuseIfSkipped(int index) {
+      BatchFrame.Skipped skipped = frame.skipped(index);
+      if (skipped == null) {
+        return false;
+      }
+      MemoryQuota memory = context.memory();
+      RegionErrorException error =
+          skipped.bytes() > memory.messageLimitBytes()
+              ? RegionErrors.requestTooLarge(memory.tooLarge(skipped.bytes()))
+              : RegionErrors.serverIsBusy(memory.refusal());
+      Command<?, ?> command = commands.of(skipped.command());
+      if (command == null) {
+        writer.add(frame.id(index), Response.getDefaultInstance());
+      } else {
+        command.metrics().served(beginNanos, error);
+        writer.add(frame.id(index), command.failedItem(error));
+      }
+      return true;
     }
 
     /** Answers every data request of the frame with an error. */
     void refuseAll(int count, RegionErrorException busy) {
       for (int i = 0; i < count && !refused; i++) {
+        if (refuseIfSkipped(i)) {
+          continue;
+        }
         RawPoint point = frame.point(i);
         Request item = point == null ? others.next() : null;
         Command<?, ?> command =
@@ -259,7 +285,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     /** Gives the frame's memory back with the last answer. */
     void answered(int count) {
       if (open.addAndGet(-count) == 0) {
-        context.memory().release(frame.encoded().length);
+        context.memory().release(frame.memoryBytes());
       }
     }
 

@@ -9,13 +9,16 @@ import io.rutile.proto.kvrpcpb.RawGetRequest;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.rpc.server.DecodedSize;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.raw.RawPoint;
 import io.rutile.txn.raw.RawPut;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,11 +54,24 @@ final class BatchFrame {
   private static final int ITEMS_EXPECTED = 32;
   private static final byte[] NO_BYTES = {};
 
+  /** Clients send about a hundred; each item needs an answer, even if it is refused. */
+  private static final int ITEMS_MAX = 1 << 17;
+
+  /**
+   * An item that was not decoded, because the frame would have taken too much memory.
+   *
+   * @param bytes the {@link DecodedSize} of this item alone
+   */
+  record Skipped(Request.CmdCase command, long bytes) {}
+
   private final byte[] encoded;
   private final List<@Nullable RawPoint> points = new ArrayList<>(ITEMS_EXPECTED);
   private final List<Request> requests = new ArrayList<>();
   private long[] ids = new long[ITEMS_EXPECTED];
   private int idCount;
+  private final Map<Integer, Skipped> skipped = new HashMap<>();
+  private final long limitBytes;
+  private long decodedBytes;
 
   /** Where in {@link #encoded} the context lies that was read last, and what it says. */
   private int contextFrom;
@@ -63,17 +79,19 @@ final class BatchFrame {
   private int contextTo;
   private Context context = Context.getDefaultInstance();
 
-  private BatchFrame(byte[] encoded) {
+  private BatchFrame(byte[] encoded, long limitBytes) {
+    this.limitBytes = limitBytes;
     this.encoded = encoded;
   }
 
   /**
    * Decodes a message, which belongs to the frame from now on.
    *
+   * @param limitBytes the memory that the items of a large frame may take; others are skipped
    * @throws InvalidProtocolBufferException when it is not a BatchCommandsRequest
    */
-  static BatchFrame decode(byte[] encoded) throws IOException {
-    BatchFrame frame = new BatchFrame(encoded);
+  static BatchFrame decode(byte[] encoded, long limitBytes) throws IOException {
+    BatchFrame frame = new BatchFrame(encoded, limitBytes);
     frame.read(CodedInputStream.newInstance(encoded));
     return frame;
   }
@@ -81,6 +99,16 @@ final class BatchFrame {
   /** The message as it came. */
   byte[] encoded() {
     return encoded;
+  }
+
+  /** The memory to reserve while the frame is served. */
+  long memoryBytes() {
+    return Math.max(decodedBytes, Math.min(encoded.length, limitBytes));
+  }
+
+  /** Null unless the item was skipped: then it is neither a {@link #point} nor among the others. */
+  @Nullable Skipped skipped(int index) {
+    return skipped.isEmpty() ? null : skipped.get(index);
   }
 
   /** Items that have an id, which are those that can be answered. */
@@ -123,8 +151,15 @@ final class BatchFrame {
     }
   }
 
-  private void addId(long id) {
+  private static void checkCount(int items) throws IOException {
+    if (items >= ITEMS_MAX) {
+      throw new InvalidProtocolBufferException("a batch has more than " + ITEMS_MAX + " requests");
+    }
+  }
+
+  private void addId(long id) throws IOException {
     if (idCount == ids.length) {
+      checkCount(idCount);
       ids = Arrays.copyOf(ids, 2 * idCount);
     }
     ids[idCount++] = id;
@@ -134,6 +169,13 @@ final class BatchFrame {
     int outer = in.pushLimit(length);
     int from = in.getTotalBytesRead();
     int tag = length > 0 ? in.readTag() : 0;
+    checkCount(points.size());
+    if (encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES && !reserve(tag, from, length)) {
+      points.add(null);
+      in.skipRawBytes(in.getBytesUntilLimit());
+      in.popLimit(outer);
+      return;
+    }
     if ((tag == RAW_GET_TAG || tag == RAW_PUT_TAG)
         && in.readRawVarint32() == in.getBytesUntilLimit()) {
       RawPoint point = tag == RAW_GET_TAG ? readRawGet(in) : readRawPut(in);
@@ -147,6 +189,19 @@ final class BatchFrame {
     requests.add(Request.parser().parseFrom(encoded, from, length));
     in.skipRawBytes(from + length - in.getTotalBytesRead());
     in.popLimit(outer);
+  }
+
+  /** Counts the next item against the limit, or notes it as skipped. */
+  private boolean reserve(int tag, int from, int length) {
+    long bytes = DecodedSize.of(Request.getDescriptor(), encoded, from, length);
+    if (decodedBytes + bytes <= limitBytes) {
+      decodedBytes += bytes;
+      return true;
+    }
+    Request.CmdCase command = Request.CmdCase.forNumber(WireFormat.getTagFieldNumber(tag));
+    skipped.put(
+        points.size(), new Skipped(command == null ? Request.CmdCase.CMD_NOT_SET : command, bytes));
+    return false;
   }
 
   /** Reads a RawGetRequest that ends at the limit. */

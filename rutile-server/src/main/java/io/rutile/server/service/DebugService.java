@@ -1,7 +1,5 @@
 package io.rutile.server.service;
 
-import io.rutile.base.memory.MemoryQuota;
-import io.rutile.txn.read.RequestMemory;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
@@ -10,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
@@ -59,6 +58,7 @@ import io.rutile.store.region.DataKeys;
 import io.rutile.store.repair.RegionRecords;
 import io.rutile.store.repair.StoreRecords;
 import io.rutile.txn.mvcc.RangeProperties;
+import io.rutile.txn.read.RequestMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -79,14 +79,14 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   private final Store store;
   private final KvEngine engine;
   private final StoreRecords records;
-private final MemoryQuota quota;
+  private final MemoryQuota quota;
   private final MetricRegistry metrics;
   private final OnlineConfig config;
   private final APIVersion apiVersion;
   private final Executor executor;
 
   /** What a store keeps, and the quota for reading it. */
-record Data(KvEngine engine, RaftLog log, MemoryQuota quota) {}
+  record Data(KvEngine engine, RaftLog log, MemoryQuota quota) {}
 
   /**
    * @param executor runs requests, which block
@@ -100,7 +100,7 @@ record Data(KvEngine engine, RaftLog log, MemoryQuota quota) {}
       Executor executor) {
     this.store = store;
     this.engine = data.engine();
-this.quota = data.quota();
+    this.quota = data.quota();
     this.records = new StoreRecords(data.engine(), data.log());
     this.metrics = metrics;
     this.config = config;
@@ -211,7 +211,8 @@ this.quota = data.quota();
   public void scanMvcc(ScanMvccRequest request, StreamObserver<ScanMvccResponse> call) {
     MvccStream stream = new MvccStream(call);
     executor.execute(() -> {
-      try (RequestMemory memory = new RequestMemory(quota)) { stream.send(engine, request, memory);
+      try (RequestMemory memory = new RequestMemory(quota)) {
+        stream.send(engine, request, memory);
       } catch (RuntimeException e) {
         call.onError(status(e));
       }

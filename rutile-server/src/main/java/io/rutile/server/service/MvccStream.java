@@ -1,6 +1,5 @@
 package io.rutile.server.service;
 
-import io.rutile.txn.read.RequestMemory;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -11,6 +10,7 @@ import io.rutile.proto.debugpb.ScanMvccRequest;
 import io.rutile.proto.debugpb.ScanMvccResponse;
 import io.rutile.rpc.server.ReadyStream;
 import io.rutile.txn.mvcc.MvccInfos;
+import io.rutile.txn.read.RequestMemory;
 
 /**
  * Sends what transactions left under the keys of a range, no faster than the client reads. Made on
@@ -37,15 +37,16 @@ final class MvccStream {
         engine,
         from,
         to.length == 0 ? KeyCodec.dataEndKey(Bytes.EMPTY) : to,
-        memory, (key, info) -> {
+        memory,
+        (key, info) -> {
           ScanMvccResponse response =
               ScanMvccResponse.newBuilder()
                   .setKey(UnsafeByteOperations.unsafeWrap(key))
                   .setInfo(info)
                   .build();
           boolean open = call.send(response);
-memory.close();
-return open && ++sent[0] != request.getLimit();
+          memory.close();
+          return open && ++sent[0] != request.getLimit();
         });
     call.complete();
   }

@@ -61,7 +61,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     methods.add(
         ServerMethodDefinition.create(
             TikvGrpc.getBatchCommandsMethod().toBuilder(
-                    WireMarshallers.FRAMES, WireMarshallers.ANSWERS)
+                    WireMarshallers.frames(context.memory()), WireMarshallers.ANSWERS)
                 .build(),
             ServerCalls.asyncBidiStreamingCall(
                 call -> batchCommands((ServerCallStreamObserver<BatchAnswer>) call))));

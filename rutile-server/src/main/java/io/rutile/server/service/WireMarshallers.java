@@ -1,63 +1,66 @@
 package io.rutile.server.service;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.txn.read.Encoded;
-import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 
 /** How gRPC reads and writes the messages that the store encodes by itself. Stateless. */
 final class WireMarshallers {
-  static final Marshaller<BatchFrame> FRAMES =
-      new Marshaller<>() {
-        @Override
-        public InputStream stream(BatchFrame frame) {
-          return new Outgoing(frame.encoded());
-        }
-
-        @Override
-        public BatchFrame parse(InputStream stream) {
-          try {
-            return BatchFrame.decode(bytes(stream));
-          } catch (IOException e) {
-            throw Status.INTERNAL
-                .withDescription("Invalid protobuf byte sequence")
-                .withCause(e)
-                .asRuntimeException();
-          }
-        }
-      };
 
   /** Does not look into what it reads: that is only passed on to whoever asked. */
   static final Marshaller<BatchAnswer> ANSWERS =
       new Marshaller<>() {
         @Override
         public InputStream stream(BatchAnswer answer) {
-          return new Outgoing(answer.encoded());
+          return new OutgoingMessage(answer.size(), answer.encoder());
         }
 
         @Override
         public BatchAnswer parse(InputStream stream) {
-          return new BatchAnswer(passedOn(stream));
+          byte[] encoded = passedOn(stream);
+          return new BatchAnswer(encoded.length, out -> out.writeRawBytes(encoded));
         }
       };
 
   private WireMarshallers() {}
+
+  /** Decodes no more of a frame than the quota allows for one message. */
+  static Marshaller<BatchFrame> frames(MemoryQuota memory) {
+    return new Marshaller<>() {
+      @Override
+      public InputStream stream(BatchFrame frame) {
+        return outgoing(UnsafeByteOperations.unsafeWrap(frame.encoded()));
+      }
+
+      @Override
+      public BatchFrame parse(InputStream stream) {
+        try {
+          return BatchFrame.decode(bytes(stream), memory.messageLimitBytes());
+        } catch (IOException e) {
+          throw Status.INTERNAL
+              .withDescription("Invalid protobuf byte sequence")
+              .withCause(e)
+              .asRuntimeException();
+        }
+      }
+    };
+  }
 
   /** For responses of that type; does not look into what it reads, either. */
   static <M extends MessageLite> Marshaller<Encoded<M>> encoded(Parser<M> parser) {
     return new Marshaller<>() {
       @Override
       public InputStream stream(Encoded<M> response) {
-        return new Outgoing(response.bytes().toByteArray());
+        return outgoing(response.bytes());
       }
 
       @Override
@@ -84,20 +87,7 @@ final class WireMarshallers {
     return message;
   }
 
-  /** A message of which gRPC may know the length, and which it copies once. */
-  private static final class Outgoing extends ByteArrayInputStream
-      implements KnownLength, Drainable {
-    Outgoing(byte[] message) {
-      super(message);
-    }
-
-    @Override
-    public int drainTo(OutputStream target) throws IOException {
-      int length = available();
-      target.write(
-          buf, pos, length); // transferTo would make a copy for a stream that it does not know
-      pos = count;
-      return length;
-    }
+  private static InputStream outgoing(ByteString encoded) {
+    return new OutgoingMessage(encoded.size(), out -> out.writeRawBytes(encoded));
   }
 }

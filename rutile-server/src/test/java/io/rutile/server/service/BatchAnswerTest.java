@@ -3,11 +3,14 @@ package io.rutile.server.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Drainable;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,25 +43,36 @@ class BatchAnswerTest {
             .addAllRequestIds(List.of(1L, 1L << 20, -3L, 4L))
             .setTransportLayerLoad(9)
             .build();
-    BatchAnswer answer = builder.build();
-    assertThat(BatchCommandsResponse.parseFrom(answer.encoded())).isEqualTo(wanted);
+    byte[] encoded = WireMarshallers.ANSWERS.stream(builder.build()).readAllBytes();
+    assertThat(BatchCommandsResponse.parseFrom(encoded)).isEqualTo(wanted);
     assertThat(builder.itemBytes())
-        .isEqualTo(answer.encoded().length - builder.rest().build().getSerializedSize());
+        .isEqualTo(encoded.length - builder.rest().build().getSerializedSize());
   }
 
   @Test
   void passesThroughTheMarshallersUnchanged() throws IOException {
     byte[] bytes = {10, 0, 18, 1, 5};
-    BatchAnswer answer = new BatchAnswer(bytes);
-    try (InputStream stream = WireMarshallers.ANSWERS.stream(answer)) {
-      assertThat(WireMarshallers.ANSWERS.parse(stream).encoded()).isEqualTo(bytes);
-    }
-    BatchFrame frame = BatchFrame.decode(bytes);
+    BatchAnswer answer = WireMarshallers.ANSWERS.parse(new ByteArrayInputStream(bytes));
+    assertThat(WireMarshallers.ANSWERS.stream(answer)).hasBinaryContent(bytes);
+    BatchFrame frame = BatchFrame.decode(bytes, Long.MAX_VALUE);
     ByteArrayOutputStream copy = new ByteArrayOutputStream();
-    try (InputStream stream = WireMarshallers.FRAMES.stream(frame)) {
+    try (InputStream stream = WireMarshallers.frames(MemoryQuota.unlimited()).stream(frame)) {
       assertThat(stream.available()).isEqualTo(bytes.length);
       stream.transferTo(copy);
     }
     assertThat(copy.toByteArray()).isEqualTo(bytes);
+  }
+
+  @Test
+  void streamsALargeAnswerIntoTheTransport() throws IOException {
+    RawGetResponse large =
+        RawGetResponse.newBuilder().setValue(ByteString.copyFrom(new byte[2 << 20])).build();
+    BatchAnswer.Builder builder = new BatchAnswer.Builder();
+    builder.add(new long[] {7}, Response.RAWGET_FIELD_NUMBER, List.of(large));
+    ByteArrayOutputStream wire = new ByteArrayOutputStream();
+    int size = ((Drainable) WireMarshallers.ANSWERS.stream(builder.build())).drainTo(wire);
+    assertThat(size).isEqualTo(wire.size());
+    assertThat(BatchCommandsResponse.parseFrom(wire.toByteArray()).getResponses(0).getRawGet())
+        .isEqualTo(large);
   }
 }

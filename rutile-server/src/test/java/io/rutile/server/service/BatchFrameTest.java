@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Iterator;
+import java.util.Objects;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -58,7 +59,7 @@ class BatchFrameTest {
         BatchCommandsRequest.parseFrom(damaged);
       } catch (InvalidProtocolBufferException e) {
         refused++;
-        assertThatThrownBy(() -> BatchFrame.decode(damaged))
+        assertThatThrownBy(() -> decode(damaged))
             .as(where)
             .isInstanceOf(InvalidProtocolBufferException.class);
         continue;
@@ -99,7 +100,7 @@ class BatchFrameTest {
         raw(1, raw(Request.RAWGET_FIELD_NUMBER, both))
             .concat(BatchCommandsRequest.newBuilder().addRequestIds(5).build().toByteString())
             .toByteArray();
-    RawPoint get = BatchFrame.decode(bytes).point(0);
+    RawPoint get = decode(bytes).point(0);
     assertThat(get).isInstanceOf(RawGet.class);
     assertThat(get.context().getTerm()).isEqualTo(9);
     assertSame(bytes, "merged");
@@ -111,7 +112,7 @@ class BatchFrameTest {
     Request put = Request.newBuilder().setRawPut(RawPutRequest.newBuilder().setTtl(3)).build();
     ByteString item = get.toByteString().concat(put.toByteString());
     ByteString ids = BatchCommandsRequest.newBuilder().addRequestIds(5).build().toByteString();
-    BatchFrame frame = BatchFrame.decode(raw(1, item).concat(ids).toByteArray());
+    BatchFrame frame = decode(raw(1, item).concat(ids).toByteArray());
     assertThat(frame.point(0)).isNull();
     assertThat(frame.others()).containsExactly(put);
   }
@@ -143,7 +144,7 @@ class BatchFrameTest {
         raw(1, raw(Request.RAWPUT_FIELD_NUMBER, all))
             .concat(BatchCommandsRequest.newBuilder().addRequestIds(5).build().toByteString())
             .toByteArray();
-    assertThat(BatchFrame.decode(bytes).point(0)).isInstanceOf(RawPut.class);
+    assertThat(decode(bytes).point(0)).isInstanceOf(RawPut.class);
     assertSame(bytes, "merged");
   }
 
@@ -157,7 +158,7 @@ class BatchFrameTest {
               Request.newBuilder()
                   .setRawGet(RawGetRequest.newBuilder().setContext(context(region))));
     }
-    BatchFrame decoded = BatchFrame.decode(frame.build().toByteArray());
+    BatchFrame decoded = decode(frame.build().toByteArray());
     assertThat(contextOf(decoded, 1)).isSameAs(contextOf(decoded, 0));
     assertThat(contextOf(decoded, 2)).isEqualTo(context(2));
     assertThat(contextOf(decoded, 3)).isEqualTo(context(1));
@@ -170,7 +171,7 @@ class BatchFrameTest {
 
   private static void assertSame(byte[] bytes, String where) throws IOException {
     BatchCommandsRequest wanted = BatchCommandsRequest.parseFrom(bytes);
-    BatchFrame frame = BatchFrame.decode(bytes);
+    BatchFrame frame = decode(bytes);
     int count = Math.min(wanted.getRequestsCount(), wanted.getRequestIdsCount());
     assertThat(frame.count()).as(where).isEqualTo(count);
     Iterator<Request> others = frame.others().iterator();
@@ -249,5 +250,29 @@ class BatchFrameTest {
         .addField(field, UnknownFieldSet.Field.newBuilder().addLengthDelimited(payload).build())
         .build()
         .toByteString();
+  }
+
+  private static BatchFrame decode(byte[] encoded) throws IOException {
+    return BatchFrame.decode(encoded, Long.MAX_VALUE);
+  }
+
+  @Test
+  void skipsTheItemsThatWouldPassItsMemoryLimit() throws IOException {
+    BatchCommandsRequest.Builder request = BatchCommandsRequest.newBuilder();
+    for (int valueBytes : new int[] {1 << 20, 2 << 20, 1 << 20, 10}) {
+      request.addRequestIds(request.getRequestsCount());
+      request
+          .addRequestsBuilder()
+          .getRawPutBuilder()
+          .setValue(ByteString.copyFrom(new byte[valueBytes]));
+    }
+    long limit = 4 << 20;
+    BatchFrame frame = BatchFrame.decode(request.build().toByteArray(), limit);
+    assertThat(frame.count()).isEqualTo(4);
+    assertThat(frame.point(0)).isInstanceOf(RawPut.class);
+    assertThat(Objects.requireNonNull(frame.skipped(1)).bytes()).isGreaterThan(limit);
+    assertThat(Objects.requireNonNull(frame.skipped(2)).bytes()).isLessThan(limit);
+    assertThat(frame.point(3)).isInstanceOf(RawPut.class);
+    assertThat(frame.memoryBytes()).isLessThanOrEqualTo(limit);
   }
 }

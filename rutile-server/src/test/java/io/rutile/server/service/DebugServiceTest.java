@@ -9,6 +9,7 @@ import io.grpc.Server;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.rutile.base.config.ConfigItem;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineStatistics;
@@ -62,7 +63,8 @@ class DebugServiceTest {
     DebugService service =
         new DebugService(
             fake(Store.class, this::store),
-            new DebugService.Data(fake(KvEngine.class, this::engine), new MemoryRaftLog()),
+            new DebugService.Data(
+                fake(KvEngine.class, this::engine), new MemoryRaftLog(), MemoryQuota.unlimited()),
             metrics,
             new Config(),
             APIVersion.V2,

@@ -1,13 +1,11 @@
 package io.rutile.txn.command;
 
-import io.rutile.proto.kvrpcpb.MvccInfo;
-import org.jspecify.annotations.Nullable;
 import io.rutile.base.memory.MemoryQuota;
-import io.rutile.txn.read.RequestMemory;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.CommitResponse;
 import io.rutile.proto.kvrpcpb.CommitRole;
+import io.rutile.proto.kvrpcpb.MvccInfo;
 import io.rutile.txn.command.action.CommitAction;
 import io.rutile.txn.command.action.Requests;
 import io.rutile.txn.command.action.TxnChanges;
@@ -16,6 +14,8 @@ import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccInfos;
 import io.rutile.txn.mvcc.MvccReader;
+import io.rutile.txn.read.RequestMemory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Second phase: turns the locks of a transaction into commit records. The first key that cannot be
@@ -24,7 +24,7 @@ import io.rutile.txn.mvcc.MvccReader;
 public final class Commit extends Command<CommitResponse> {
   private static final int DEBUG_INFO_BYTES = 1 << 20;
 
-private final CommitRequest request;
+  private final CommitRequest request;
 
   public Commit(CommitRequest request) {
     super("commit", request.getContext(), Requests.encode(request.getKeysList()));
@@ -63,10 +63,7 @@ private final CommitRequest request;
     boolean secondary = request.getCommitRole() == CommitRole.Secondary;
     if (secondary && refused.error() instanceof TxnError.TxnLockNotFound lost) {
       return new TxnError.TxnLockNotFound(
-              lost.startTs(),
-              lost.commitTs(),
-              lost.key(),
-              debugInfo(env, key))
+              lost.startTs(), lost.commitTs(), lost.key(), debugInfo(env, key))
           .exception();
     }
     return refused;

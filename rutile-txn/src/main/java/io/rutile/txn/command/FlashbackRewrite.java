@@ -26,9 +26,8 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
   private static final int BATCH_KEYS = 256;
   private static final int BATCH_READ_KEYS = 4096;
 
-/** A batch is one Raft entry, which must have room for one more large value. */
-private static final int BATCH_BYTES = 256 << 10;
-
+  /** A batch is one Raft entry, which must have room for one more large value. */
+  private static final int BATCH_BYTES = 256 << 10;
 
   private final FlashbackToVersionRequest request;
   private final byte[] start;
@@ -78,7 +77,10 @@ private static final int BATCH_BYTES = 256 << 10;
     byte[] at = from == null ? FlashbackAction.after(first) : from;
     byte[] key = FlashbackAction.nextKey(env.snapshot(), at, end);
     for (int read = 0;
-        key != null && read < BATCH_READ_KEYS && changes.modifies().size() < BATCH_KEYS && changes.sizeBytes() < BATCH_BYTES;
+        key != null
+            && read < BATCH_READ_KEYS
+            && changes.modifies().size() < BATCH_KEYS
+            && changes.sizeBytes() < BATCH_BYTES;
         read++) {
       if (!FlashbackAction.rewrite(
           changes,

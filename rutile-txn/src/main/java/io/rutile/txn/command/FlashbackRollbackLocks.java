@@ -26,8 +26,6 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   /** Properties of every entry that a flashback writes. */
   static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(false, true, false);
 
-  
-
   private final PrepareFlashbackToVersionRequest request;
   private final byte[] from;
   private final byte[] end;
@@ -64,8 +62,8 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     check();
     LockScanner.Batch batch = new LockScanner.Batch();
-LockScanner.scan(env.snapshot(), from, end, this::isOthers, batch, env.statistics());
-List<KeyLock> locks = batch.locks();
+    LockScanner.scan(env.snapshot(), from, end, this::isOthers, batch, env.statistics());
+    List<KeyLock> locks = batch.locks();
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       for (KeyLock lock : locks) {
@@ -73,7 +71,9 @@ List<KeyLock> locks = batch.locks();
       }
     }
     Command<PrepareFlashbackToVersionResponse> next =
-        batch.isFull() ? new FlashbackRollbackLocks(request, Bytes.next(locks.getLast().encodedKey())) : new FlashbackPrepare(request);
+        batch.isFull()
+            ? new FlashbackRollbackLocks(request, Bytes.next(locks.getLast().encodedKey()))
+            : new FlashbackPrepare(request);
     return WriteResult.<PrepareFlashbackToVersionResponse>builder()
         .changes(changes)
         .flags(FLAGS)

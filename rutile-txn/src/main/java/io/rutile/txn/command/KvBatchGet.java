@@ -1,6 +1,5 @@
 package io.rutile.txn.command;
 
-import io.rutile.proto.kvrpcpb.KeyError;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
@@ -8,6 +7,7 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.BatchGetResponse;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.region.ReadGuard;
 import io.rutile.txn.command.action.Requests;

@@ -19,7 +19,6 @@ import java.util.List;
  * memory or stored. Holds no latches.
  */
 public final class PessimisticRollbackScan extends Command<PessimisticRollbackResponse> {
-  
 
   private final PessimisticRollbackRequest request;
   private final byte[] fromKey;
@@ -38,7 +37,7 @@ public final class PessimisticRollbackScan extends Command<PessimisticRollbackRe
   public WriteResult<PessimisticRollbackResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getStartVersion());
     LockScanner.Batch batch = new LockScanner.Batch();
-LockScanner.scan(env.snapshot(), fromKey, Bytes.EMPTY, this::matches, batch, env.statistics());
+    LockScanner.scan(env.snapshot(), fromKey, Bytes.EMPTY, this::matches, batch, env.statistics());
     WriteResult.Builder<PessimisticRollbackResponse> result = WriteResult.builder();
     if (!batch.locks().isEmpty()) {
       List<byte[]> keys = batch.locks().stream().map(KeyLock::encodedKey).toList();

@@ -22,7 +22,6 @@ import java.util.Map;
  * hands them to {@link ResolveLock}, which comes back here for more. Holds no latches.
  */
 public final class ResolveLockScan extends Command<ResolveLockResponse> {
-  
 
   private final ResolveLockRequest request;
   private final Map<Long, Long> commitTsByStartTs;
@@ -65,8 +64,8 @@ public final class ResolveLockScan extends Command<ResolveLockResponse> {
       }
     });
     LockScanner.Batch batch = new LockScanner.Batch();
-LockScanner.scan(env.snapshot(), fromKey, Bytes.EMPTY, this::isKnown, batch, env.statistics());
-List<KeyLock> locks = batch.locks();
+    LockScanner.scan(env.snapshot(), fromKey, Bytes.EMPTY, this::isKnown, batch, env.statistics());
+    List<KeyLock> locks = batch.locks();
     ResolveLockResponse done = ResolveLockResponse.getDefaultInstance();
     if (locks.isEmpty()) {
       return WriteResult.of(done);

@@ -18,7 +18,6 @@ import io.rutile.txn.mvcc.LockScanner;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.SharedLocks;
-import java.util.List;
 
 /**
  * Lists the locks of a range that are as old as max_version or older, for those who resolve them
@@ -27,9 +26,9 @@ import java.util.List;
  */
 public final class ScanLock implements ReadCommand<ScanLockResponse> {
   /** The objects of one listed lock. */
-private static final int LOCK_INFO_BYTES = 256;
+  private static final int LOCK_INFO_BYTES = 256;
 
-private final ScanLockRequest request;
+  private final ScanLockRequest request;
   private final byte[] start;
   private final byte[] end;
 

@@ -1,15 +1,12 @@
 package io.rutile.txn.mvcc;
 
-import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.LockRecord;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -80,6 +77,4 @@ public final class LockScanner {
       }
     }
   }
-
-  
 }

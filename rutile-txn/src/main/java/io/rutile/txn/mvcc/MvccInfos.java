@@ -1,11 +1,11 @@
 package io.rutile.txn.mvcc;
 
-import io.rutile.base.memory.MemoryAccount;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
@@ -30,12 +30,13 @@ import org.jspecify.annotations.Nullable;
 /** Everything that stands under a key, for those who debug. */
 public final class MvccInfos {
   /** The objects of one listed record. */
-private static final int RECORD_BYTES = 160;
+  private static final int RECORD_BYTES = 160;
 
-private MvccInfos() {}
+  private MvccInfos() {}
 
   /** Lists all versions of a key, for each of which it reserves memory. */
-public static MvccInfo of(RegionSnapshot snapshot, byte[] encodedKey, ReadStatistics statistics, MemoryAccount memory) {
+  public static MvccInfo of(
+      RegionSnapshot snapshot, byte[] encodedKey, ReadStatistics statistics, MemoryAccount memory) {
     try (MvccReader reader = new MvccReader(snapshot, statistics)) {
       return of(snapshot, encodedKey, reader.loadLock(encodedKey), statistics, memory);
     }
@@ -49,7 +50,11 @@ public static MvccInfo of(RegionSnapshot snapshot, byte[] encodedKey, ReadStatis
    * @param visitor says whether it wants more
    */
   public static void scan(
-      EngineReader engine, byte[] start, byte[] end, MemoryAccount memory, BiPredicate<byte[], MvccInfo> visitor) {
+      EngineReader engine,
+      byte[] start,
+      byte[] end,
+      MemoryAccount memory,
+      BiPredicate<byte[], MvccInfo> visitor) {
     byte[] key = nextKey(engine, start, end);
     while (key != null) {
       byte[] lock = engine.get(Cf.LOCK, key);
@@ -79,7 +84,9 @@ public static MvccInfo of(RegionSnapshot snapshot, byte[] encodedKey, ReadStatis
   private static MvccInfo of(
       EngineReader snapshot,
       byte[] encodedKey,
-      @Nullable LockRecord record, ReadStatistics statistics, MemoryAccount memory) {
+      @Nullable LockRecord record,
+      ReadStatistics statistics,
+      MemoryAccount memory) {
     MvccInfo.Builder info = MvccInfo.newBuilder();
     if (record instanceof Lock lock) {
       info.setLock(lock(lock));
@@ -89,16 +96,16 @@ public static MvccInfo of(RegionSnapshot snapshot, byte[] encodedKey, ReadStatis
     try (EngineIterator writes = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
       for (boolean valid = writes.seek(lower); valid; valid = writes.next()) {
         byte[] value = writes.value();
-memory.reserve(RECORD_BYTES + (long) value.length);
-info.addWrites(write(WriteCodec.decode(value), KeyCodec.timestamp(writes.key())));
+        memory.reserve(RECORD_BYTES + (long) value.length);
+        info.addWrites(write(WriteCodec.decode(value), KeyCodec.timestamp(writes.key())));
         statistics.write().next++;
       }
     }
     try (EngineIterator values = snapshot.iterator(Cf.DEFAULT, lower, upper, ReadOptions.DEFAULT)) {
       for (boolean valid = values.seek(lower); valid; valid = values.next()) {
         byte[] value = values.value();
-memory.reserve(RECORD_BYTES + (long) value.length);
-info.addValues(
+        memory.reserve(RECORD_BYTES + (long) value.length);
+        info.addValues(
             MvccValue.newBuilder()
                 .setStartTs(KeyCodec.timestamp(values.key()))
                 .setValue(unsafeWrap(value)));

@@ -1,6 +1,7 @@
 package io.rutile.txn.mvcc;
 
 import io.rutile.base.codec.MemComparable;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.memory.OffHeap;
 import java.util.Arrays;
 
@@ -12,13 +13,17 @@ import java.util.Arrays;
  */
 public final class RowBlock implements RowSink {
   /** Where a block counts as full, however few rows it has. */
-  private static final int FULL_BYTES = 4 << 20;
+  private static final int FULL_BYTES = 1 << 20;
 
   /** Arrays that one huge row made are not kept longer than the block's rows. */
-  private static final int KEPT_BYTES = 2 * FULL_BYTES;
+  private static final int KEPT_BYTES = 4 * FULL_BYTES;
 
   private static final int FIRST_ROWS = 32;
 
+  /** Of a row in the arrays of ends and timestamps. */
+  private static final int ROW_BYTES = 2 * Integer.BYTES + Long.BYTES;
+
+  private final MemoryAccount memory;
   private int size;
   private byte[] keys = new byte[FIRST_ROWS * 32];
   private int[] keyEnds = new int[FIRST_ROWS + 1];
@@ -27,6 +32,30 @@ public final class RowBlock implements RowSink {
   private long[] commitTs = new long[FIRST_ROWS];
   private long storedBytes;
 
+  /** A block for rows that are few and small, or counted elsewhere. */
+  public RowBlock() {
+    this(MemoryAccount.UNLIMITED);
+  }
+
+  public RowBlock(MemoryAccount memory) {
+    this.memory = memory;
+    memory.reserve(capacityBytes());
+  }
+
+  private long capacityBytes() {
+    return (long) keys.length + values.length + (long) ROW_BYTES * commitTs.length;
+  }
+
+  /** Releases the memory of a block that is dropped before its request ends. */
+  public void free() {
+    memory.release(capacityBytes());
+  }
+
+  /** The total length of its keys and values. */
+  public long usedBytes() {
+    return (long) keyEnds[size] + valueEnds[size];
+  }
+
   @Override
   public int size() {
     return size;
@@ -34,14 +63,14 @@ public final class RowBlock implements RowSink {
 
   @Override
   public boolean isFull() {
-    return valueEnds[size] >= FULL_BYTES;
+    return usedBytes() >= FULL_BYTES;
   }
 
   public void clear() {
     size = 0;
     storedBytes = 0;
     if (values.length > KEPT_BYTES) {
-      values = new byte[FULL_BYTES];
+      values = memory.resize(values, FULL_BYTES);
     }
   }
 
@@ -138,6 +167,7 @@ public final class RowBlock implements RowSink {
   /** Ends the row whose key and value were written behind those of the others. */
   private void end(int keyLength, int valueLength, long timestamp) {
     if (size == commitTs.length) {
+      memory.reserve((long) ROW_BYTES * size);
       commitTs = Arrays.copyOf(commitTs, size * 2);
       keyEnds = Arrays.copyOf(keyEnds, size * 2 + 1);
       valueEnds = Arrays.copyOf(valueEnds, size * 2 + 1);
@@ -148,11 +178,7 @@ public final class RowBlock implements RowSink {
     size++;
   }
 
-  private static byte[] room(byte[] array, int used, int length) {
-    int needed = Math.addExact(used, length);
-    return needed <= array.length
-        ? array
-        : Arrays.copyOf(
-            array, (int) Math.min(Integer.MAX_VALUE - 8, Math.max(needed, array.length * 2L)));
+  private byte[] room(byte[] array, int used, int length) {
+    return memory.ensureCapacity(array, (long) used + length);
   }
 }

@@ -1,8 +1,5 @@
 package io.rutile.txn.raw;
 
-import io.rutile.proto.errorpb.RaftEntryTooLarge;
-import io.rutile.txn.error.TxnError;
-import io.rutile.txn.error.TxnException;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import com.google.protobuf.ByteString;
@@ -29,7 +26,10 @@ import io.rutile.proto.kvrpcpb.RawScanResponse;
 import io.rutile.region.HotRow;
 import io.rutile.region.HotRows;
 import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.error.TxnError;
+import io.rutile.txn.error.TxnException;
 import io.rutile.txn.read.Encoded;
 import io.rutile.txn.read.PairEncoder;
 import io.rutile.txn.read.PairSink;
@@ -119,7 +119,10 @@ public final class RawReads {
           RawReader reader = reader(snapshot, request.getCf(), context);
           RawBatchGetResponse.Builder response = RawBatchGetResponse.newBuilder();
           Consumer<KvPair> sink = gathering(memory, response::addPairs);
-          for (int from = 0; from < keys.size(); ) { from += getAll(reader, keys.subList(from, Math.min(from + KEYS_AT_ONCE, keys.size())), sink);
+          for (int from = 0; from < keys.size(); ) {
+            from +=
+                getAll(
+                    reader, keys.subList(from, Math.min(from + KEYS_AT_ONCE, keys.size())), sink);
           }
           return response.build();
         },
@@ -128,7 +131,7 @@ public final class RawReads {
   }
 
   /** Looks up the first keys and returns how many; see {@link RawReader#getAll}. */
-private static int getAll(RawReader reader, List<byte[]> keys, Consumer<KvPair> sink) {
+  private static int getAll(RawReader reader, List<byte[]> keys, Consumer<KvPair> sink) {
     List<@Nullable RawValue> values = reader.getAll(keys);
     for (int i = 0; i < values.size(); i++) {
       RawValue value = values.get(i);
@@ -136,8 +139,12 @@ private static int getAll(RawReader reader, List<byte[]> keys, Consumer<KvPair> 
         sink.accept(
             KvPair.newBuilder()
                 .setKey(unsafeWrap(keys.get(i)))
-                .setValue(unsafeWrap(value.value())).build());}}
-return values.size();}
+                .setValue(unsafeWrap(value.value()))
+                .build());
+      }
+    }
+    return values.size();
+  }
 
   /** A sink that refuses a pair for which there is no memory. */
   private static Consumer<KvPair> gathering(RequestMemory memory, Consumer<KvPair> pairs) {
@@ -323,19 +330,11 @@ return values.size();}
       return regionErrors.apply(error);
     }
 
-    /**
-     * Raw clients ignore the error of a pair, and would take a refused scan for a complete one. The
-     * one region error that they report without retrying is RaftEntryTooLarge.
-     */
+    /** Raw clients ignore the error of a pair, and would take a refused scan for a complete one. */
     @Override
     public R refused(RutileException refusal) {
       if (refusal instanceof TxnException e && e.error() instanceof TxnError.RequestTooLarge) {
-        return regionError(
-            Error.newBuilder()
-                .setMessage(e.error().text())
-                .setRaftEntryTooLarge(
-                    RaftEntryTooLarge.newBuilder().setRegionId(context.getRegionId()))
-                .build());
+        return regionError(RegionErrors.requestTooLarge(e.error().text()).error());
       }
       return refusals.apply(refusal.getMessage());
     }

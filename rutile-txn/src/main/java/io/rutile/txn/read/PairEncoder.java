@@ -88,15 +88,15 @@ public final class PairEncoder implements PairSink {
   }
 
   private void begin(int pairBytes) {
-    
+
     int needed = 1 + computeUInt32SizeNoTag(pairBytes) + pairBytes;
     if (needed > chunk.length - end) {
       int grown = Math.clamp(2L * chunk.length, FIRST_CHUNK_BYTES, CHUNK_BYTES_MAX);
       closeChunk();
       // Whole pairs of this size fill it, so that little is left over.
       int length = Math.max(1, grown / needed) * needed;
-memory.reserve(length);
-chunk = new byte[length];
+      memory.reserve(length);
+      chunk = new byte[length];
     }
     putHead(field, pairBytes);
     count++;

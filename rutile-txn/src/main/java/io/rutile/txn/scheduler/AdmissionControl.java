@@ -29,8 +29,8 @@ final class AdmissionControl {
   }
 
   /**
-   * Whether the work is admitted; if so, {@link #leave} must follow with the same bytes. Its own size
-   * does not count, or a write larger than a limit would be refused as busy forever.
+   * Whether the work is admitted; if so, {@link #leave} must follow with the same bytes. Its own
+   * size does not count, or a write larger than a limit would be refused as busy forever.
    */
   boolean enter(long bytes, boolean exempt) {
     long memory = bytes + COMMAND_OVERHEAD_BYTES;

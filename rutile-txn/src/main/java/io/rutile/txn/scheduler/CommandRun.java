@@ -1,7 +1,5 @@
 package io.rutile.txn.scheduler;
 
-import io.rutile.txn.read.MeteredSnapshot;
-import io.rutile.txn.read.RequestMemory;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.error.RutileException;
@@ -23,7 +21,9 @@ import io.rutile.txn.latch.LatchHold;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.read.MeteredSnapshot;
 import io.rutile.txn.read.ReadExecutor;
+import io.rutile.txn.read.RequestMemory;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -46,7 +46,7 @@ final class CommandRun<R extends Message> {
   private final LatchHold latches;
   private final SchedulerMetrics.Kind metrics;
   private final long startedNanos;
-private final RequestMemory memory;
+  private final RequestMemory memory;
   private final ReadStatistics statistics = new ReadStatistics();
 
   /** Whether the command is being processed, or was refused before it could be. */
@@ -67,7 +67,7 @@ private final RequestMemory memory;
     this.reply = reply;
     this.context = context;
     this.priority = turn.priority();
-this.memory = new RequestMemory(scheduler.parts().memory());
+    this.memory = new RequestMemory(scheduler.parts().memory());
     this.pool = scheduler.pool(turn);
     this.latches = scheduler.latches().prepare(work.latchKeys(), this::latched);
     this.metrics = scheduler.parts().metrics().kind(work.tag());
@@ -331,7 +331,7 @@ this.memory = new RequestMemory(scheduler.parts().memory());
   }
 
   private void leave() {
-memory.close();
+    memory.close();
     scheduler.admission().leave(work.writeBytes());
     scheduler.latches().release(latches);
   }

@@ -1,9 +1,9 @@
 package io.rutile.txn.scheduler;
 
-import io.rutile.base.memory.MemoryQuota;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.CommandPri;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionContext;
@@ -52,7 +52,9 @@ public final class TxnScheduler {
       Timers timers,
       FlowControl flow,
       LockEvents locks,
-      TxnStatusCache statuses, SchedulerMetrics metrics, MemoryQuota memory) {}
+      TxnStatusCache statuses,
+      SchedulerMetrics metrics,
+      MemoryQuota memory) {}
 
   /**
    * Limits ({@code storage.scheduler-concurrency}, {@code

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>One instance serves one frame; owned by the thread that hands it over.
  */
 final class HotGets<Q, R> {
+  /** Responses are not reserved here, so the read pool serves the rest of a huge frame. */
+  private static final int RESPONSES_MAX = 1024;
+
   private final RegionGate gate;
   private final Function<Q, Context> contexts;
   private final BiFunction<Q, HotRows, @Nullable R> answer;
@@ -74,7 +77,10 @@ final class HotGets<Q, R> {
         last = context;
       }
       R response =
-          rows == null || context.getReplicaRead() || context.getStaleRead()
+          rows == null
+                  || context.getReplicaRead()
+                  || context.getStaleRead()
+                  || responses.size() == RESPONSES_MAX
               ? null
               : answer.apply(request, rows);
       if (response == null) {

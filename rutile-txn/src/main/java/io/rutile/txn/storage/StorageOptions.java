@@ -143,7 +143,9 @@ public record StorageOptions(
               online = true)
           long pendingWriteThreshold,
       @Setting(
-              about = "Memory for writes in flight, above which new ones are refused as busy.", byDefault = "256MB", derived = true,
+              about = "Memory for writes in flight, above which new ones are refused as busy.",
+              byDefault = "256MB",
+              derived = true,
               min = "1MB",
               bytes = true,
               online = true)

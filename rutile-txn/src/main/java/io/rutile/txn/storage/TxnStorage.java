@@ -1,8 +1,8 @@
 package io.rutile.txn.storage;
 
-import io.rutile.base.memory.MemoryQuota;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -137,7 +137,10 @@ public final class TxnStorage implements AutoCloseable {
                 options.clock(),
                 options.timers(),
                 flow,
-                lockManager, statuses, metrics, options.memory()),
+                lockManager,
+                statuses,
+                metrics,
+                options.memory()),
             new TxnScheduler.Limits(
                 settings.writes().latchSlots(),
                 settings.writes().pendingWriteThreshold(),
@@ -299,9 +302,11 @@ public final class TxnStorage implements AutoCloseable {
   }
 
   /** The quota for requests and responses in flight. */
-public MemoryQuota memory() { return options.memory(); }
+  public MemoryQuota memory() {
+    return options.memory();
+  }
 
-/** Regions of this store that such a read needs beside its own. */
+  /** Regions of this store that such a read needs beside its own. */
   public FurtherRegions furtherRegions() {
     return new FurtherRegions(options.gate(), concurrency);
   }

@@ -2,6 +2,7 @@ package io.rutile.txn.storage;
 
 import static io.rutile.txn.testing.TestStorage.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.memory.MemoryQuota;
@@ -10,22 +11,34 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
 import io.rutile.proto.kvrpcpb.RawBatchScanRequest;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
+import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
 import io.rutile.proto.kvrpcpb.RawScanResponse;
+import io.rutile.proto.kvrpcpb.ResolveLockRequest;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.ScanRequest;
+import io.rutile.region.RegionErrorException;
+import io.rutile.txn.raw.RawGet;
+import io.rutile.txn.read.RequestMemory;
 import io.rutile.txn.testing.SingleEngineGate;
 import io.rutile.txn.testing.TestStorage;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -53,16 +66,19 @@ class RequestMemoryTest {
     assertThat(memory.usedBytes()).isZero();
   }
 
-  private static void assertBusy(Error error) {
-    assertThat(error.getServerIsBusy().getReason()).contains("server.grpc-memory-pool-quota");
+  private static void assertTooLarge(Error error) {
+    assertThat(error.hasRaftEntryTooLarge()).as("the region error that is not retried").isTrue();
+    assertThat(error.getMessage()).contains("server.grpc-memory-pool-quota");
   }
 
-  /** The memory of a read is given back just after its answer: the next one needs it. */
+  private static void assertTooLarge(KeyError error) {
+    assertThat(error.getAbort()).contains("server.grpc-memory-pool-quota");
+  }
+
+  /** A request releases its memory before it is answered. */
   private <T> T answerTo(CompletionStage<T> read) {
     T answer = await(read);
-    while (memory.usedBytes() > 0) {
-      Thread.onSpinWait();
-    }
+    assertThat(memory.usedBytes()).isZero();
     return answer;
   }
 
@@ -91,23 +107,23 @@ class RequestMemoryTest {
     RawKv raw = store.storage().raw();
     RawScanRequest.Builder forward =
         RawScanRequest.newBuilder().setStartKey(KEYS.getFirst()).setEndKey(END).setLimit(ROWS);
-    assertBusy(scan(forward).getRegionError());
+    assertTooLarge(scan(forward).getRegionError());
     assertThat(scan(forward).getKvsCount()).isZero();
     assertThat(scan(forward.setLimit(5)).getKvsCount()).isEqualTo(5);
     assertThat(scan(forward.setLimit(ROWS).setKeyOnly(true)).getKvsCount()).isEqualTo(ROWS);
-    assertBusy(
+    assertTooLarge(
         scan(RawScanRequest.newBuilder()
                 .setStartKey(END)
                 .setEndKey(KEYS.getFirst())
                 .setReverse(true)
                 .setLimit(ROWS))
             .getRegionError());
-    assertBusy(
+    assertTooLarge(
         answerTo(
                 raw.batchGet(
                     RawBatchGetRequest.newBuilder().setContext(CONTEXT).addAllKeys(KEYS).build()))
             .getRegionError());
-    assertBusy(
+    assertTooLarge(
         answerTo(
                 raw.batchScan(
                     RawBatchScanRequest.newBuilder()
@@ -122,13 +138,8 @@ class RequestMemoryTest {
   @Test
   void transactionalReads() {
     TxnKv txn = store.storage().txn();
-    long startTs = store.tso();
-    PrewriteRequest.Builder prewrite =
-        PrewriteRequest.newBuilder()
-            .setContext(CONTEXT)
-            .setStartVersion(startTs)
-            .setPrimaryLock(KEYS.getFirst())
-            .setLockTtl(3000);
+
+    PrewriteRequest.Builder prewrite = prewrite(KEYS.getFirst());
     KEYS.forEach(key ->
         prewrite.addMutations(Mutation.newBuilder().setOp(Op.Put).setKey(key).setValue(VALUE)));
     assertThat(await(txn.prewrite(prewrite.build())).getErrorsList()).isEmpty();
@@ -136,7 +147,7 @@ class RequestMemoryTest {
         txn.commit(
             CommitRequest.newBuilder()
                 .setContext(CONTEXT)
-                .setStartVersion(startTs)
+                .setStartVersion(prewrite.getStartVersion())
                 .setCommitVersion(store.tso())
                 .addAllKeys(KEYS)
                 .build()));
@@ -145,9 +156,9 @@ class RequestMemoryTest {
             .setContext(CONTEXT)
             .setStartKey(KEYS.getFirst())
             .setVersion(store.tso());
-    assertBusy(answerTo(txn.scan(scan.setLimit(ROWS).build())).getRegionError());
+    assertTooLarge(answerTo(txn.scan(scan.setLimit(ROWS).build())).getError());
     assertThat(answerTo(txn.scan(scan.setLimit(5).build())).getPairsCount()).isEqualTo(5);
-    assertBusy(
+    assertTooLarge(
         answerTo(
                 txn.batchGet(
                     BatchGetRequest.newBuilder()
@@ -155,7 +166,19 @@ class RequestMemoryTest {
                         .setVersion(store.tso())
                         .addAllKeys(KEYS)
                         .build()))
-            .getRegionError());
+            .getError());
+    long lockTs = store.tso();
+    PessimisticLockRequest.Builder lock =
+        PessimisticLockRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartVersion(lockTs)
+            .setForUpdateTs(lockTs)
+            .setPrimaryLock(KEYS.getFirst())
+            .setReturnValues(true);
+    KEYS.forEach(key -> lock.addMutationsBuilder().setOp(Op.PessimisticLock).setKey(key));
+    assertTooLarge(answerTo(txn.pessimisticLock(lock.build())).getErrors(0));
+    assertThat(answerTo(txn.pessimisticLock(lock.setReturnValues(false).build())).getErrorsList())
+        .isEmpty();
   }
 
   @Test
@@ -167,5 +190,102 @@ class RequestMemoryTest {
         .matches(Error::hasServerIsBusy);
     memory.release(memory.limitBytes());
     assertThat(await(store.storage().raw().get(get)).getNotFound()).isTrue();
+  }
+
+  @Test
+  void getsOfOneFrameAreNotTooLargeTogether() {
+    putRaw();
+    AtomicInteger found = new AtomicInteger();
+    store
+        .storage()
+        .raw()
+        .getAll(
+            KEYS.stream().map(key -> new RawGet(CONTEXT, key.toByteArray(), "")).toList(),
+            (indexes, responses) ->
+                responses.stream()
+                    .map(RawGetResponse::getValue)
+                    .filter(VALUE::equals)
+                    .forEach(value -> found.incrementAndGet()));
+    Awaitility.await().pollInterval(Duration.ofMillis(5)).until(() -> found.get() == ROWS);
+  }
+
+  @Test
+  void aReadThatWouldFitAloneIsBusy() {
+    putRaw();
+    RawScanRequest scan =
+        RawScanRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartKey(KEYS.getFirst())
+            .setLimit(8)
+            .build();
+    memory.charge(900 << 10);
+    assertThat(await(store.storage().raw().scan(scan)).getRegionError())
+        .matches(Error::hasServerIsBusy);
+    memory.release(900 << 10);
+    assertThat(answerTo(store.storage().raw().scan(scan)).getKvsCount()).isEqualTo(8);
+  }
+
+  @Test
+  void theLargerOfTwoGrowingRequestsCompletes() {
+    MemoryQuota quota = new MemoryQuota(100 << 20);
+    try (RequestMemory large = new RequestMemory(quota);
+        RequestMemory small = new RequestMemory(quota)) {
+      large.reserve(55 << 20);
+      small.reserve(45 << 20);
+      large.reserve(40 << 20);
+      assertThatThrownBy(() -> small.reserve(1 << 20)).isInstanceOf(RegionErrorException.class);
+    }
+    assertThat(quota.usedBytes()).isZero();
+  }
+
+  @Test
+  void theVersionsOfOneKeyAreReserved() {
+    TxnKv txn = store.storage().txn();
+    for (int version = 0; version < ROWS; version++) {
+      PrewriteRequest.Builder put = prewrite(KEYS.getFirst()).setTryOnePc(true);
+      put.addMutationsBuilder().setOp(Op.Put).setKey(KEYS.getFirst()).setValue(VALUE);
+      assertThat(await(txn.prewrite(put.build())).getOnePcCommitTs()).isPositive();
+    }
+    MvccGetByKeyRequest request =
+        MvccGetByKeyRequest.newBuilder().setContext(CONTEXT).setKey(KEYS.getFirst()).build();
+    assertThat(answerTo(txn.mvccGetByKey(request)).getError())
+        .contains("server.grpc-memory-pool-quota");
+  }
+
+  @Test
+  void largeLocksAreTooManyToListButCanBeResolved() {
+    memory.setLimitBytes(2 << 20);
+    TxnKv txn = store.storage().txn();
+    PrewriteRequest.Builder prewrite = prewrite(VALUE);
+    KEYS.forEach(key -> prewrite.addMutationsBuilder().setOp(Op.Put).setKey(key));
+    assertThat(await(txn.prewrite(prewrite.build())).getErrorsList()).isEmpty();
+    ScanLockRequest scan =
+        ScanLockRequest.newBuilder().setContext(CONTEXT).setMaxVersion(store.tso()).build();
+    assertTooLarge(answerTo(txn.scanLock(scan)).getError());
+
+    ResolveLockRequest rollBack =
+        ResolveLockRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartVersion(prewrite.getStartVersion())
+            .build();
+    assertThat(answerTo(txn.resolveLock(rollBack)).hasError()).isFalse();
+    assertThat(answerTo(txn.scanLock(scan)))
+        .matches(left -> !left.hasError() && left.getLocksCount() == 0);
+  }
+
+  @Test
+  void aWriteLargerThanTheSchedulerQuotaIsAdmitted() {
+    store.storage().setWriteLimits(1 << 10, 1 << 10);
+    RawPutRequest put =
+        RawPutRequest.newBuilder().setContext(CONTEXT).setKey(END).setValue(VALUE).build();
+    assertThat(await(store.storage().raw().put(put)).hasRegionError()).isFalse();
+  }
+
+  private PrewriteRequest.Builder prewrite(ByteString primary) {
+    return PrewriteRequest.newBuilder()
+        .setContext(CONTEXT)
+        .setStartVersion(store.tso())
+        .setPrimaryLock(primary)
+        .setLockTtl(3000);
   }
 }

@@ -1,0 +1,18 @@
+package io.rutile.coprocessor.codec;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.WireFormat;
+import io.rutile.base.codec.ByteWriter;
+
+/** Builds protobuf messages from parts that are encoded already, without copying large ones. */
+public final class MessageBytes {
+  private MessageBytes() {}
+
+  /** A field that holds bytes or a message. A message is the concatenation of its fields. */
+  public static ByteString field(int number, ByteString value) {
+    ByteWriter head = new ByteWriter();
+    head.writeVarint((long) number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    head.writeVarint(value.size());
+    return ByteString.copyFrom(head.array(), 0, head.size()).concat(value);
+  }
+}

@@ -1,0 +1,110 @@
+package io.rutile.coprocessor.request;
+
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.proto.coprocessor.Request;
+import io.rutile.proto.coprocessor.Response;
+import io.rutile.proto.coprocessor.StoreBatchTask;
+import io.rutile.proto.coprocessor.StoreBatchTaskResponse;
+import io.rutile.region.RegionErrors;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+
+/**
+ * A request with tasks for other regions of this store, which all share one response.
+ *
+ * <p>Results count against the memory quota while they wait for the others. A task whose result
+ * does not fit gets a region error, and TiDB then sends it as a request of its own. Safe for use by
+ * any thread.
+ */
+final class BatchedTasks {
+  /** Of the quota, for the results of all tasks of one request. */
+  private static final int QUOTA_SHARE = 4;
+
+  private final MemoryQuota memory;
+  private final AtomicLong heldBytes = new AtomicLong();
+
+  BatchedTasks(MemoryQuota memory) {
+    this.memory = memory;
+  }
+
+  /**
+   * @param region serves the request of one region
+   */
+  CompletionStage<Response> serve(
+      Request request, Function<Request, CompletionStage<Response>> region) {
+    CompletableFuture<Response> own =
+        region.apply(request).thenApply(this::hold).toCompletableFuture();
+    // The response of a task has no range, so a task cannot be paged. Nor is it cached.
+    Request shared =
+        request.toBuilder()
+            .clearTasks()
+            .clearRanges()
+            .clearPagingSize()
+            .clearPagingSizeBytes()
+            .setIsCacheEnabled(false)
+            .build();
+    List<CompletableFuture<StoreBatchTaskResponse>> tasks = new ArrayList<>();
+    for (StoreBatchTask task : request.getTasksList()) {
+      tasks.add(
+          region
+              .apply(requestOf(shared, task))
+              .thenApply(response -> responseOf(task, holdOrRefuse(response)))
+              .toCompletableFuture());
+    }
+    return CompletableFuture.allOf(
+            own, CompletableFuture.allOf(tasks.toArray(CompletableFuture[]::new)))
+        .whenComplete((done, failure) -> memory.release(heldBytes.get()))
+        .thenApply(done ->
+            own.join().toBuilder()
+                .addAllBatchResponses(tasks.stream().map(CompletableFuture::join).toList())
+                .build());
+  }
+
+  private Response hold(Response response) {
+    memory.charge(response.getData().size());
+    heldBytes.addAndGet(response.getData().size());
+    return response;
+  }
+
+  private Response holdOrRefuse(Response response) {
+    int bytes = response.getData().size();
+    long held = heldBytes.addAndGet(bytes);
+    if (bytes == 0 || (held <= memory.limitBytes() / QUOTA_SHARE && memory.tryAcquire(bytes))) {
+      return response;
+    }
+    heldBytes.addAndGet(-bytes);
+    String reason = "batched results exceed their share of server.grpc-memory-pool-quota";
+    return Response.newBuilder().setRegionError(RegionErrors.serverIsBusy(reason).error()).build();
+  }
+
+  private static Request requestOf(Request shared, StoreBatchTask task) {
+    return shared.toBuilder()
+        .addAllRanges(task.getRangesList())
+        .setContext(
+            shared.getContext().toBuilder()
+                .setRegionId(task.getRegionId())
+                .setRegionEpoch(task.getRegionEpoch())
+                .setPeer(task.getPeer()))
+        .build();
+  }
+
+  private static StoreBatchTaskResponse responseOf(StoreBatchTask task, Response response) {
+    StoreBatchTaskResponse.Builder answer =
+        StoreBatchTaskResponse.newBuilder()
+            .setTaskId(task.getTaskId())
+            .setData(response.getData())
+            .setOtherError(response.getOtherError())
+            .setExecDetailsV2(response.getExecDetailsV2());
+    if (response.hasRegionError()) {
+      answer.setRegionError(response.getRegionError());
+    }
+    if (response.hasLocked()) {
+      answer.setLocked(response.getLocked());
+    }
+    return answer.build();
+  }
+}

@@ -1,0 +1,85 @@
+package io.rutile.rpc.server;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+import io.rutile.proto.coprocessor.Request;
+import io.rutile.proto.tipb.DAGRequest;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Estimates the heap that serving a request takes, from its encoding and without decoding it. The
+ * encoded size alone is no bound: a key of ten bytes becomes twenty times as much in objects.
+ */
+public final class DecodedSize {
+  /** Smaller messages count with their encoded size, which keeps the usual ones fast. */
+  public static final int ESTIMATED_FROM_BYTES = 1 << 20;
+
+  /** The message, the decoded values, and the write or response that is made from them. */
+  private static final int COPIES = 3;
+
+  /** The objects for a key, value or nested message on its way through the store. */
+  private static final int FIELD_BYTES = 160;
+
+  /** Deeper messages, which only expressions have, are taken to be all small fields. */
+  private static final int DEPTH_MAX = 32;
+
+  private static final int SMALL_FIELD_EXPANSION = 16;
+
+  /** A query plan is a message inside of a bytes field. */
+  private static final FieldDescriptor PLAN =
+      Request.getDescriptor().findFieldByNumber(Request.DATA_FIELD_NUMBER);
+
+  private long bytes;
+
+  private DecodedSize() {}
+
+  /** The estimate for a message of that type. A malformed one counts up to its first fault. */
+  public static long of(Descriptor type, byte[] encoded, int from, int length) {
+    DecodedSize size = new DecodedSize();
+    size.add(type, encoded, from, length, 0);
+    return FIELD_BYTES + (long) COPIES * length + size.bytes;
+  }
+
+  private void add(Descriptor type, byte[] encoded, int from, int length, int depth) {
+    if (depth == DEPTH_MAX) {
+      bytes += (long) SMALL_FIELD_EXPANSION * length;
+      return;
+    }
+    CodedInputStream in = CodedInputStream.newInstance(encoded, from, length);
+    try {
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+        int start = in.getTotalBytesRead();
+        if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+          in.skipField(tag);
+          boolean kept = field == null || field.isRepeated();
+          bytes += kept ? (long) SMALL_FIELD_EXPANSION * (in.getTotalBytesRead() - start) : 0;
+          continue;
+        }
+        int size = in.readRawVarint32();
+        in.skipRawBytes(size);
+        bytes += FIELD_BYTES;
+        Descriptor nested = nestedType(field);
+        if (nested != null) {
+          add(nested, encoded, from + in.getTotalBytesRead() - size, size, depth + 1);
+        } else if (field != null && field.isPackable()) {
+          bytes += (long) Long.BYTES * size;
+        }
+      }
+    } catch (IOException malformed) {
+      // The decoder stops at the same place, and reports it.
+    }
+  }
+
+  private static @Nullable Descriptor nestedType(@Nullable FieldDescriptor field) {
+    if (PLAN.equals(field)) {
+      return DAGRequest.getDescriptor();
+    }
+    return field != null && field.getType() == FieldDescriptor.Type.MESSAGE
+        ? field.getMessageType()
+        : null;
+  }
+}

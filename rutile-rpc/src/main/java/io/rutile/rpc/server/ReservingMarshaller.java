@@ -1,0 +1,91 @@
+package io.rutile.rpc.server;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Objects;
+
+/**
+ * Reserves the {@link DecodedSize} of a large request before decoding it. If that fails the request
+ * is left empty, and {@link MemoryQuotaInterceptor} ends the call.
+ */
+record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain) implements PrototypeMarshaller<Q> {
+  /** The service, with this marshaller for each method that takes one protobuf request. */
+  static ServerServiceDefinition install(ServerServiceDefinition service) {
+    return ServiceMethods.replace(
+        service,
+        service.getMethods().stream()
+            .map(ReservingMarshaller::install)
+            .toArray(ServerMethodDefinition<?, ?>[]::new));
+  }
+
+  private static <Q, R> ServerMethodDefinition<Q, R> install(ServerMethodDefinition<Q, R> method) {
+    var descriptor = method.getMethodDescriptor();
+    if (descriptor.getType().clientSendsOneMessage()
+        && descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<Q> plain
+        && plain.getMessagePrototype() instanceof Message) {
+      return ServerMethodDefinition.create(
+          descriptor.toBuilder(new ReservingMarshaller<>(plain), descriptor.getResponseMarshaller())
+              .setSchemaDescriptor(descriptor.getSchemaDescriptor())
+              .build(),
+          method.getServerCallHandler());
+    }
+    return method;
+  }
+
+  @Override
+  public Q parse(InputStream stream) {
+    try {
+      boolean knownLength = stream instanceof KnownLength;
+      if (knownLength && stream.available() < DecodedSize.ESTIMATED_FROM_BYTES) {
+        return plain.parse(stream);
+      }
+      if (MemoryQuotaTracer.currentRefusal() != null) {
+        return getMessagePrototype();
+      }
+      byte[] encoded = knownLength ? new byte[stream.available()] : stream.readAllBytes();
+      if (knownLength) {
+        new DataInputStream(stream).readFully(encoded);
+      }
+      return parse(encoded);
+    } catch (IOException e) {
+      throw Status.INTERNAL
+          .withDescription("Invalid protobuf byte sequence")
+          .withCause(e)
+          .asRuntimeException();
+    }
+  }
+
+  private Q parse(byte[] encoded) throws InvalidProtocolBufferException {
+    Message prototype = (Message) getMessagePrototype();
+    if (encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES) {
+      long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
+      if (!MemoryQuotaTracer.reserveForCurrentCall(size)) {
+        return getMessagePrototype();
+      }
+    }
+    return getMessageClass().cast(prototype.getParserForType().parseFrom(encoded));
+  }
+
+  @Override
+  public InputStream stream(Q request) {
+    return plain.stream(request);
+  }
+
+  @Override
+  public Q getMessagePrototype() {
+    return Objects.requireNonNull(plain.getMessagePrototype());
+  }
+
+  @Override
+  public Class<Q> getMessageClass() {
+    return plain.getMessageClass();
+  }
+}

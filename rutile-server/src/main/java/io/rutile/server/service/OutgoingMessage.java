@@ -1,0 +1,85 @@
+package io.rutile.server.service;
+
+import com.google.protobuf.CodedOutputStream;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.rutile.base.bytes.Bytes;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message as gRPC takes it for sending. A large one is encoded straight into the transport's
+ * buffers, so that the heap never holds it twice. Owned by the thread that sends.
+ */
+final class OutgoingMessage extends InputStream implements KnownLength, Drainable {
+  /** Up to this size, encoding into one array is faster. */
+  private static final int ARRAY_BYTES_MAX = 1 << 20;
+
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  /** Writes a message; may be called more than once. */
+  @FunctionalInterface
+  interface Encoder {
+    void writeTo(CodedOutputStream out) throws IOException;
+  }
+
+  private final int size;
+  private final Encoder encoder;
+
+  /** What is left, once the stream was read or drained. */
+  private @Nullable ByteArrayInputStream rest;
+
+  OutgoingMessage(int size, Encoder encoder) {
+    this.size = size;
+    this.encoder = encoder;
+  }
+
+  private byte[] toByteArray() throws IOException {
+    byte[] encoded = new byte[size];
+    CodedOutputStream out = CodedOutputStream.newInstance(encoded);
+    encoder.writeTo(out);
+    out.checkNoSpaceLeft();
+    return encoded;
+  }
+
+  @Override
+  public int drainTo(OutputStream target) throws IOException {
+    if (rest != null) {
+      return (int) rest.transferTo(target);
+    }
+    rest = new ByteArrayInputStream(Bytes.EMPTY);
+    if (size <= ARRAY_BYTES_MAX) {
+      target.write(toByteArray());
+    } else {
+      CodedOutputStream out = CodedOutputStream.newInstance(target, BUFFER_BYTES);
+      encoder.writeTo(out);
+      out.flush();
+    }
+    return size;
+  }
+
+  private InputStream rest() throws IOException {
+    if (rest == null) {
+      rest = new ByteArrayInputStream(toByteArray());
+    }
+    return rest;
+  }
+
+  @Override
+  public int read() throws IOException {
+    return rest().read();
+  }
+
+  @Override
+  public int read(byte[] into, int from, int length) throws IOException {
+    return rest().read(into, from, length);
+  }
+
+  @Override
+  public int available() {
+    return rest == null ? size : rest.available();
+  }
+}
