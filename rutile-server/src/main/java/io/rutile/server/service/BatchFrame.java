@@ -103,7 +103,11 @@ final class BatchFrame {
 
   /** The memory to reserve while the frame is served. */
   long memoryBytes() {
-    return Math.max(decodedBytes, Math.min(encoded.length, limitBytes));
+    return isLarge() ? Math.max(decodedBytes, Math.min(encoded.length, limitBytes)) : encoded.length;
+}
+
+private boolean isLarge() {
+return encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES;
   }
 
   /** Null unless the item was skipped: then it is neither a {@link #point} nor among the others. */
@@ -170,7 +174,7 @@ final class BatchFrame {
     int from = in.getTotalBytesRead();
     int tag = length > 0 ? in.readTag() : 0;
     checkCount(points.size());
-    if (encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES && !reserve(tag, from, length)) {
+    if (isLarge() && !reserve(tag, from, length)) {
       points.add(null);
       in.skipRawBytes(in.getBytesUntilLimit());
       in.popLimit(outer);
