@@ -349,7 +349,8 @@ public final class Column {
   }
 
   private void grow(int capacity) {
-    long rowBytes = 1L
+    long rowBytes =
+        1L
             + (type.hasLongs() || type == EvalType.REAL ? Long.BYTES : 0)
             + (type == EvalType.DECIMAL ? DECIMAL_BYTES : 0)
             + (type.hasBytes() ? Integer.BYTES : 0);

@@ -103,11 +103,13 @@ final class BatchFrame {
 
   /** The memory to reserve while the frame is served. */
   long memoryBytes() {
-    return isLarge() ? Math.max(decodedBytes, Math.min(encoded.length, limitBytes)) : encoded.length;
-}
+    return isLarge()
+        ? Math.max(decodedBytes, Math.min(encoded.length, limitBytes))
+        : encoded.length;
+  }
 
-private boolean isLarge() {
-return encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES;
+  private boolean isLarge() {
+    return encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES;
   }
 
   /** Null unless the item was skipped: then it is neither a {@link #point} nor among the others. */
