@@ -2,7 +2,6 @@ package io.rutile.importer;
 
 import io.rutile.backup.storage.FileCipher;
 import io.rutile.backup.storage.ObjectStorage;
-import io.rutile.backup.storage.Storages;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.EngineException;
@@ -12,6 +11,7 @@ import io.rutile.engine.api.SstReader;
 import io.rutile.proto.importsstpb.DownloadRequest;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.SSTMeta;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -29,6 +29,7 @@ final class Download {
 
   private final KvEngine engine;
   private final ImportFolder folder;
+  private final ObjectStorage storage;
   private final DownloadRequest request;
   private final SSTMeta meta;
   private final LongConsumer pace;
@@ -36,9 +37,15 @@ final class Download {
   /**
    * @param pace told of each piece's bytes; waits as long as the store's limit wants
    */
-  Download(KvEngine engine, ImportFolder folder, DownloadRequest request, LongConsumer pace) {
+  Download(
+      KvEngine engine,
+      ImportFolder folder,
+      ObjectStorage storage,
+      DownloadRequest request,
+      LongConsumer pace) {
     this.engine = engine;
     this.folder = folder;
+    this.storage = storage;
     this.request = request;
     this.meta = request.getSst();
     this.pace = pace;
@@ -60,6 +67,7 @@ final class Download {
           }
         }
       }
+      ImportFolder.sync(fetched);
       folder.publish(fetched, meta);
       return whole;
     } catch (EngineException e) {
@@ -70,22 +78,25 @@ final class Download {
   }
 
   private void fetch(String name, Path target) {
-    try (ObjectStorage storage = Storages.open(request.getStorageBackend())) {
-      long size = storage.size(name);
-      if (meta.getLength() != 0 && size != meta.getLength()) {
-        throw ImportException.fileCorrupted(
-            "the size of " + name + " is " + size + ", not " + meta.getLength());
+    long size = storage.size(name);
+    if (meta.getLength() != 0 && size != meta.getLength()) {
+      throw ImportException.fileCorrupted(
+          "the size of " + name + " is " + size + ", not " + meta.getLength());
+    }
+    long received = 0;
+    try (InputStream in = decrypted(storage.read(name, 0));
+        OutputStream out = engine.files().write(target)) {
+      byte[] buffer = new byte[BUFFER_BYTES];
+      for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+        out.write(buffer, 0, read);
+        received += read;
+        pace.accept(read);
       }
-      try (InputStream in = decrypted(storage.read(name, 0));
-          OutputStream out = engine.files().write(target)) {
-        byte[] buffer = new byte[BUFFER_BYTES];
-        for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-          out.write(buffer, 0, read);
-          pace.accept(read);
-        }
+      if (received != size) { // a broken connection, not a corrupt file
+        throw new EOFException("received " + received + " of " + size + " bytes");
       }
     } catch (IOException e) {
-      throw ImportException.io(name + " cannot be read: " + e, e);
+      throw ImportException.io("failed to download " + name + ": " + e, e);
     }
   }
 

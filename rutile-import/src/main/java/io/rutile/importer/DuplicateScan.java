@@ -1,6 +1,7 @@
 package io.rutile.importer;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.CorruptionException;
@@ -14,26 +15,51 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
+import io.rutile.txn.scan.ValueCursor;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds keys that an import has written although they had a value: of each that has a version newer
- * than the import's lower bound, all values from the newest down to the first that is not newer. A
- * key with one value only is no duplicate. Owned by one thread.
+ * Finds the keys that an import has written although they had a value. For each key with a version
+ * above the import's lower bound, it returns the values from the newest down to the first at or
+ * below the bound. A key with a single value is no duplicate.
+ *
+ * <p>A batch is bounded by bytes and reserved before its values are read, so the versions of one
+ * key may span batches. Owned by one thread.
  */
 public final class DuplicateScan implements AutoCloseable {
   private static final int BATCH_PAIRS = 4096;
+  private static final int BATCH_BYTES = 1 << 20;
+
+  private record Version(byte[] key, long commitTs, Write write) {
+    byte[] valueKey() {
+      return KeyCodec.appendTimestamp(key, write.startTs());
+    }
+  }
 
   private final RegionSnapshot snapshot;
   private final EngineIterator records;
+  private final ValueCursor values;
+  private final MemoryReservation memory;
   private final boolean keyOnly;
   private final long minCommitTs;
 
-  /** The snapshot belongs to the scan from now on. */
-  public DuplicateScan(RegionSnapshot snapshot, DuplicateDetectRequest request) {
+  /** Duplicates that were found but are in no batch yet; at most two. */
+  private final Queue<Version> found = new ArrayDeque<>();
+
+  /** The newest version of the key under the cursor. */
+  private @Nullable Version newest;
+
+  private boolean newestReported;
+  private boolean historyEnded;
+
+  /** The snapshot and the reservation are closed with the scan. */
+  DuplicateScan(RegionSnapshot snapshot, DuplicateDetectRequest request, MemoryReservation memory) {
     this.snapshot = snapshot;
+    this.memory = memory;
     this.keyOnly = request.getKeyOnly();
     this.minCommitTs = request.getMinCommitTs();
     byte[] start = KeyCodec.encode(request.getStartKey().toByteArray());
@@ -41,65 +67,78 @@ public final class DuplicateScan implements AutoCloseable {
         request.getEndKey().isEmpty()
             ? Bytes.EMPTY
             : KeyCodec.encode(request.getEndKey().toByteArray());
+    this.values = new ValueCursor(snapshot, start, end, ReadOptions.DEFAULT);
     this.records = snapshot.iterator(Cf.WRITE, start, end, ReadOptions.DEFAULT);
     records.seekToFirst();
   }
 
   /**
-   * The next duplicates, of whole keys; nothing more when it is empty.
+   * The next duplicates; empty at the end. The caller is done with the previous ones.
    *
-   * @throws ImportException when the newest version of such a key is no value
+   * @throws ImportException when the newest version of an imported key is not a put
    */
   public List<KvPair> next() {
-    List<KvPair> pairs = new ArrayList<>();
-    while (pairs.size() < BATCH_PAIRS && records.valid()) {
-      byte[] versioned = records.key();
-      long commitTs = KeyCodec.timestamp(versioned);
-      if (Long.compareUnsigned(commitTs, minCommitTs) > 0) {
-        addVersions(KeyCodec.truncateTimestamp(versioned), pairs);
-      } else {
-        records.next();
-      }
+    List<Version> batch = new ArrayList<>();
+    long bytes = 0;
+    while (batch.size() < BATCH_PAIRS && bytes < BATCH_BYTES && advance()) {
+      Version version = found.remove();
+      batch.add(version);
+      bytes += version.key().length + (keyOnly ? 0 : valueLength(version));
     }
-    return pairs;
+    memory.replace(bytes);
+    return batch.stream().map(this::pair).toList();
   }
 
-  private void addVersions(byte[] key, List<KvPair> pairs) {
-    long newestTs = KeyCodec.timestamp(records.key());
-    Write newest = WriteCodec.decode(records.value());
-    if (newest.type() != WriteType.PUT) {
+  /** Returns whether there is another duplicate. */
+  private boolean advance() {
+    for (; found.isEmpty() && records.valid(); records.next()) {
+      byte[] versioned = records.key();
+      long commitTs = KeyCodec.timestamp(versioned);
+      if (newest != null && KeyCodec.isVersionOf(versioned, newest.key())) {
+        if (!historyEnded) {
+          visitOlder(
+              newest, new Version(newest.key(), commitTs, WriteCodec.decode(records.value())));
+        }
+      } else if (Long.compareUnsigned(commitTs, minCommitTs) > 0) {
+        visitNewest(
+            new Version(
+                KeyCodec.truncateTimestamp(versioned),
+                commitTs,
+                WriteCodec.decode(records.value())));
+      }
+    }
+    return !found.isEmpty();
+  }
+
+  private void visitNewest(Version version) {
+    if (version.write().type() != WriteType.PUT) {
       throw ImportException.engine(
           "found a "
-              + newest.type()
+              + version.write().type()
               + " key with commits ts "
-              + Long.toUnsignedString(newestTs)
+              + Long.toUnsignedString(version.commitTs())
               + " larger than min_commit_ts of importer "
               + Long.toUnsignedString(minCommitTs));
     }
-    boolean alone = true;
-    boolean ended = false;
-    for (records.next(); isVersionOf(key); records.next()) {
-      Write older = ended ? null : WriteCodec.decode(records.value());
-      if (older == null || older.type() == WriteType.LOCK || older.type() == WriteType.ROLLBACK) {
-        continue;
-      }
-      long commitTs = KeyCodec.timestamp(records.key());
-      boolean last = Long.compareUnsigned(commitTs, minCommitTs) <= 0;
-      if (older.type() == WriteType.DELETE || (last && isFenced(older))) {
-        ended = true;
-        continue;
-      }
-      if (alone) {
-        pairs.add(pair(key, newest, newestTs));
-        alone = false;
-      }
-      pairs.add(pair(key, older, commitTs));
-      ended = last;
-    }
+    newest = version;
+    newestReported = false;
+    historyEnded = false;
   }
 
-  private boolean isVersionOf(byte[] key) {
-    return records.valid() && KeyCodec.isVersionOf(records.key(), key);
+  private void visitOlder(Version imported, Version older) {
+    if (!older.write().type().changesValue()) {
+      return;
+    }
+    historyEnded = Long.compareUnsigned(older.commitTs(), minCommitTs) <= 0;
+    if (older.write().type() == WriteType.DELETE || (historyEnded && isFenced(older.write()))) {
+      historyEnded = true;
+      return;
+    }
+    if (!newestReported) {
+      found.add(imported);
+      newestReported = true;
+    }
+    found.add(older);
   }
 
   /** Whether the value was gone at the lower bound, although its record is there. */
@@ -108,32 +147,40 @@ public final class DuplicateScan implements AutoCloseable {
     return fence != null && fence != 0 && Long.compareUnsigned(fence, minCommitTs) <= 0;
   }
 
-  private KvPair pair(byte[] key, Write write, long commitTs) {
+  private int valueLength(Version version) {
+    byte[] shortValue = version.write().shortValue();
+    return shortValue != null ? shortValue.length : Math.max(0, values.length(version.valueKey()));
+  }
+
+  private KvPair pair(Version version) {
     KvPair.Builder pair =
         KvPair.newBuilder()
-            .setKey(UnsafeByteOperations.unsafeWrap(KeyCodec.decode(key)))
-            .setCommitTs(commitTs);
+            .setKey(UnsafeByteOperations.unsafeWrap(KeyCodec.decode(version.key())))
+            .setCommitTs(version.commitTs());
     if (!keyOnly) {
-      pair.setValue(UnsafeByteOperations.unsafeWrap(value(key, write)));
+      pair.setValue(UnsafeByteOperations.unsafeWrap(value(version)));
     }
     return pair.build();
   }
 
-  private byte[] value(byte[] key, Write write) {
-    byte @Nullable [] value = write.shortValue();
+  private byte[] value(Version version) {
+    byte[] value = version.write().shortValue();
     if (value == null) {
-      value = snapshot.get(Cf.DEFAULT, KeyCodec.appendTimestamp(key, write.startTs()));
+      value = values.read(version.valueKey());
     }
     if (value == null) {
       throw new CorruptionException(
-          ErrorCodes.STORAGE_DEFAULT_NOT_FOUND, "a value of key " + Bytes.hex(key) + " is missing");
+          ErrorCodes.STORAGE_DEFAULT_NOT_FOUND,
+          "default not found: key " + Bytes.hex(version.key()));
     }
     return value;
   }
 
   @Override
   public void close() {
-    try (snapshot) {
+    try (memory;
+        snapshot;
+        values) {
       records.close();
     }
   }

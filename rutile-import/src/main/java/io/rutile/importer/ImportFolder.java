@@ -7,9 +7,11 @@ import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.metapb.RegionEpoch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -52,7 +54,7 @@ final class ImportFolder {
       empty(unfinished);
       empty(links);
     } catch (IOException e) {
-      throw ImportException.io("the import folder " + directory + " cannot be used", e);
+      throw ImportException.io("failed to prepare import directory " + directory, e);
     }
   }
 
@@ -68,7 +70,7 @@ final class ImportFolder {
   /** Where the file of this description is once it is whole. */
   Path file(SSTMeta meta) {
     if (meta.getUuid().size() != UUID_BYTES) {
-      throw ImportException.badFormat("a uuid has 16 bytes, not " + meta.getUuid().size());
+      throw ImportException.badFormat("the uuid must have 16 bytes, not " + meta.getUuid().size());
     }
     ByteBuffer uuid = meta.getUuid().asReadOnlyByteBuffer();
     return directory.resolve(
@@ -89,7 +91,8 @@ final class ImportFolder {
     return Cf.ofWireName(meta.getCfName())
         .filter(cf -> cf == Cf.DEFAULT || cf == Cf.WRITE)
         .orElseThrow(() ->
-            ImportException.badFormat("no file is for the column family " + meta.getCfName()));
+            ImportException.badFormat(
+                "SST files cannot be imported into column family " + meta.getCfName()));
   }
 
   boolean has(SSTMeta meta) {
@@ -101,6 +104,14 @@ final class ImportFolder {
     return unfinished.resolve(next.getAndIncrement() + ".sst");
   }
 
+  static void sync(Path file) {
+    try (FileChannel written = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      written.force(true);
+    } catch (IOException e) {
+      throw ImportException.io("failed to sync " + file, e);
+    }
+  }
+
   /** Gives a whole, synced file its name, durably. It takes the place of one that has the name. */
   void publish(Path whole, SSTMeta meta) {
     Path file = file(meta);
@@ -108,7 +119,7 @@ final class ImportFolder {
       Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
       Directories.sync(directory);
     } catch (IOException e) {
-      throw ImportException.io("a file cannot be moved to " + file, e);
+      throw ImportException.io("failed to rename SST file to " + file, e);
     }
   }
 
@@ -129,7 +140,7 @@ final class ImportFolder {
     try {
       Files.deleteIfExists(file);
     } catch (IOException e) {
-      throw ImportException.io(file + " cannot be removed", e);
+      throw ImportException.io("failed to delete " + file, e);
     }
   }
 
@@ -172,7 +183,7 @@ final class ImportFolder {
       }
       return found;
     } catch (IOException e) {
-      throw ImportException.io("the import folder cannot be read", e);
+      throw ImportException.io("failed to list import directory " + directory, e);
     }
   }
 }

@@ -3,13 +3,12 @@ package io.rutile.importer;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
 
-/** Files that regions take in as a whole. */
+/** Settings of SST import. */
 public record ImportSettings(
     @Setting(
             key = "import.num-threads",
             about =
-                "Files of backups that are fetched at a time. BR, which reads this, asks for eight"
-                    + " times as many.",
+                "Maximum number of backup files that are downloaded, and of log files that are applied, in parallel. BR reads it to size its own concurrency.",
             byDefault = "8",
             min = "1",
             max = "256",
@@ -17,14 +16,14 @@ public record ImportSettings(
         int downloadsMax,
     @Setting(
             key = "import.import-mode-timeout",
-            about = "How long import mode lasts unless it is asked for again.",
+            about = "Time after which the store leaves import mode unless a client renews it.",
             byDefault = "10m",
             min = "1s",
             online = true)
         Duration modeTimeout,
     @Setting(
             key = "raftstore.cleanup-import-sst-interval",
-            about = "How often files of imports are looked for that no region takes in any more.",
+            about = "Interval between cleanups of stale import SST files.",
             byDefault = "10m",
             min = "1s",
             online = true)

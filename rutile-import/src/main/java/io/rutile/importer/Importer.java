@@ -1,18 +1,25 @@
 package io.rutile.importer;
 
+import io.rutile.backup.limit.ConcurrencyLimit;
+import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.log.LogApply;
 import io.rutile.backup.log.LogGap;
 import io.rutile.backup.log.UnloggedWrites;
+import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.DownloadRequest;
+import io.rutile.proto.importsstpb.DuplicateDetectRequest;
+import io.rutile.proto.importsstpb.KVMeta;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.RawWriteBatch;
 import io.rutile.proto.importsstpb.SSTMeta;
@@ -32,14 +39,13 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.disk.DiskSpace;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,15 +59,23 @@ import org.slf4j.LoggerFactory;
  * not waited for while a majority has the files: snapshots will be what they need anyway. A replica
  * that joins later is kept out by the epoch, which has to be that of the files.
  *
- * <p>Safe for use by any thread; blocks on the disk, but for {@link #ingest}.
+ * <p>Safe for use by any thread; blocks on the disk. Downloads and applies wait for a slot.
  */
 public final class Importer {
   private static final Logger LOG = LoggerFactory.getLogger(Importer.class);
 
+  /** A download holds one value at a time, and a value fits into a Raft entry. */
+  private static final long DOWNLOAD_BYTES = 8 << 20;
+
+  /** The most that a {@link LogApply} holds. */
+  private static final long APPLY_BYTES = 24 << 20;
+
   private final Parts parts;
   private final Admission admission;
   private final SpeedLimits speedLimits;
-  private final Places downloads;
+  private final ConcurrencyLimit downloads;
+  private final ConcurrencyLimit applies;
+  private volatile ImportSettings settings;
 
   /**
    * What an importer works with; all of it belongs to the caller.
@@ -76,39 +90,41 @@ public final class Importer {
       UnloggedWrites unlogged,
       DiskSpace disk,
       APIVersion apiVersion,
-      Clock clock) {}
+      Clock clock,
+      StorageOpener storages,
+      MemoryQuota memory) {}
 
   public Importer(Parts parts, ImportSettings settings) {
     this.parts = parts;
+    this.settings = settings;
     this.admission = new Admission(parts.engine(), parts.clock(), settings);
     this.speedLimits = new SpeedLimits(parts.clock());
-    this.downloads = new Places(settings.downloadsMax());
+    this.downloads = new ConcurrencyLimit(concurrency(DOWNLOAD_BYTES), parts.clock());
+    this.applies = new ConcurrencyLimit(concurrency(APPLY_BYTES), parts.clock());
   }
 
   public void setSettings(ImportSettings changed) {
+    settings = changed;
     admission.setSettings(changed);
-    downloads.resize(changed.downloadsMax());
+    downloads.setLimit(concurrency(DOWNLOAD_BYTES));
+    applies.setLimit(concurrency(APPLY_BYTES));
   }
 
-  /** So many at a time, those first who came first. */
-  private static final class Places extends Semaphore {
-    private static final long serialVersionUID = 1L;
-    private int places;
+  /** As configured, but no more than fit into half of the memory quota. */
+  private int concurrency(long bytesEach) {
+    return Math.clamp(parts.memory().limitBytes() / 2 / bytesEach, 1, settings.downloadsMax());
+  }
 
-    Places(int places) {
-      super(places, true);
-      this.places = places;
-    }
+  public ImportSettings settings() {
+    return settings;
+  }
 
-    /** Whoever has a place keeps it. */
-    synchronized void resize(int wanted) {
-      if (wanted < places) {
-        reducePermits(places - wanted);
-      } else {
-        release(wanted - places);
-      }
-      places = wanted;
-    }
+  public MemoryQuota memory() {
+    return parts.memory();
+  }
+
+  private MemoryReservation newReservation() {
+    return new MemoryReservation(parts.memory(), parts.clock());
   }
 
   public Admission admission() {
@@ -151,9 +167,11 @@ public final class Importer {
       throw ImportException.engine(
           "region " + regionId + " not found, maybe it's not a replica of this store");
     }
-    downloads.acquireUninterruptibly();
-    try {
-      return new Download(parts.engine(), parts.files().folder(), request, speedLimits::pace).run();
+    downloads.acquire();
+    try (ObjectStorage storage = parts.storages().open(request.getStorageBackend())) {
+      return new Download(
+              parts.engine(), parts.files().folder(), storage, request, speedLimits::pace)
+          .run();
     } finally {
       downloads.release();
     }
@@ -162,13 +180,28 @@ public final class Importer {
   /** Writes the changes of files of logs into a region that this store leads. */
   public void apply(ApplyRequest request) {
     checkDisk();
-    Region region = region(request.getContext().getRegionId()).orElse(Region.getDefaultInstance());
-    parts
-        .unlogged()
-        .runBlocking(
-            LogGap.Kind.LOG_RESTORE,
-            keysOf(region),
-            new LogApply(parts.store(), StorageOpener.REAL, parts.clock(), request)::run);
+    applies.acquire();
+    try (MemoryReservation memory = newReservation()) {
+      memory.replace(applyBytes(request));
+      Region region =
+          region(request.getContext().getRegionId()).orElse(Region.getDefaultInstance());
+      LogApply apply = new LogApply(parts.store(), parts.storages(), parts.clock(), request);
+      parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keysOf(region), apply::run);
+    } finally {
+      applies.release();
+    }
+  }
+
+  /** Twice the files' plain length, for the events and the Raft entries made of them. */
+  private static long applyBytes(ApplyRequest request) {
+    List<KVMeta> files =
+        request.getMetasCount() > 0 ? request.getMetasList() : List.of(request.getMeta());
+    long length =
+        files.stream()
+            .mapToLong(file ->
+                file.getLength() > 0 ? Math.min(file.getLength(), APPLY_BYTES) : APPLY_BYTES)
+            .sum();
+    return Math.min(2 * length, APPLY_BYTES);
   }
 
   /** Compacts the data in a range of keys as regions are bounded by. */
@@ -183,7 +216,7 @@ public final class Importer {
   /** Fails for a range that is none. */
   public static void checkPartition(Range range) {
     if (Bytes.compare(range.getStart().toByteArray(), range.getEnd().toByteArray()) >= 0) {
-      throw ImportException.badFormat("the range to cut files at is empty");
+      throw ImportException.badFormat("the partition range is empty");
     }
   }
 
@@ -229,6 +262,11 @@ public final class Importer {
    * has them, else with the reason, which is an ordinary answer.
    */
   public CompletionStage<@Nullable Error> ingest(Context context, List<SSTMeta> files) {
+    try {
+      files.forEach(this::checkKeys);
+    } catch (RutileException e) {
+      return CompletableFuture.completedFuture(error(e));
+    }
     Error refusal = admission.begin(files);
     if (refusal != null) {
       return CompletableFuture.completedFuture(refusal);
@@ -242,6 +280,16 @@ public final class Importer {
           admission.end(files);
           return failure == null ? null : error(failure);
         });
+  }
+
+  /**
+   * A file's description may claim any range. Keys outside the region would reach only some
+   * replicas of their own region. A missing file or a stale epoch is refused later.
+   */
+  private void checkKeys(SSTMeta file) {
+    region(file.getRegionId())
+        .filter(region -> region.getRegionEpoch().equals(file.getRegionEpoch()))
+        .ifPresent(region -> parts.files().requireInside(parts.engine(), file, region));
   }
 
   private CompletionStage<Void> takeIn(
@@ -260,7 +308,8 @@ public final class Importer {
     for (SSTMeta file : files) {
       if (!file.getRegionEpoch().equals(region.region().getRegionEpoch())) {
         return CompletableFuture.failedFuture(
-            RegionErrors.epochNotMatch("the files are of another epoch", List.of(region.region())));
+            RegionErrors.epochNotMatch(
+                "the SST files are for another region epoch", List.of(region.region())));
       }
       if (!parts.files().folder().has(file)) {
         return CompletableFuture.failedFuture(missing());
@@ -279,7 +328,7 @@ public final class Importer {
 
   /** Completes when every replica that can be reached has the files, if those are a majority. */
   private CompletableFuture<Void> spread(Region region, List<SSTMeta> files) {
-    Map<Peer, CompletableFuture<Boolean>> ready = new HashMap<>();
+    Map<Peer, CompletableFuture<Boolean>> ready = new LinkedHashMap<>();
     for (Peer peer : region.getPeersList()) {
       if (peer.getStoreId() != parts.store().storeId()) {
         ready.put(peer, has(peer, files));
@@ -298,7 +347,7 @@ public final class Importer {
                   .filter(peer -> peer.getRole() != PeerRole.Learner)
                   .count();
           if (2 * (voters - without.size()) <= voters) {
-            throw RegionErrors.serverIsBusy("stores " + without + " may lack a file");
+            throw RegionErrors.serverIsBusy("failed to send SST files to stores " + without);
           }
         });
   }
@@ -315,7 +364,11 @@ public final class Importer {
     return CompletableFuture.allOf(each)
         .handle((all, failure) -> {
           if (failure != null) {
-            LOG.warn("store {} may lack files of an import", peer.getStoreId(), failure);
+            LOG.atWarn()
+                .addKeyValue("region_id", files.getFirst().getRegionId())
+                .addKeyValue("store_id", peer.getStoreId())
+                .setCause(failure)
+                .log("failed to send SST files to a replica");
           }
           return failure == null;
         });
@@ -344,6 +397,11 @@ public final class Importer {
   /** A leader's view of the region in which duplicates are looked for. */
   public CompletionStage<RegionSnapshot> snapshot(Context context) {
     return parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER);
+  }
+
+  /** Scans a {@link #snapshot} for duplicates, and closes it at the end. */
+  public DuplicateScan duplicates(RegionSnapshot snapshot, DuplicateDetectRequest request) {
+    return new DuplicateScan(snapshot, request, newReservation());
   }
 
   /** Removes files that no region will take in any more. */

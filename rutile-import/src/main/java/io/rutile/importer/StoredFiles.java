@@ -1,12 +1,16 @@
 package io.rutile.importer;
 
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.SstReader;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.region.RegionErrors;
 import io.rutile.region.observe.ImportedFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +72,10 @@ public final class StoredFiles implements ImportedFiles {
       byFamily.forEach((cf, ofFamily) -> engine.ingest(cf, ofFamily, move));
       return true;
     } catch (ImportException e) {
-      LOG.error("files of region {} cannot be taken in", files.getFirst().getRegionId(), e);
+      LOG.atError()
+          .addKeyValue("region_id", files.getFirst().getRegionId())
+          .setCause(e)
+          .log("failed to ingest SST files");
       return false;
     } finally {
       links.forEach(StoredFiles::remove);
@@ -80,7 +87,7 @@ public final class StoredFiles implements ImportedFiles {
     try {
       ImportFolder.delete(file);
     } catch (ImportException e) {
-      LOG.warn("a file of an import stays for now", e);
+      LOG.atWarn().addKeyValue("path", file).setCause(e).log("failed to delete import SST file");
     }
   }
 
@@ -92,7 +99,7 @@ public final class StoredFiles implements ImportedFiles {
     try (SstReader reader = engine.openSst(path)) {
       return reader.entryCount() > 0;
     } catch (EngineException e) {
-      LOG.error("{} cannot be taken in", path, e);
+      LOG.atError().addKeyValue("path", path).setCause(e).log("failed to open SST file for ingest");
       return false;
     }
   }
@@ -103,6 +110,29 @@ public final class StoredFiles implements ImportedFiles {
    */
   public boolean hasStaged() {
     return !folder.waiting().isEmpty();
+  }
+
+  /** Refuses a file that is unreadable, or whose first or last key is outside the region. */
+  void requireInside(KvEngine engine, SSTMeta file, Region region) {
+    if (!folder.has(file)) {
+      return;
+    }
+    try (SstReader reader = engine.openSst(folder.file(file));
+        EngineIterator entries = reader.iterator()) {
+      if (entries.seekToFirst()) {
+        requireInside(KeyCodec.originKey(entries.key()), region);
+        entries.seekToLast();
+        requireInside(KeyCodec.originKey(entries.key()), region);
+      }
+    }
+  }
+
+  private static void requireInside(byte[] key, Region region) {
+    byte[] start = region.getStartKey().toByteArray();
+    byte[] end = region.getEndKey().toByteArray();
+    if (!Bytes.inRange(key, start, end)) {
+      throw RegionErrors.keyNotInRegion(key, region.getId(), start, end);
+    }
   }
 
   @Override
@@ -123,7 +153,10 @@ public final class StoredFiles implements ImportedFiles {
               .filter(region -> !isOlder(waiting.epoch(), region.getRegionEpoch()))
               .isPresent();
       if (!wanted) {
-        LOG.info("{} is not wanted any more", waiting.file());
+        LOG.atInfo()
+            .addKeyValue("region_id", waiting.regionId())
+            .addKeyValue("path", waiting.file())
+            .log("deleting stale import SST file");
         remove(waiting.file());
       }
     }

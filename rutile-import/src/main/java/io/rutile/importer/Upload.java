@@ -6,9 +6,7 @@ import io.rutile.proto.importsstpb.SSTMeta;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32;
 
 /**
@@ -35,7 +33,7 @@ public final class Upload implements AutoCloseable {
     try {
       this.out = files.write(path);
     } catch (IOException e) {
-      throw ImportException.io(path + " cannot be written", e);
+      throw ImportException.io("failed to write " + path, e);
     }
   }
 
@@ -49,23 +47,21 @@ public final class Upload implements AutoCloseable {
     try {
       chunk.writeTo(out);
     } catch (IOException e) {
-      throw ImportException.io(path + " cannot be written", e);
+      throw ImportException.io("failed to write " + path, e);
     }
   }
 
   public void finish() {
     if ((int) crc.getValue() != meta.getCrc32()) {
       throw ImportException.fileCorrupted(
-          "crc32 " + Long.toString(crc.getValue()) + " is not that of the description");
+          "crc32 " + crc.getValue() + ", expect " + Integer.toUnsignedString(meta.getCrc32()));
     }
     try {
       out.close();
-      try (FileChannel written = FileChannel.open(path, StandardOpenOption.WRITE)) {
-        written.force(true);
-      }
     } catch (IOException e) {
-      throw ImportException.io(path + " cannot be synced", e);
+      throw ImportException.io("failed to write " + path, e);
     }
+    ImportFolder.sync(path);
     folder.publish(path, meta);
   }
 
@@ -74,7 +70,7 @@ public final class Upload implements AutoCloseable {
     try {
       out.close();
     } catch (IOException e) {
-      throw ImportException.io(path + " cannot be closed", e);
+      throw ImportException.io("failed to close " + path, e);
     } finally {
       ImportFolder.delete(path);
     }

@@ -1,59 +1,48 @@
 package io.rutile.backup.coordinator;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.kvrpcpb.KeyRange;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What of a range is still missing. An empty end means no bound. Owned by one thread at a time. */
-public final class Coverage {
-  private final TreeMap<byte[], byte[]> missing = new TreeMap<>(Bytes.ORDER);
-
-  public Coverage(byte[] start, byte[] end) {
-    missing.put(start, end);
-  }
-
-  private static boolean endsBefore(byte[] end, byte[] other) {
-    return end.length > 0 && (other.length == 0 || Bytes.compare(end, other) < 0);
-  }
+/** The key ranges that no store has answered for yet. Not thread-safe. */
+final class Coverage {
+  private final TreeMap<ByteString, KeySpan> missing = new TreeMap<>(KeySpan.ORDER);
 
   /**
-   * Takes a part that is there now.
-   *
-   * @return false, and nothing has changed, when some of it was there before
+   * @param spans disjoint; adjacent ones stay separate, so that no answer crosses their boundary
    */
-  public boolean cover(byte[] start, byte[] end) {
-    Map.Entry<byte[], byte[]> hole = missing.floorEntry(start);
-    if (hole == null || endsBefore(hole.getValue(), end) || isBehind(start, hole.getValue())) {
+  Coverage(List<KeySpan> spans) {
+    spans.forEach(this::add);
+  }
+
+  private void add(KeySpan span) {
+    missing.put(span.start(), span);
+  }
+
+  /** Marks a span as covered. Returns false, and changes nothing, unless all of it was missing. */
+  boolean cover(KeySpan span) {
+    Map.Entry<ByteString, KeySpan> entry = missing.floorEntry(span.start());
+    if (entry == null || span.isEmpty() || !span.equals(span.intersect(entry.getValue()))) {
       return false;
     }
-    missing.remove(hole.getKey());
-    if (Bytes.compare(hole.getKey(), start) < 0) {
-      missing.put(hole.getKey(), start);
+    KeySpan hole = entry.getValue();
+    missing.remove(hole.start());
+    if (!hole.start().equals(span.start())) {
+      add(new KeySpan(hole.start(), span.start()));
     }
-    if (endsBefore(end, hole.getValue())) {
-      missing.put(end, hole.getValue());
+    if (!hole.end().equals(span.end())) {
+      add(new KeySpan(span.end(), hole.end()));
     }
     return true;
   }
 
-  private static boolean isBehind(byte[] key, byte[] end) {
-    return end.length > 0 && Bytes.compare(key, end) >= 0;
-  }
-
-  public boolean isComplete() {
-    return missing.isEmpty();
-  }
-
-  public List<KeyRange> missing() {
-    return missing.entrySet().stream()
-        .map(hole ->
-            KeyRange.newBuilder()
-                .setStartKey(ByteString.copyFrom(hole.getKey()))
-                .setEndKey(ByteString.copyFrom(hole.getValue()))
-                .build())
+  /** The first missing ranges; empty when everything is covered. */
+  List<KeyRange> missing(int limit) {
+    return missing.values().stream()
+        .limit(limit)
+        .map(hole -> KeyRange.newBuilder().setStartKey(hole.start()).setEndKey(hole.end()).build())
         .toList();
   }
 }

@@ -9,7 +9,7 @@ import java.util.Map;
 public record BackupSettings(
     @Setting(
             key = "num-threads",
-            about = "Regions that are read at a time.",
+            about = "Maximum number of regions that backups read in parallel.",
             byDefault = "1",
             derived = true,
             min = "1",
@@ -18,7 +18,8 @@ public record BackupSettings(
         int threads,
     @Setting(
             key = "sst-max-size",
-            about = "Bytes of keys and values after which a region goes on in another file.",
+            about =
+                "Size of keys and values after which the backup of a region continues in a new SST file.",
             byDefault = "384MB",
             derived = true,
             min = "1B",
@@ -27,7 +28,7 @@ public record BackupSettings(
         long fileBytesMax,
     @Setting(
             key = "s3-multi-part-size",
-            about = "Bytes of the parts in which large files are sent to S3.",
+            about = "Part size of multipart uploads of backup files to S3.",
             byDefault = "5MB",
             min = "5MB",
             max = "1GB",

@@ -11,23 +11,26 @@ import java.util.function.Supplier;
 /**
  * What the workers of one request share.
  *
- * @param drafts names for files that are being made
- * @param pace of all bytes that the request writes
- * @param fileBytesMax of keys and values from which on a region goes on in another file
+ * @param drafts paths for files that are being built
+ * @param limiter of all bytes that the request writes
+ * @param fileBytesMax bytes of keys and values after which a region continues in another file
  */
 record BackupTask(
     BackupRequest request,
-    KvEngine engine,
+    BackupEndpoint.Parts parts,
     ObjectStorage storage,
-    SstCompression compression,
     Supplier<Path> drafts,
-    RateLimiter pace,
+    RateLimiter limiter,
     long fileBytesMax) {
+  KvEngine engine() {
+    return parts.engine();
+  }
+
   Path draft() {
     return drafts.get();
   }
 
-  static SstCompression compression(BackupRequest request) {
+  SstCompression compression() {
     SstCompression.Type type =
         switch (request.getCompressionType()) {
           case UNKNOWN, UNRECOGNIZED -> SstCompression.Type.FAMILY;

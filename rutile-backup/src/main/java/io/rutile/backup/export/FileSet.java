@@ -21,7 +21,7 @@ final class FileSet implements AutoCloseable {
     for (Row.Entry entry : row.entries()) {
       file(entry.cf()).put(entry.key(), entry.value());
     }
-    file(row.countedIn()).count(row.userKey(), row.userValue());
+    file(row.countedIn()).count(row);
   }
 
   private TableFile file(Cf cf) {

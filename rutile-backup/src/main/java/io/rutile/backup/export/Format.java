@@ -1,9 +1,12 @@
 package io.rutile.backup.export;
 
+import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.ReadGuard.KeyRange;
@@ -78,9 +81,16 @@ final class Format {
         : entries.encodedKeyOf(key);
   }
 
-  Rows rows(RegionSnapshot snapshot, KeyRange range, long nowSeconds) {
-    return request.getIsRawKv()
-        ? new RawRows(snapshot, range, family(), entries, convert, nowSeconds)
-        : new TxnRows(snapshot, range, request.getStartVersion(), request.getEndVersion());
+  /**
+   * @param nowSeconds raw entries that have expired by then are left out
+   */
+  Rows rows(RegionSnapshot snapshot, KeyRange range, long nowSeconds, MemoryReservation memory) {
+    if (!request.getIsRawKv()) {
+      return new TxnRows(
+          snapshot, range, request.getStartVersion(), request.getEndVersion(), memory);
+    }
+    ReadOptions noCache = ReadOptions.DEFAULT.withFillCache(false);
+    InPlaceCursor cursor = snapshot.inPlace(family(), range.start(), range.end(), noCache);
+    return new RawRows(cursor, family(), entries, convert, nowSeconds, memory);
   }
 }

@@ -1,12 +1,10 @@
 package io.rutile.backup.export;
 
+import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.InPlaceCursor;
-import io.rutile.engine.api.ReadOptions;
-import io.rutile.region.ReadGuard.KeyRange;
-import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.raw.RawEntries;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,36 +16,42 @@ import org.jspecify.annotations.Nullable;
  * of API V2 the pairs of an older one get the prefix of raw keys, and a version older than all.
  */
 final class RawRows implements Rows {
-  private static final int BATCH_ROWS = 256;
-  private static final int BATCH_BYTES = 64 << 10;
   private static final byte[] V2_PREFIX = {'r', 0, 0, 0};
   private static final long FIRST_VERSION = 1;
+
+  /** A value exists as stored, as the user sees it, and converted for API V2. */
+  private static final long COPIES = 3;
 
   private final RawEntries entries;
   private final boolean convert;
   private final long nowSeconds;
   private final Cf cf;
   private final InPlaceCursor pairs;
+  private final MemoryReservation memory;
   private byte @Nullable [] previous;
   private boolean started;
   private boolean valid;
 
+  /** The length of the value under the cursor, if it needs a reservation; else 0. */
+  private int largeValue;
+
   /**
+   * @param pairs closed with these rows
    * @param convert whether the backup is for API V2 and the store is not
    */
   RawRows(
-      RegionSnapshot snapshot,
-      KeyRange range,
+      InPlaceCursor pairs,
       Cf cf,
       RawEntries entries,
       boolean convert,
-      long nowSeconds) {
+      long nowSeconds,
+      MemoryReservation memory) {
     this.entries = entries;
     this.convert = convert;
     this.nowSeconds = nowSeconds;
     this.cf = cf;
-    this.pairs =
-        snapshot.inPlace(cf, range.start(), range.end(), ReadOptions.DEFAULT.withFillCache(false));
+    this.pairs = pairs;
+    this.memory = memory;
   }
 
   /** A user's key as it is called after the backup. */
@@ -61,6 +65,18 @@ final class RawRows implements Rows {
 
   @Override
   public List<Row> next() {
+    List<Row> rows;
+    do {
+      memory.replace(COPIES * largeValue);
+      rows = read();
+    } while (rows.isEmpty() && valid);
+    return rows;
+  }
+
+  /** Stops before a large value, whose memory is awaited without holding the cursor. */
+  private List<Row> read() {
+    boolean reserved = largeValue > 0;
+    largeValue = 0;
     List<Row> rows = new ArrayList<>(BATCH_ROWS);
     pairs.hold();
     try {
@@ -73,12 +89,17 @@ final class RawRows implements Rows {
         byte[] engineKey = pairs.key();
         byte[] key = entries.encodedKeyOf(engineKey);
         if (!Arrays.equals(key, previous)) {
+          if (!reserved && pairs.valueLength() >= BATCH_BYTES) {
+            largeValue = pairs.valueLength();
+            break;
+          }
+          reserved = false;
           previous = key;
           byte[] stored = pairs.value();
           byte[] value = entries.visible(stored, nowSeconds);
           if (value != null) {
             rows.add(row(engineKey, entries.userKey(key), stored, value));
-            bytes += value.length;
+            bytes += key.length + value.length;
           }
         }
       }

@@ -1,6 +1,7 @@
 package io.rutile.backup.export;
 
 import com.google.protobuf.ByteString;
+import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.storage.Sha256;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.Cf;
@@ -10,15 +11,14 @@ import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.BackupResponse;
 import io.rutile.proto.backup.Error;
 import io.rutile.proto.backup.File;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.store.Store;
 import io.rutile.txn.command.ReadPreparation;
-import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.LockCheck;
@@ -27,6 +27,7 @@ import io.rutile.txn.record.LockCodec;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
@@ -51,18 +52,62 @@ final class RegionExport {
     this.answers = answers;
   }
 
-  /** Never throws: whatever happens is answered. */
-  void run(Store store, ConcurrencyView concurrency, long nowMillis) {
-    try (RegionSnapshot snapshot = snapshot(store, concurrency)) {
-      if (!task.request().getIsRawKv()) {
-        checkLocks(snapshot);
-      }
-      try (Rows rows = format.rows(snapshot, part.range(), nowMillis / 1000)) {
-        save(rows, store.storeId(), nowMillis);
+  /** Never throws: every failure becomes a response. */
+  void run() {
+    long nowMillis = task.parts().clock().wallMillis();
+    try (RegionSnapshot snapshot = snapshot();
+        MemoryReservation memory =
+            new MemoryReservation(task.parts().memory(), task.parts().clock())) {
+      switch (ScanMode.of(task.request())) {
+        case EXPORT -> {
+          try (Rows rows = checkedRows(snapshot, nowMillis / 1000, memory)) {
+            save(rows, task.parts().store().storeId(), nowMillis);
+          }
+        }
+        case CHECKSUM -> {
+          // Entries that have expired since the backup still count.
+          try (Rows rows = checkedRows(snapshot, 0, memory)) {
+            describe(Optional.of(checksum(rows)));
+          }
+        }
+        case PROBE -> describe(probe(snapshot, nowMillis / 1000, memory));
       }
     } catch (RuntimeException | IOException e) {
       answers.accept(BackupResponse.newBuilder().setError(error(e)).build());
     }
+  }
+
+  private Rows checkedRows(RegionSnapshot snapshot, long nowSeconds, MemoryReservation memory) {
+    if (!task.request().getIsRawKv()) {
+      checkLocks(snapshot);
+    }
+    return format.rows(snapshot, part.range(), nowSeconds, memory);
+  }
+
+  private static File checksum(Rows rows) {
+    RowChecksum checksum = new RowChecksum();
+    for (List<Row> batch = rows.next(); !batch.isEmpty(); batch = rows.next()) {
+      batch.forEach(checksum::add);
+    }
+    return checksum.describe().build();
+  }
+
+  private Optional<File> probe(RegionSnapshot snapshot, long nowSeconds, MemoryReservation memory) {
+    if (!task.request().getIsRawKv()) {
+      return Probe.transactional(snapshot, part.range(), task.request().getStartVersion());
+    }
+    if (task.parts().apiVersion() == APIVersion.V2) {
+      return Probe.versionedRaw(snapshot, part.range());
+    }
+    try (Rows rows = format.rows(snapshot, part.range(), nowSeconds, memory)) {
+      return Probe.first(rows);
+    }
+  }
+
+  /** Answers for the whole range with a description that names no object. */
+  private void describe(Optional<File> file) {
+    BackupResponse empty = response(part.range().start(), part.range().end(), List.of());
+    answers.accept(empty.toBuilder().addAllFiles(file.stream().toList()).build());
   }
 
   private ReadSpec spec() {
@@ -70,19 +115,21 @@ final class RegionExport {
     return ReadSpec.of(request.getEndVersion(), request.getContext(), false).withoutReadThrough();
   }
 
-  private RegionSnapshot snapshot(Store store, ConcurrencyView concurrency) {
+  private RegionSnapshot snapshot() {
     BackupRequest request = task.request();
     Context context =
         part.status().context().toBuilder().setReplicaRead(request.getReplicaRead()).build();
     List<KeyRange> ranges = List.of(part.range());
     long readTs = request.getIsRawKv() ? 0 : request.getEndVersion();
     if (!request.getIsRawKv()) {
-      ReadPreparation.ranges(concurrency, context, spec(), ranges);
+      ReadPreparation.ranges(task.parts().concurrency(), context, spec(), ranges);
     }
     ReadGuard guard =
         request.getReplicaRead() ? new ReadGuard.Replica(readTs, ranges) : ReadGuard.LEADER;
     try {
-      return store.snapshot(RegionContext.of(context), guard).toCompletableFuture().join();
+      return task.parts()
+          .clock()
+          .join(task.parts().store().snapshot(RegionContext.of(context), guard));
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }

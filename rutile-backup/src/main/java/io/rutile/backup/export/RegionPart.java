@@ -6,6 +6,8 @@ import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.store.RegionStatus;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
 
 /**
  * What one region has of a range that is to be backed up.
@@ -20,12 +22,16 @@ record RegionPart(RegionStatus status, KeyRange range) {
   /**
    * The parts of a range, in order.
    *
-   * @param regions in order
+   * @param regions by start key
    */
-  static List<RegionPart> of(List<RegionStatus> regions, KeyRange wanted) {
+  static List<RegionPart> of(NavigableMap<byte[], RegionStatus> regions, KeyRange wanted) {
     List<RegionPart> parts = new ArrayList<>();
-    for (RegionStatus status : regions) {
+    byte[] first = Objects.requireNonNullElse(regions.floorKey(wanted.start()), wanted.start());
+    for (RegionStatus status : regions.tailMap(first, true).values()) {
       byte[] start = status.region().getStartKey().toByteArray();
+      if (!Bytes.inRange(start, first, wanted.end())) {
+        break;
+      }
       byte[] end = status.region().getEndKey().toByteArray();
       byte[] from = Bytes.compare(start, wanted.start()) > 0 ? start : wanted.start();
       byte[] to = Bytes.smallerEnd(end, wanted.end());

@@ -9,7 +9,6 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.proto.backup.File;
-import io.rutile.txn.raw.Crc64;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,17 +24,14 @@ import org.jspecify.annotations.Nullable;
  * one thread.
  */
 final class TableFile implements AutoCloseable {
-  private static final int BUFFER_BYTES = 1 << 20;
+  private static final int BUFFER_BYTES = 128 << 10;
 
   private final BackupTask task;
   private final Cf cf;
   private final DataFiles files;
   private final Path path;
   private final SstWriter writer;
-  private final Crc64 crc = new Crc64();
-  private long checksum;
-  private long keys;
-  private long bytes;
+  private final RowChecksum checksum = new RowChecksum();
 
   TableFile(BackupTask task, Cf cf) {
     this.task = task;
@@ -49,15 +45,12 @@ final class TableFile implements AutoCloseable {
     writer.put(KeyCodec.dataKey(key), value);
   }
 
-  void count(byte[] userKey, byte[] userValue) {
-    keys++;
-    bytes += userKey.length + userValue.length;
-    crc.reset();
-    checksum ^= crc.update(userKey).update(userValue).value();
+  void count(Row row) {
+    checksum.add(row);
   }
 
   long bytes() {
-    return bytes;
+    return checksum.bytes();
   }
 
   /**
@@ -77,14 +70,12 @@ final class TableFile implements AutoCloseable {
       byte[] sha256 = digest(cipher, asWritten ? null : whole);
       String object = name + "_" + cf.wireName() + ".sst";
       task.storage().write(object, whole);
-      return File.newBuilder()
+      return checksum
+          .describe()
           .setName(object)
           .setSha256(ByteString.copyFrom(sha256))
           .setCf(cf.wireName())
           .setSize(size)
-          .setTotalKvs(keys)
-          .setTotalBytes(bytes)
-          .setCrc64Xor(checksum)
           .setCipherIv(ByteString.copyFrom(iv))
           .setStartVersion(task.request().getStartVersion())
           .setEndVersion(task.request().getEndVersion())
@@ -102,7 +93,7 @@ final class TableFile implements AutoCloseable {
             copy == null ? OutputStream.nullOutputStream() : Files.newOutputStream(copy)) {
       byte[] buffer = new byte[BUFFER_BYTES];
       for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-        task.pace().acquire(read);
+        task.limiter().acquire(read);
         if (cipher == null) {
           digest.update(buffer, 0, read);
           out.write(buffer, 0, read);

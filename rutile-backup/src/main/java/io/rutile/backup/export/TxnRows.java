@@ -1,5 +1,6 @@
 package io.rutile.backup.export;
 
+import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.ReadGuard.KeyRange;
@@ -17,23 +18,23 @@ import java.util.List;
  * caller has checked for locks.
  */
 final class TxnRows implements Rows {
-  private static final int BATCH_ROWS = 256;
-  private static final int BATCH_BYTES = 64 << 10;
-
   private final DeltaScanner scanner;
   private final boolean incremental;
+  private final MemoryReservation memory;
 
   /**
    * @param from commits at or before it are left out; 0 for a full backup
    * @param to the backup ts
    */
-  TxnRows(RegionSnapshot snapshot, KeyRange range, long from, long to) {
+  TxnRows(RegionSnapshot snapshot, KeyRange range, long from, long to, MemoryReservation memory) {
+    this.memory = memory;
     this.scanner = DeltaScanner.latestVersions(snapshot, range.start(), range.end(), from, to);
     this.incremental = from != 0;
   }
 
   @Override
   public List<Row> next() {
+    memory.close();
     List<Row> rows = new ArrayList<>(BATCH_ROWS);
     long bytes = 0;
     while (rows.size() < BATCH_ROWS
@@ -50,6 +51,10 @@ final class TxnRows implements Rows {
 
   private Row row(Change.Commit commit) {
     byte[] userKey = KeyCodec.decode(commit.key());
+    int length = commit.hasLongValue() ? scanner.valueLength(commit) : 0;
+    if (length >= BATCH_BYTES) {
+      memory.replace(length);
+    }
     byte[] value = scanner.value(commit);
     Row.Entry write =
         new Row.Entry(

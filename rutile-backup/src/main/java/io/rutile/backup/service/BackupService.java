@@ -1,7 +1,8 @@
 package io.rutile.backup.service;
 
 import io.grpc.stub.StreamObserver;
-import io.rutile.backup.export.Backups;
+import io.rutile.backup.export.BackupEndpoint;
+import io.rutile.backup.export.ScanMode;
 import io.rutile.proto.backup.BackupGrpc;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.BackupResponse;
@@ -18,7 +19,7 @@ import java.util.concurrent.Executor;
  * request that makes no sense ends with a status.
  */
 public final class BackupService extends BackupGrpc.BackupImplBase {
-  private final Backups backups;
+  private final BackupEndpoint backups;
   private final VolumeSnapshots volumes;
   private final BackupMetrics metrics;
   private final Executor executor;
@@ -27,7 +28,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
    * @param executor runs what blocks
    */
   public BackupService(
-      Backups backups, VolumeSnapshots volumes, BackupMetrics metrics, Executor executor) {
+      BackupEndpoint backups, VolumeSnapshots volumes, BackupMetrics metrics, Executor executor) {
     this.metrics = metrics;
     this.backups = backups;
     this.volumes = volumes;
@@ -54,7 +55,9 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
         backups.run(
             request,
             response -> {
-              metrics.count(response);
+              if (ScanMode.of(request) == ScanMode.EXPORT) {
+                metrics.count(response);
+              }
               return call.send(response);
             });
         call.complete();

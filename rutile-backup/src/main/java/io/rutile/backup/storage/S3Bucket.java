@@ -42,13 +42,14 @@ final class S3Bucket implements ObjectStorage {
 
   /**
    * @param partBytes size of a part; raised for a file that would have too many
+   * @param connection closed with the bucket
    */
-  S3Bucket(S3 s3, long partBytes) {
+  S3Bucket(S3 s3, long partBytes, S3Connection connection) {
     this.s3 = s3;
     this.partBytes = partBytes;
     String prefix = StorageUrl.trimSlashes(s3.getPrefix());
     this.folder = prefix.isEmpty() ? "" : prefix + "/";
-    this.connection = new S3Connection(s3);
+    this.connection = connection;
   }
 
   @Override

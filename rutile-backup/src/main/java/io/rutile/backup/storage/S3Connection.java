@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -46,6 +47,8 @@ final class S3Connection implements AutoCloseable {
 
   /** The last one is current; an earlier one may still have requests in flight. */
   private final List<S3Client> clients = new CopyOnWriteArrayList<>();
+
+  private final AtomicInteger users = new AtomicInteger(1);
 
   S3Connection(S3 s3) {
     this.s3 = s3;
@@ -163,8 +166,16 @@ final class S3Connection implements AutoCloseable {
         : StorageException.failed(text, cause);
   }
 
+  /** Adds a user, who has to close it too. */
+  S3Connection retain() {
+    users.incrementAndGet();
+    return this;
+  }
+
   @Override
   public void close() {
-    clients.forEach(S3Client::close); // closes the credentials too
+    if (users.decrementAndGet() == 0) {
+      clients.forEach(S3Client::close); // closes the credentials too
+    }
   }
 }

@@ -31,7 +31,7 @@ public final class Storages {
   public static ObjectStorage open(StorageBackend backend, long partBytes) {
     return switch (backend.getBackendCase()) {
       case LOCAL -> new LocalFolder(Path.of(backend.getLocal().getPath()));
-      case S3 -> new S3Bucket(backend.getS3(), partBytes);
+      case S3 -> new S3Bucket(backend.getS3(), partBytes, new S3Connection(backend.getS3()));
       case NOOP -> new NoopStorage();
       case GCS ->
           throw StorageException.unsupported("GCS is not supported; use its S3-compatible API");

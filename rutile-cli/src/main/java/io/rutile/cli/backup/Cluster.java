@@ -1,36 +1,32 @@
 package io.rutile.cli.backup;
 
-import io.rutile.backup.coordinator.ToolException;
+import io.rutile.backup.coordinator.BackupException;
+import io.rutile.backup.coordinator.ClusterClient;
+import io.rutile.backup.coordinator.GrpcClusterClient;
 import io.rutile.backup.log.LogAdmin;
 import io.rutile.backup.log.PdTaskBoard;
 import io.rutile.backup.log.RemoteLogCluster;
 import io.rutile.backup.storage.StorageOpener;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.tls.AllowedNames;
 import io.rutile.base.tls.TlsFiles;
 import io.rutile.cli.pdctl.PdHttp;
 import io.rutile.client.bulk.BulkClient;
-import io.rutile.client.bulk.BulkException;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.TxnClient;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Store;
-import io.rutile.proto.metapb.StoreState;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The cluster that a command works with, open as long as the command runs. */
-final class Cluster implements io.rutile.backup.coordinator.Cluster, AutoCloseable {
+final class Cluster implements AutoCloseable {
   /** Flags that say where it is. */
   static final class Flags {
     @Option(
@@ -38,16 +34,19 @@ final class Cluster implements io.rutile.backup.coordinator.Cluster, AutoCloseab
         split = ",",
         defaultValue = "127.0.0.1:2379",
         paramLabel = "HOST:PORT,...",
-        description = "members of the placement driver (default: ${DEFAULT-VALUE})")
+        description = "PD endpoints (default: ${DEFAULT-VALUE})")
     List<String> pd = List.of();
 
-    @Option(names = "--ca", paramLabel = "FILE", description = "certificates to trust")
+    @Option(names = "--ca", paramLabel = "FILE", description = "CA certificate for TLS")
     @Nullable Path ca;
 
-    @Option(names = "--cert", paramLabel = "FILE", description = "certificate to show")
+    @Option(names = "--cert", paramLabel = "FILE", description = "Client certificate for TLS")
     @Nullable Path cert;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "its private key")
+    @Option(
+        names = "--key",
+        paramLabel = "FILE",
+        description = "Private key of the client certificate")
     @Nullable Path key;
 
     private @Nullable TlsFiles tls() {
@@ -55,7 +54,7 @@ final class Cluster implements io.rutile.backup.coordinator.Cluster, AutoCloseab
         return null;
       }
       if (ca == null || cert == null || key == null) {
-        throw new ToolException("--ca, --cert and --key are given together");
+        throw new BackupException("--ca, --cert and --key must be given together");
       }
       return new TlsFiles(ca, cert, key, AllowedNames.ANY);
     }
@@ -84,8 +83,12 @@ final class Cluster implements io.rutile.backup.coordinator.Cluster, AutoCloseab
     this.stores = new BulkClient(channels, pd);
   }
 
-  @Override
-  public PdClient pd() {
+  /** The cluster as the backup and restore coordinators see it. */
+  ClusterClient client() {
+    return new GrpcClusterClient(channels, pd, pages::send);
+  }
+
+  PdClient pd() {
     return pd;
   }
 
@@ -100,56 +103,12 @@ final class Cluster implements io.rutile.backup.coordinator.Cluster, AutoCloseab
     return pages;
   }
 
-  @Override
-  public void postToPd(String path, Map<String, Object> json) {
-    pages.post(path, json);
-  }
-
-  @Override
-  public void deleteAtPd(String path) {
-    pages.delete(path);
-  }
-
-  @Override
-  public Bar progress(String phase, long total) {
-    return new Bar(phase, total);
-  }
-
-  @Override
-  public BulkClient stores() {
+  BulkClient stores() {
     return stores;
   }
 
-  /** Stores that have data, but for those of TiFlash. */
-  @Override
-  public List<Store> members() {
-    return PdClient.await(pd.getAllStores(true)).stream()
-        .filter(store -> store.getState() != StoreState.Tombstone)
-        .filter(store ->
-            store.getLabelsList().stream()
-                .noneMatch(
-                    label -> label.getKey().equals("engine") && label.getValue().equals("tiflash")))
-        .toList();
-  }
-
-  /** Of any store that answers: all have the same. */
-  @Override
-  public APIVersion apiVersion() {
-    BulkException last = null;
-    for (Store store : members()) {
-      try {
-        return stores.apiVersion(store.getId());
-      } catch (BulkException e) {
-        last = e;
-      }
-    }
-    throw last == null ? new ToolException("the cluster has no store") : last;
-  }
-
-  /** For keys as stores know them. */
-  @Override
-  public TxnClient transactions(APIVersion version) {
-    return new TxnClient(channels, pd, new KeyMode(version, Bytes.EMPTY, true), Clock.system());
+  List<Store> members() {
+    return stores.dataStores();
   }
 
   @Override

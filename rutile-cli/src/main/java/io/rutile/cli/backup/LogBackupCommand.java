@@ -1,7 +1,7 @@
 package io.rutile.cli.backup;
 
-import io.rutile.backup.coordinator.Moment;
-import io.rutile.backup.coordinator.ToolException;
+import io.rutile.backup.coordinator.BackupException;
+import io.rutile.backup.coordinator.Timestamps;
 import io.rutile.backup.log.LogTask;
 import io.rutile.backup.log.LogTruncation;
 import io.rutile.backup.storage.ObjectStorage;
@@ -65,12 +65,12 @@ public final class LogBackupCommand implements Runnable {
     try (Cluster cluster = new Cluster(flags)) {
       for (Store store : cluster.members()) {
         if (!cluster.stores().logsChanges(store.getId())) {
-          throw new ToolException(
+          throw new BackupException(
               "log-backup.enable is false on the store at " + store.getAddress());
         }
       }
       long startTs = cluster.logAdmin().start(cluster.pd().clusterId(), backend, cipher);
-      print("changes since " + Moment.text(startTs) + " are logged");
+      print("changes since " + Timestamps.format(startTs) + " are logged");
     }
   }
 
@@ -103,7 +103,7 @@ public final class LogBackupCommand implements Runnable {
             + state
             + (checkpoint == 0
                 ? "nothing is complete yet"
-                : "complete up to " + Moment.text(checkpoint)));
+                : "complete up to " + Timestamps.format(checkpoint)));
     long lagMillis =
         TimeStamp.physicalMillis(now)
             - TimeStamp.physicalMillis(Math.max(checkpoint, task.info().getStartTs()));
@@ -142,7 +142,7 @@ public final class LogBackupCommand implements Runnable {
                       + " TSO")
           String until,
       @Mixin Cluster.Flags flags) {
-    long untilTs = Moment.parse(until);
+    long untilTs = Timestamps.parse(until);
     StorageBackend backend =
         location == null ? storageOfTask(flags) : StorageUrl.parse(location, System.getenv());
     try (ObjectStorage storage = Storages.open(backend)) {
@@ -151,7 +151,7 @@ public final class LogBackupCommand implements Runnable {
           "deleted "
               + result.dataObjects()
               + " data files; the log is truncated until "
-              + Moment.text(result.truncatedTs()));
+              + Timestamps.format(result.truncatedTs()));
     }
   }
 
@@ -159,7 +159,8 @@ public final class LogBackupCommand implements Runnable {
     try (Cluster cluster = new Cluster(flags)) {
       return cluster.logAdmin().status().stream()
           .findFirst()
-          .orElseThrow(() -> new ToolException("no log backup task exists; name the log's STORAGE"))
+          .orElseThrow(
+              () -> new BackupException("no log backup task exists; name the log's STORAGE"))
           .info()
           .getStorage();
     }

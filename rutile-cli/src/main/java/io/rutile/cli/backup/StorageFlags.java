@@ -1,7 +1,7 @@
 package io.rutile.cli.backup;
 
 import com.google.protobuf.ByteString;
-import io.rutile.backup.coordinator.ToolException;
+import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.storage.FileCipher;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.encryptionpb.EncryptionMethod;
@@ -14,10 +14,15 @@ final class StorageFlags {
       names = "--crypter.method",
       defaultValue = "plaintext",
       paramLabel = "METHOD",
-      description = "aes128-ctr, aes192-ctr or aes256-ctr (default: ${DEFAULT-VALUE})")
+      description =
+          "Encryption of the backup: plaintext, aes128-ctr, aes192-ctr or aes256-ctr (default: ${DEFAULT-VALUE})")
   String method = "plaintext";
 
-  @Option(names = "--crypter.key", defaultValue = "", paramLabel = "HEX", description = "its key")
+  @Option(
+      names = "--crypter.key",
+      defaultValue = "",
+      paramLabel = "HEX",
+      description = "Encryption key of the backup")
   String key = "";
 
   /** The same for the files of a log, under BR's names. */
@@ -27,14 +32,14 @@ final class StorageFlags {
         defaultValue = "plaintext",
         paramLabel = "METHOD",
         description =
-            "of the log: aes128-ctr, aes192-ctr or aes256-ctr (default: ${DEFAULT-VALUE})")
+            "Encryption of the log backup: plaintext, aes128-ctr, aes192-ctr or aes256-ctr (default: ${DEFAULT-VALUE})")
     String method = "plaintext";
 
     @Option(
         names = "--log.crypter.key",
         defaultValue = "",
         paramLabel = "HEX",
-        description = "its key")
+        description = "Encryption key of the log backup")
     String key = "";
 
     CipherInfo cipher() {
@@ -53,20 +58,23 @@ final class StorageFlags {
           case "aes128-ctr" -> EncryptionMethod.AES128_CTR;
           case "aes192-ctr" -> EncryptionMethod.AES192_CTR;
           case "aes256-ctr" -> EncryptionMethod.AES256_CTR;
-          case String other -> throw new ToolException("unknown " + flags + ".method " + other);
+          default ->
+              throw new BackupException(
+                  flags + ".method must be plaintext, aes128-ctr, aes192-ctr or aes256-ctr");
         };
     ByteString bytes;
     try {
       bytes = ByteString.copyFrom(HexFormat.of().parseHex(key));
     } catch (IllegalArgumentException e) {
-      throw new ToolException(flags + ".key is a key in hexadecimal digits");
+      throw new BackupException(flags + ".key must be in hexadecimal");
     }
     int wanted = FileCipher.keyBytes(chosen);
     if (wanted == 0 && !bytes.isEmpty()) {
-      throw new ToolException(flags + ".key encrypts nothing without " + flags + ".method");
+      throw new BackupException(flags + ".key encrypts nothing without " + flags + ".method");
     }
     if (bytes.size() != wanted) {
-      throw new ToolException(flags + ".key of " + method + " has " + 2 * wanted + " digits");
+      throw new BackupException(
+          flags + ".key must have " + 2 * wanted + " hexadecimal digits for " + method);
     }
     return CipherInfo.newBuilder().setCipherType(chosen).setCipherKey(bytes).build();
   }

@@ -72,7 +72,7 @@ public final class PdHttp implements AutoCloseable {
    * @param body anything that becomes JSON, null for none
    * @throws PdCtlException when PD refuses or cannot be reached
    */
-  String send(String method, String path, @Nullable Object body) {
+  public String send(String method, String path, @Nullable Object body) {
     return exchange(
         method, path, body == null ? null : JsonMapper.shared().writeValueAsString(body));
   }

@@ -4,8 +4,6 @@ import static io.rutile.cli.backup.SmallCluster.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rutile.backup.coordinator.Coverage;
-import io.rutile.backup.coordinator.Keys;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.cli.CommandRun;
@@ -15,7 +13,6 @@ import io.rutile.client.kv.Transaction;
 import io.rutile.client.kv.TxnClient;
 import io.rutile.client.kv.TxnOptions;
 import io.rutile.client.pd.PdClient;
-import io.rutile.proto.kvrpcpb.APIVersion;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,9 +39,6 @@ class BackupCommandTest {
   private static final int ACCOUNTS = 40;
   private static final int START = 100;
 
-  /** Regions may be cut at keys that are not encoded, as transactions' are. */
-  private static final Keys AS_THEY_COME = new Keys(true, APIVersion.V1);
-
   @TempDir static Path directory;
 
   private static SmallCluster source;
@@ -58,7 +52,7 @@ class BackupCommandTest {
                 "backup.sst-max-size", "1KB",
                 "log-backup.max-flush-interval", "1s",
                 "log-backup.min-ts-interval", "200ms"));
-    source.cutAt(AS_THEY_COME, "account-C", "account-M");
+    source.splitAtRaw("account-C", "account-M");
     long unused =
         patiently(() -> {
           Transaction all = source.transactions().begin(TxnOptions.DEFAULT);
@@ -186,7 +180,7 @@ class BackupCommandTest {
       }
     }
     try (SmallCluster target = new SmallCluster(directory.resolve("target"), Map.of())) {
-      target.cutAt(AS_THEY_COME, "account-E");
+      target.splitAtRaw("account-E");
       run(target, "restore", full, later);
       for (long timestamp : new long[] {fullTs, laterTs}) {
         Map<String, Integer> restored = balances(target, timestamp);
@@ -211,9 +205,9 @@ class BackupCommandTest {
     byte[] content = Files.readAllBytes(file);
     content[content.length / 2] ^= 1;
     Files.write(file, content);
-    assertThat(CommandRun.of("backup", "verify", full).err()).contains("is damaged");
+    assertThat(CommandRun.of("backup", "verify", full).err()).contains("is corrupt");
     assertThat(CommandRun.of("backup", full, "--pd", source.endpoint()).err())
-        .contains("there is a backup already");
+        .contains("already contains a backup");
   }
 
   /** The log begins before the backup, and goes on after the moment that is wanted. */
@@ -285,7 +279,7 @@ class BackupCommandTest {
                 crypter[1],
                 crypter[2],
                 crypter[3]));
-    assertThat(CommandRun.of("backup", "verify", place).err()).contains("another key");
+    assertThat(CommandRun.of("backup", "verify", place).err()).contains("needs its key");
     try (SmallCluster target = new SmallCluster(directory.resolve("second"), Map.of())) {
       run(target, "restore", place, crypter[0], crypter[1], crypter[2], crypter[3]);
       assertThat(balances(target, timestamp)).hasSize(10);
@@ -318,16 +312,5 @@ class BackupCommandTest {
       assertThat(to.secondsLeft(bytes("key8"))).isZero();
       assertThat(to.raw().get(bytes("other"))).isEmpty();
     }
-  }
-
-  @Test
-  void whatIsMissingIsAskedForUntilNothingIs() {
-    Coverage coverage = new Coverage(bytes("b"), Bytes.EMPTY);
-    assertThat(coverage.cover(bytes("d"), bytes("f"))).isTrue();
-    assertThat(coverage.cover(bytes("c"), bytes("e"))).as("a part that overlaps").isFalse();
-    assertThat(coverage.missing()).hasSize(2);
-    assertThat(coverage.cover(bytes("b"), bytes("d"))).isTrue();
-    assertThat(coverage.cover(bytes("f"), Bytes.EMPTY)).isTrue();
-    assertThat(coverage.isComplete()).isTrue();
   }
 }

@@ -4,14 +4,12 @@ import static io.rutile.cli.backup.SmallCluster.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rutile.backup.coordinator.Keys;
 import io.rutile.cli.CommandRun;
 import io.rutile.client.kv.Transaction;
 import io.rutile.client.kv.TxnClient;
 import io.rutile.client.kv.TxnOptions;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.File;
-import io.rutile.proto.kvrpcpb.APIVersion;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -121,7 +119,7 @@ class InterruptionTest {
     try (SmallCluster source = new SmallCluster(directory.resolve("source"), Map.of())) {
       put(source, "a", "1");
       put(source, "z", "2");
-      source.cutAt(new Keys(false, APIVersion.V1), "m");
+      source.splitAt("m");
       halfBackup(source, place, earlier);
       nameFilesTwice(earlier);
       BackupMeta half = read(place, "checkpoints/backup");
@@ -146,7 +144,7 @@ class InterruptionTest {
             incomplete.resolve(read(incomplete, "backupmeta").getFilesList().getLast().getName());
         Path away = directory.resolve("away");
         Files.move(file, away);
-        assertThat(run(target, "restore", place, later).err()).contains("NotFound", "run it again");
+        assertThat(run(target, "restore", place, later).err()).contains("is missing");
         Files.move(away, file);
       }
       assertThat(run(target, "restore", place, later).err()).isEmpty();

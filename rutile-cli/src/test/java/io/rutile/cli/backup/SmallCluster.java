@@ -1,11 +1,10 @@
 package io.rutile.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
-import io.rutile.backup.coordinator.Keys;
-import io.rutile.backup.coordinator.RegionCuts;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
@@ -29,6 +28,7 @@ import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.RawGetKeyTTLRequest;
+import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
@@ -38,6 +38,7 @@ import io.rutile.server.config.TikvConfig;
 import io.rutile.server.node.StoreNode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -110,16 +111,51 @@ final class SmallCluster implements AutoCloseable {
   private Context context(byte[] key) {
     RegionInfo region =
         patiently(() -> PdClient.await(client.getRegion(KeyCodec.encode(key)))).orElseThrow();
-    return RegionCuts.context(region, region.region().getPeers(0));
+    return context(region);
   }
 
-  /** Makes regions that begin at these keys. */
-  void cutAt(Keys keys, String... bounds) {
-    Cluster.Flags flags = new Cluster.Flags();
-    flags.pd = List.of(endpoint());
-    try (Cluster tool = new Cluster(flags)) {
-      new RegionCuts(tool, keys).cut(Stream.of(bounds).map(ByteString::copyFromUtf8).toList());
-    }
+  /** Splits at the encoded form of these keys, as a transactional client does. */
+  void splitAt(String... keys) {
+    Stream.of(keys).forEach(key -> split(key, false));
+  }
+
+  /** Splits at these bytes as they are, which need not be the bounds of transactional keys. */
+  void splitAtRaw(String... keys) {
+    Stream.of(keys).forEach(key -> split(key, true));
+  }
+
+  private void split(String key, boolean raw) {
+    ByteString bytes = ByteString.copyFromUtf8(key);
+    byte[] bound = raw ? bytes.toByteArray() : KeyCodec.encode(bytes.toByteArray());
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .pollDelay(Duration.ZERO)
+        .until(() -> {
+          RegionInfo info = PdClient.await(client.getRegion(bound)).orElse(null);
+          if (info == null) {
+            return false;
+          }
+          if (Arrays.equals(info.region().getStartKey().toByteArray(), bound)) {
+            return true;
+          }
+          Object unused =
+              tikv()
+                  .splitRegion(
+                      SplitRegionRequest.newBuilder()
+                          .setContext(context(info))
+                          .setIsRawKv(raw)
+                          .addSplitKeys(bytes)
+                          .build());
+          return false;
+        });
+  }
+
+  private static Context context(RegionInfo info) {
+    return Context.newBuilder()
+        .setRegionId(info.region().getId())
+        .setRegionEpoch(info.region().getRegionEpoch())
+        .setPeer(info.region().getPeers(0))
+        .build();
   }
 
   /** How long a raw pair will be there; 0 for one without an end. */
@@ -128,7 +164,7 @@ final class SmallCluster implements AutoCloseable {
     return tikv()
         .rawGetKeyTTL(
             RawGetKeyTTLRequest.newBuilder()
-                .setContext(RegionCuts.context(region, region.region().getPeers(0)))
+                .setContext(context(region))
                 .setKey(ByteString.copyFrom(key))
                 .build())
         .getTtl();

@@ -26,6 +26,7 @@ import io.rutile.proto.logbackuppb.LogBackupGrpc;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.metapb.Store;
+import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelPool;
 import java.util.List;
@@ -66,6 +67,17 @@ public final class BulkClient {
       throw new BulkException(
           "store " + storeId + " at " + address + ": " + e.getStatus().getDescription(), e);
     }
+  }
+
+  /** The stores that hold data: neither tombstones nor TiFlash. */
+  public List<Store> dataStores() {
+    return PdClient.await(pd.getAllStores(true)).stream()
+        .filter(store -> store.getState() != StoreState.Tombstone)
+        .filter(store ->
+            store.getLabelsList().stream()
+                .noneMatch(
+                    label -> label.getKey().equals("engine") && label.getValue().equals("tiflash")))
+        .toList();
   }
 
   /** Has a store back up what it leads; hears of each part as it is done. */

@@ -159,7 +159,8 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
           }
         },
         call,
-        executor);
+        executor,
+        importer.memory());
   }
 
   @Override
@@ -182,12 +183,13 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
           }
         },
         call,
-        executor);
+        executor,
+        importer.memory());
   }
 
   @Override
   public StreamObserver<UploadRequest> upload(StreamObserver<UploadResponse> call) {
-    return new ChunkStream<>(new Receiving(), call, executor);
+    return new ChunkStream<>(new Receiving(), call, executor, importer.memory());
   }
 
   private final class Receiving implements ChunkStream.Taker<UploadRequest, UploadResponse> {
@@ -359,7 +361,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
                 refuse(call, failure);
                 return;
               }
-              try (DuplicateScan scan = new DuplicateScan(snapshot, request)) {
+              try (DuplicateScan scan = importer.duplicates(snapshot, request)) {
                 for (List<KvPair> pairs = scan.next(); !pairs.isEmpty(); pairs = scan.next()) {
                   if (!call.send(DuplicateDetectResponse.newBuilder().addAllPairs(pairs).build())) {
                     return;

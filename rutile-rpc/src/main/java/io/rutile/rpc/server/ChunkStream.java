@@ -1,23 +1,30 @@
 package io.rutile.rpc.server;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.memory.MemoryQuota;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * Gives the chunks of a client's stream to somebody who may block, one after the other, away from
- * the transport. A few chunks are on their way meanwhile, no more. Called on the transport's
- * thread.
+ * Hands the chunks of a client's stream, in order, to a consumer that may block. Small chunks are
+ * read ahead, a large one is not. Each counts against the memory quota until it is consumed; a
+ * stream whose chunk does not fit fails with {@code RESOURCE_EXHAUSTED}, which clients retry.
+ * Called on the transport's thread.
  *
  * @param <Q> the chunks
  * @param <R> the one response
  */
-public final class ChunkStream<Q, R> implements StreamObserver<Q> {
-  private static final int WINDOW = 4;
+public final class ChunkStream<Q extends MessageLite, R> implements StreamObserver<Q> {
+  private static final int WINDOW_CHUNKS = 4;
+  private static final int WINDOW_BYTES = 1 << 20;
+
+  /** A parsed chunk, and the copy that its consumer makes. */
+  private static final long HEAP_FACTOR = 2;
 
   /** Takes the chunks. */
   public interface Taker<Q, R> extends AutoCloseable {
@@ -34,29 +41,44 @@ public final class ChunkStream<Q, R> implements StreamObserver<Q> {
   private final Taker<Q, R> taker;
   private final ServerCallStreamObserver<R> call;
   private final Executor executor;
+  private final MemoryQuota memory;
   private CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
+
+  // Guarded by the monitor.
+  private int queued;
+  private long queuedBytes;
+  private boolean requested;
+  private boolean failed;
 
   /**
    * @param executor runs what blocks
    */
-  public ChunkStream(Taker<Q, R> taker, StreamObserver<R> call, Executor executor) {
+  public ChunkStream(
+      Taker<Q, R> taker, StreamObserver<R> call, Executor executor, MemoryQuota memory) {
     this.taker = taker;
     this.call = (ServerCallStreamObserver<R>) call;
     this.executor = executor;
+    this.memory = memory;
     this.call.disableAutoRequest();
-    this.call.request(WINDOW);
     this.call.setOnCancelHandler(() -> {}); // no exception for what is answered then
+    onQueueChanged(0, 0);
   }
 
   @Override
   public void onNext(Q chunk) {
-    work =
-        work.thenRunAsync(
-            () -> {
-              taker.take(chunk);
-              call.request(1);
-            },
-            executor);
+    long bytes = Math.min(HEAP_FACTOR * chunk.getSerializedSize(), memory.limitBytes() / 2);
+    if (memory.tryAcquire(bytes)) {
+      onQueueChanged(1, bytes);
+      work =
+          work.thenRunAsync(() -> taker.take(chunk), executor)
+              .whenComplete((done, failure) -> memory.release(bytes))
+              .thenRun(() -> onQueueChanged(-1, -bytes));
+    } else {
+      Status refusal = Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal());
+      work =
+          work.thenComposeAsync(
+              done -> CompletableFuture.failedFuture(refusal.asRuntimeException()), executor);
+    }
     work.whenComplete((done, failure) -> {
       if (failure != null) {
         fail(failure);
@@ -64,7 +86,19 @@ public final class ChunkStream<Q, R> implements StreamObserver<Q> {
     });
   }
 
-  private boolean failed;
+  /** Asks for one more chunk if there is room and none is asked for. */
+  private void onQueueChanged(int chunks, long bytes) {
+    synchronized (this) {
+      queued += chunks;
+      queuedBytes += bytes;
+      requested &= chunks <= 0;
+      if (requested || queued >= WINDOW_CHUNKS || queuedBytes >= WINDOW_BYTES) {
+        return;
+      }
+      requested = true;
+    }
+    call.request(1);
+  }
 
   /** Answers once; what is still on its way is not looked at any more. */
   private synchronized void fail(Throwable failure) {

@@ -1,16 +1,19 @@
 package io.rutile.server.node;
 
-import io.rutile.backup.export.Backups;
+import io.rutile.backup.export.BackupEndpoint;
 import io.rutile.backup.log.LogBackup;
 import io.rutile.backup.log.UnloggedWrites;
+import io.rutile.backup.storage.Storages;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.cdc.ChangeFeeds;
 import io.rutile.client.pd.PdClient;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.importer.Importer;
 import io.rutile.importer.StoredFiles;
+import io.rutile.importer.service.ImportRuntime;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.server.config.LiveConfig;
@@ -24,6 +27,8 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +54,8 @@ final class DataMovement implements AutoCloseable {
       ResolvedTs resolvedTs,
       Clock clock,
       Timers timers,
-      MetricRegistry metrics) {}
+      MetricRegistry metrics,
+      MemoryQuota memory) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(DataMovement.class);
   private static final int FEED_THREADS = 2;
@@ -60,9 +66,9 @@ final class DataMovement implements AutoCloseable {
   private final ChangeFeeds feeds;
   private final LogBackup log;
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
-  private @Nullable ImportWiring imports;
-  private @Nullable Backups backups;
   private @Nullable UnloggedWrites unlogged;
+  private @Nullable Importer importer;
+  private @Nullable BackupEndpoint backups;
 
   DataMovement(LiveConfig live) {
     this.live = live;
@@ -99,11 +105,11 @@ final class DataMovement implements AutoCloseable {
 
   /** After {@link #start}. */
   Importer importer() {
-    return Objects.requireNonNull(imports).importer();
+    return Objects.requireNonNull(importer);
   }
 
   /** After {@link #start}. */
-  Backups backups() {
+  BackupEndpoint backups() {
     return Objects.requireNonNull(backups);
   }
 
@@ -132,33 +138,46 @@ final class DataMovement implements AutoCloseable {
   }
 
   private void openImports(Parts with) {
-    ImportWiring opened =
-        new ImportWiring(
-            with.store(),
-            with.engine(),
-            with.files(),
-            with.space(),
-            config.storage().api(),
-            new ImportWiring.Peers(
-                with.channels(), with.addresses(), unloggedWrites(), with.clock(), with.timers()),
+    ImportRuntime runtime = new ImportRuntime();
+    started.push(runtime);
+    ImportRuntime.Peers peers =
+        new ImportRuntime.Peers(with.channels(), with.addresses()::of, with.addresses()::suspect);
+    Importer opened =
+        new Importer(
+            new Importer.Parts(
+                with.store(),
+                with.engine(),
+                with.files(),
+                runtime.replicaFiles(peers, with.engine().files()),
+                unloggedWrites(),
+                with.space(),
+                config.storage().api(),
+                with.clock(),
+                runtime.storages(),
+                with.memory()),
             config.imports());
-    started.push(opened);
+    runtime.scheduleCleanup(opened, with.timers());
     live.onChange(changed -> opened.setSettings(changed.imports()));
-    imports = opened;
+    importer = opened;
   }
 
   private void openBackups(Parts with) {
-    Backups opened =
-        new Backups(
-            new Backups.Parts(
+    ExecutorService workers =
+        Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("backup-", 0).factory());
+    started.push(workers::shutdownNow);
+    BackupEndpoint opened =
+        new BackupEndpoint(
+            new BackupEndpoint.Parts(
                 with.store(),
                 with.engine(),
                 with.storage().concurrency(),
                 config.storage().api(),
                 Path.of(config.storage().dataDir()).resolve("backup"),
-                with.clock()),
+                with.clock(),
+                workers,
+                backend -> Storages.open(backend, live.current().backup().partBytes()),
+                with.memory()),
             config.backup());
-    started.push(opened);
     live.onChange(changed -> opened.setSettings(changed.backup()));
     backups = opened;
   }

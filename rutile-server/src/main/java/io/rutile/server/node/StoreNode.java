@@ -248,7 +248,8 @@ public final class StoreNode implements AutoCloseable {
                 resolvedTs,
                 clock,
                 wire.timers(),
-                metrics));
+                metrics,
+                memory));
     var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
     hooks.bindCollection(GcWiring.start(storage, store, data.filter(), imports, pd, live));
     serve(server, store, storage, data, wire, movement);

@@ -3,7 +3,7 @@ package io.rutile.server.service;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
-import io.rutile.backup.export.Backups;
+import io.rutile.backup.export.BackupEndpoint;
 import io.rutile.backup.log.LogBackup;
 import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.backup.service.BackupMetrics;
@@ -75,7 +75,7 @@ public final class StoreServices implements AutoCloseable {
       String transportThreads,
       MemoryQuota memory,
       Importer importer,
-      Backups backups,
+      BackupEndpoint backups,
       ChangeFeeds feeds,
       LogBackup log,
       UnloggedWrites unlogged) {}

@@ -1,0 +1,85 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageOpener;
+import io.rutile.backup.storage.StorageUrl;
+import io.rutile.base.text.Texts;
+import io.rutile.proto.backup.BackupMeta;
+import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.backup.RawRange;
+import io.rutile.proto.backup.StorageBackend;
+import java.util.List;
+
+/**
+ * A complete full, incremental or raw backup.
+ *
+ * @param meta lists all data files
+ */
+record Backup(StorageBackend backend, BackupMeta meta) {
+  static Backup read(StorageOpener storages, StorageBackend backend, CipherInfo cipher) {
+    try (ObjectStorage storage = storages.open(backend)) {
+      return new Backup(backend, new BackupStorage(storage, backend, cipher).readMeta());
+    }
+  }
+
+  /** BR records no range for a transactional backup. */
+  static KeySpan span(BackupMeta meta) {
+    List<RawRange> ranges = meta.getRawRangesList();
+    return ranges.isEmpty()
+        ? KeySpan.ALL
+        : new KeySpan(ranges.getFirst().getStartKey(), ranges.getLast().getEndKey());
+  }
+
+  KeySpan span() {
+    return span(meta);
+  }
+
+  boolean isRaw() {
+    return meta.getIsRawKv();
+  }
+
+  boolean isIncremental() {
+    return !isRaw() && meta.getStartVersion() != 0;
+  }
+
+  long backupTs() {
+    return meta.getEndVersion();
+  }
+
+  List<FileGroup> groups() {
+    return FileGroup.partition(span(), meta.getFilesList());
+  }
+
+  /**
+   * Checks that changes of the given cluster and keys can be applied on top of this backup.
+   *
+   * @param changes names them in the error
+   */
+  void requireBaseOf(String changes, long clusterId, KeySpan keys) {
+    if (isRaw()) {
+      throw incompatible(this + " is a raw backup and cannot be the base of " + changes);
+    }
+    if (meta.getClusterId() != clusterId) {
+      throw incompatible(
+          Texts.format(
+              "%s is from cluster %s, but %s is from cluster %s",
+              this,
+              Long.toUnsignedString(meta.getClusterId()),
+              changes,
+              Long.toUnsignedString(clusterId)));
+    }
+    if (!span().equals(keys)) {
+      throw incompatible(this + " covers keys " + span() + ", but " + changes + " covers " + keys);
+    }
+  }
+
+  static BackupException incompatible(String message) {
+    return new BackupException(BackupException.Kind.INCOMPATIBLE, message);
+  }
+
+  /** Without the credentials that {@link #backend} holds. */
+  @Override
+  public String toString() {
+    return "backup " + StorageUrl.describe(backend);
+  }
+}

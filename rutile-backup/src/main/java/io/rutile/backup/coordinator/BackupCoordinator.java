@@ -1,0 +1,250 @@
+package io.rutile.backup.coordinator;
+
+import com.google.protobuf.ByteString;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageUrl;
+import io.rutile.proto.backup.BackupMeta;
+import io.rutile.proto.backup.BackupRange;
+import io.rutile.proto.backup.BackupRequest;
+import io.rutile.proto.backup.File;
+import io.rutile.proto.backup.RawRange;
+import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Takes a backup while the cluster serves. Each store writes the files of the regions that it
+ * leads. The backup counts as complete, and gets its {@code backupmeta}, only after GC is known not
+ * to have passed it and every file has been found in the storage.
+ */
+public final class BackupCoordinator {
+  private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final KeySpan RAW_V2_KEYS = KeySpan.of(new byte[] {'r'}, new byte[] {'s'});
+
+  private final ClusterClient cluster;
+  private final CoordinatorContext context;
+
+  /**
+   * @param backupTs 0 for raw data
+   * @param keys including the deletes of an incremental backup
+   * @param bytes of the files
+   */
+  public record Result(long backupTs, long keys, int files, long bytes) {}
+
+  public BackupCoordinator(ClusterClient cluster, CoordinatorContext context) {
+    this.cluster = cluster;
+    this.context = context;
+  }
+
+  /** Takes the backup, or resumes it if the storage holds an interrupted one. */
+  public Result run(BackupSpec spec) {
+    Optional<Backup> base = spec.base().map(backend -> base(backend, spec));
+    BackupMeta header = header(spec, base.map(Backup::backupTs).orElse(0L));
+    try (ObjectStorage objects = context.storages().create(spec.storage())) {
+      BackupStorage storage = new BackupStorage(objects, spec.storage(), spec.files().cipher());
+      List<BackupRange> done = List.of();
+      if (storage.checkpoint().orElse(null) instanceof BackupMeta checkpoint) {
+        header = resumed(header, checkpoint, spec);
+        done =
+            checkpoint.getRangesList().stream().filter(range -> hasFiles(objects, range)).toList();
+      }
+      BackupMeta meta = guardedExport(spec, base, header, storage, done);
+      if (!spec.storage().hasNoop()) {
+        requireFiles(new Backup(spec.storage(), meta));
+      }
+      storage.saveMeta(meta);
+      return new Result(
+          meta.getEndVersion(),
+          Checksum.of(meta.getFilesList()).keys(),
+          meta.getFilesCount(),
+          meta.getFilesList().stream().mapToLong(File::getSize).sum());
+    }
+  }
+
+  /** The metadata without the files. */
+  private BackupMeta header(BackupSpec spec, long baseTs) {
+    APIVersion version = cluster.apiVersion();
+    KeySpan span =
+        spec.raw() && version == APIVersion.V2 ? spec.span().intersect(RAW_V2_KEYS) : spec.span();
+    if (span.isEmpty()) {
+      throw new BackupException("keys " + spec.span() + " contain no raw key of API V2");
+    }
+    if (!spec.raw() && version == APIVersion.V1TTL) {
+      throw new BackupException("a cluster with storage.enable-ttl holds only raw data; use --raw");
+    }
+    return BackupMeta.newBuilder()
+        .setClusterId(cluster.clusterId())
+        .setClusterVersion("\"8.5.0\"")
+        .setBrVersion("rutile")
+        .setStartVersion(baseTs)
+        .setEndVersion(spec.raw() ? 0 : backupTs(spec))
+        .setIsRawKv(spec.raw())
+        .setIsTxnKv(!spec.raw())
+        .setApiVersion(version)
+        .setDdls(ByteString.copyFromUtf8("[]"))
+        .addRawRanges(
+            RawRange.newBuilder()
+                .setStartKey(span.start())
+                .setEndKey(span.end())
+                .setCf(spec.raw() ? "default" : ""))
+        .build();
+  }
+
+  private long backupTs(BackupSpec spec) {
+    long now = cluster.timestamp();
+    long backupTs = spec.backupTs().orElse(now);
+    if (backupTs > now) {
+      throw new BackupException("--at " + Timestamps.format(backupTs) + " is in the future");
+    }
+    return backupTs;
+  }
+
+  private Backup base(StorageBackend backend, BackupSpec spec) {
+    Backup base = Backup.read(context.storages(), backend, spec.files().cipher());
+    base.requireBaseOf("the new backup", cluster.clusterId(), spec.span());
+    if (!base.meta().getIsTxnKv()) {
+      throw Backup.incompatible(base + " is a backup of TiDB tables; continue it with BR");
+    }
+    if (base.backupTs() > backupTs(spec)) {
+      throw Backup.incompatible(
+          base
+              + " was taken at "
+              + Timestamps.format(base.backupTs())
+              + ", after the new backup's time");
+    }
+    return base;
+  }
+
+  /**
+   * An SST ingest may add versions that are older than the base. Neither the base nor an increment
+   * would contain them. Keys that GC has removed since do no harm.
+   */
+  private void requireUnchanged(Backup base) {
+    for (RangeInspector.Difference difference :
+        new RangeInspector(cluster, context).differences(base)) {
+      if (!difference.lacksKeys()) {
+        throw Backup.incompatible(
+            "data older than "
+                + base
+                + " has been ingested since (ADD INDEX, IMPORT INTO or a restore),"
+                + " which an incremental backup would miss; take a full backup: "
+                + difference);
+      }
+    }
+  }
+
+  private static BackupMeta resumed(BackupMeta header, BackupMeta checkpoint, BackupSpec spec) {
+    long backupTs = checkpoint.getEndVersion();
+    if (checkpoint.getClusterId() != header.getClusterId()
+        || checkpoint.getStartVersion() != header.getStartVersion()
+        || checkpoint.getIsRawKv() != header.getIsRawKv()
+        || !Backup.span(checkpoint).equals(Backup.span(header))
+        || spec.backupTs().orElse(backupTs) != backupTs) {
+      throw Backup.incompatible(
+          StorageUrl.describe(spec.storage())
+              + " holds an interrupted backup of another cluster, key range, time or base;"
+              + " repeat its options to resume it, or use a new location");
+    }
+    return header.toBuilder().setEndVersion(backupTs).build();
+  }
+
+  private static boolean hasFiles(ObjectStorage objects, BackupRange range) {
+    return range.getFilesList().stream()
+        .allMatch(file -> BackupVerifier.defect(objects, file, false).isEmpty());
+  }
+
+  private BackupMeta guardedExport(
+      BackupSpec spec,
+      Optional<Backup> base,
+      BackupMeta header,
+      BackupStorage storage,
+      List<BackupRange> done) {
+    if (spec.raw()) {
+      return export(spec, header, storage, done);
+    }
+    boolean full = base.isEmpty();
+    GcGuard guard =
+        new GcGuard(
+            cluster,
+            "rutile-backup-" + header.getEndVersion(),
+            spec.span(),
+            full ? header.getEndVersion() : header.getStartVersion(),
+            full
+                ? "back up a later time to a new location"
+                : "take a full backup to a new location");
+    try (Lease _ = guard.acquire(context)) {
+      base.ifPresent(this::requireUnchanged);
+      BackupMeta meta = export(spec, header, storage, done);
+      guard.renew();
+      return meta;
+    }
+  }
+
+  private BackupMeta export(
+      BackupSpec spec, BackupMeta header, BackupStorage storage, List<BackupRange> done) {
+    KeySpan span = Backup.span(header);
+    RangeScan scan = new RangeScan(cluster, context, request(spec, header), List.of(span));
+    done.forEach(scan::complete);
+    Runnable checkpoint =
+        () -> storage.saveCheckpoint(header.toBuilder().addAllRanges(scan.completed()).build());
+    checkpoint.run();
+    storage.lock();
+    KeyFormat keys = new KeyFormat(spec.raw(), header.getApiVersion());
+    long regions =
+        new RegionWalk(cluster, context).count(keys.encode(span.start()), keys.encode(span.end()));
+    try (ProgressListener.Phase progress = context.listener().begin("backup", regions)) {
+      Runnable periodicCheckpoint = throttled(checkpoint);
+      Runnable onRange =
+          () -> {
+            progress.step();
+            periodicCheckpoint.run();
+          };
+      BackupMeta.Builder meta = header.toBuilder();
+      scan.run("backup", onRange, checkpoint)
+          .forEach(range -> meta.addAllFiles(range.getFilesList()));
+      return meta.build();
+    }
+  }
+
+  private Runnable throttled(Runnable action) {
+    AtomicLong lastNanos = new AtomicLong(context.clock().monotonicNanos());
+    return () -> {
+      long last = lastNanos.get();
+      long now = context.clock().monotonicNanos();
+      if (now - last > CHECKPOINT_INTERVAL_NANOS && lastNanos.compareAndSet(last, now)) {
+        action.run();
+      }
+    };
+  }
+
+  private static BackupRequest request(BackupSpec spec, BackupMeta header) {
+    RawRange range = header.getRawRanges(0);
+    return BackupRequest.newBuilder()
+        .setClusterId(header.getClusterId())
+        .setStartKey(range.getStartKey())
+        .setEndKey(range.getEndKey())
+        .setStartVersion(header.getStartVersion())
+        .setEndVersion(header.getEndVersion())
+        .setStorageBackend(spec.storage())
+        .setIsRawKv(spec.raw())
+        .setCf(range.getCf())
+        .setDstApiVersion(header.getApiVersion())
+        .setRateLimit(spec.files().bytesPerSecond())
+        .setCompressionType(spec.files().compression())
+        .setCipherInfo(spec.files().cipher())
+        .build();
+  }
+
+  /** A store may have written to a local directory of the same name instead of a shared one. */
+  private void requireFiles(Backup backup) {
+    try {
+      new BackupVerifier(context).verify(backup, false);
+    } catch (BackupException e) {
+      throw StoreErrors.failed(
+          "backup", e.getMessage() + " (all stores and this machine must share the storage)");
+    }
+  }
+}

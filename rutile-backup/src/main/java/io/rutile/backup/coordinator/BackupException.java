@@ -1,0 +1,48 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+
+/** A backup or restore was refused or has failed. The message says why, and what to do. */
+public final class BackupException extends RutileException {
+  private static final long serialVersionUID = 1;
+
+  /** The cause. Except for the last two kinds, nothing has been written to the cluster. */
+  public enum Kind {
+    INVALID_ARGUMENT,
+    /** The backups, the log and the cluster do not belong together. */
+    INCOMPATIBLE,
+    /** A file is missing or corrupt, or the key is wrong. */
+    CORRUPT,
+    /** The log starts after the backup, or was truncated past it. */
+    LOG_TRUNCATED,
+    /** The restore point is after the log's checkpoint. */
+    BEYOND_CHECKPOINT,
+    /** Data changed between the backup and the restore point without being logged. */
+    LOG_GAP,
+    TARGET_NOT_EMPTY,
+    GC_SAFE_POINT_EXCEEDED,
+    /** The data is newer than the target cluster's timestamps. */
+    TSO_BEHIND,
+    /** The restored data differs from the backup. */
+    CHECKSUM_MISMATCH,
+    /** The cluster or the storage failed. Running the same operation again resumes it. */
+    FAILED
+  }
+
+  private final Kind kind;
+
+  /** An invalid argument. */
+  public BackupException(String message) {
+    this(Kind.INVALID_ARGUMENT, message);
+  }
+
+  BackupException(Kind kind, String message) {
+    super("KV:Backup:Refused", ErrorCategory.CALLER, message);
+    this.kind = kind;
+  }
+
+  public Kind kind() {
+    return kind;
+  }
+}

@@ -1,0 +1,76 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.backup.storage.StorageUrl;
+import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.backup.CompressionType;
+import io.rutile.proto.backup.StorageBackend;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * What to back up, and where to.
+ *
+ * @param raw RawKV data instead of transactional data
+ * @param backupTs empty for now, or for the timestamp of the interrupted backup that is resumed
+ * @param base the previous backup, for an incremental one; encrypted with the same key
+ */
+public record BackupSpec(
+    StorageBackend storage,
+    KeySpan span,
+    boolean raw,
+    OptionalLong backupTs,
+    Optional<StorageBackend> base,
+    FileOptions files) {
+
+  /**
+   * How the stores write the files.
+   *
+   * @param bytesPerSecond for each store; 0 for no limit
+   */
+  public record FileOptions(CompressionType compression, CipherInfo cipher, long bytesPerSecond) {
+    public static final FileOptions DEFAULT =
+        new FileOptions(CompressionType.ZSTD, CipherInfo.getDefaultInstance(), 0);
+
+    public FileOptions {
+      if (bytesPerSecond < 0) {
+        throw new BackupException("--ratelimit must not be negative");
+      }
+    }
+
+    /** Without the key. */
+    @Override
+    public String toString() {
+      return compression + ", " + cipher.getCipherType();
+    }
+  }
+
+  public BackupSpec {
+    if (span.isEmpty()) {
+      throw new BackupException("--start must be less than --end");
+    }
+    if (raw && (base.isPresent() || backupTs.isPresent())) {
+      throw new BackupException(
+          "raw data has no history: --raw cannot be used with --since or --at");
+    }
+    if (backupTs.isPresent() && backupTs.getAsLong() <= 0) {
+      throw new BackupException("--at must be a positive timestamp");
+    }
+  }
+
+  /** A full backup of all transactional data as of now. */
+  public static BackupSpec full(StorageBackend storage) {
+    return new BackupSpec(
+        storage, KeySpan.ALL, false, OptionalLong.empty(), Optional.empty(), FileOptions.DEFAULT);
+  }
+
+  /** The same, but only the changes since another backup. */
+  public BackupSpec since(StorageBackend previous) {
+    return new BackupSpec(storage, span, raw, backupTs, Optional.of(previous), files);
+  }
+
+  /** Without credentials. */
+  @Override
+  public String toString() {
+    return "backup of " + span + " to " + StorageUrl.describe(storage);
+  }
+}

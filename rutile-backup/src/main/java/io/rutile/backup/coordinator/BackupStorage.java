@@ -1,0 +1,140 @@
+package io.rutile.backup.coordinator;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.backup.coordinator.BackupException.Kind;
+import io.rutile.backup.storage.FileCipher;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.Sha256;
+import io.rutile.backup.storage.StorageUrl;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Randoms;
+import io.rutile.base.text.Texts;
+import io.rutile.proto.backup.BackupMeta;
+import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.backup.File;
+import io.rutile.proto.backup.MetaFile;
+import io.rutile.proto.backup.StorageBackend;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Optional;
+
+/**
+ * The metadata objects of a backup, in BR's format: {@code backup.lock} from the start, {@code
+ * backupmeta} at the end. In between, a checkpoint lists the completed ranges. It is written before
+ * the lock, so an interrupted backup can always resume.
+ */
+final class BackupStorage {
+  private static final String LOCK = "backup.lock";
+  private static final String META = "backupmeta";
+  private static final String CHECKPOINT = "checkpoints/backup";
+
+  private final ObjectStorage storage;
+  private final String location;
+  private final CipherInfo cipher;
+
+  BackupStorage(ObjectStorage storage, StorageBackend backend, CipherInfo cipher) {
+    this.storage = storage;
+    this.location = StorageUrl.describe(backend);
+    this.cipher = cipher;
+  }
+
+  /** The checkpoint of an interrupted backup; empty if the storage is unused. */
+  Optional<BackupMeta> checkpoint() {
+    if (storage.exists(META)) {
+      throw new BackupException(location + " already contains a backup; use a new location");
+    }
+    if (storage.exists(CHECKPOINT)) {
+      return Optional.of(parse(CHECKPOINT));
+    }
+    if (storage.exists(LOCK)) {
+      throw new BackupException(location + " is locked by another backup; use a new location");
+    }
+    return Optional.empty();
+  }
+
+  void lock() {
+    storage.write(LOCK, "a backup by rutile".getBytes(StandardCharsets.UTF_8));
+  }
+
+  void saveCheckpoint(BackupMeta checkpoint) {
+    storage.write(CHECKPOINT, encrypt(checkpoint.toByteArray()));
+  }
+
+  void saveMeta(BackupMeta meta) {
+    storage.write(META, encrypt(meta.toByteArray()));
+  }
+
+  /** The metadata of a complete backup, with the files of BR's file index moved into its list. */
+  BackupMeta readMeta() {
+    if (!storage.exists(META)) {
+      throw new BackupException(
+          storage.exists(LOCK)
+              ? "the backup at " + location + " is incomplete; run the backup again to resume it"
+              : "no backup found at " + location);
+    }
+    BackupMeta meta = parse(META);
+    if (meta.getEndVersion() == 0 && !meta.getIsRawKv()) {
+      throw meta.getStartVersion() == 0
+          ? unreadable(META)
+          : new BackupException(location + " contains a log backup, not a snapshot backup");
+    }
+    BackupMeta.Builder flat = meta.toBuilder().clearFileIndex();
+    addFiles(meta.getFileIndex(), flat);
+    return flat.build();
+  }
+
+  private void addFiles(MetaFile index, BackupMeta.Builder meta) {
+    meta.addAllFiles(index.getDataFilesList());
+    for (File child : index.getMetaFilesList()) {
+      byte[] plain = decrypt(storage.read(child.getName()), child.getCipherIv().toByteArray());
+      if (!child.getSha256().isEmpty()
+          && !Arrays.equals(Sha256.of(plain), child.getSha256().toByteArray())) {
+        throw unreadable(child.getName());
+      }
+      try {
+        addFiles(MetaFile.parseFrom(plain), meta);
+      } catch (InvalidProtocolBufferException e) {
+        throw unreadable(child.getName());
+      }
+    }
+  }
+
+  private boolean isEncrypted() {
+    return FileCipher.keyBytes(cipher.getCipherType()) > 0;
+  }
+
+  private byte[] encrypt(byte[] plain) {
+    byte[] iv = new byte[FileCipher.IV_BYTES];
+    Randoms.secure().nextBytes(iv);
+    return FileCipher.of(cipher, iv).map(aes -> Bytes.concat(iv, aes.update(plain))).orElse(plain);
+  }
+
+  private byte[] decrypt(byte[] stored, byte[] iv) {
+    return FileCipher.of(cipher, iv).map(aes -> aes.update(stored)).orElse(stored);
+  }
+
+  private BackupMeta parse(String name) {
+    byte[] stored = storage.read(name);
+    int ivBytes = isEncrypted() ? FileCipher.IV_BYTES : 0;
+    if (stored.length <= ivBytes) {
+      throw unreadable(name);
+    }
+    try {
+      return BackupMeta.parseFrom(
+          decrypt(
+              Arrays.copyOfRange(stored, ivBytes, stored.length), Arrays.copyOf(stored, ivBytes)));
+    } catch (InvalidProtocolBufferException e) {
+      throw unreadable(name);
+    }
+  }
+
+  private BackupException unreadable(String name) {
+    return new BackupException(
+        Kind.CORRUPT,
+        Texts.format(
+            "failed to parse %s at %s: it is corrupt, or %s",
+            name,
+            location,
+            isEncrypted() ? "not encrypted with this key" : "encrypted and needs its key"));
+  }
+}

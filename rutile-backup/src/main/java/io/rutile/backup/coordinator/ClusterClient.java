@@ -1,0 +1,84 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.base.error.RutileException;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.backup.BackupRequest;
+import io.rutile.proto.backup.BackupResponse;
+import io.rutile.proto.importsstpb.ApplyRequest;
+import io.rutile.proto.importsstpb.DownloadRequest;
+import io.rutile.proto.importsstpb.DownloadResponse;
+import io.rutile.proto.importsstpb.MultiIngestRequest;
+import io.rutile.proto.importsstpb.SwitchMode;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.SplitRegionRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * The calls that a coordinator makes to PD and the stores. Each call blocks. A failure that may
+ * pass, such as an unreachable store, is a {@link RutileException} of category {@code RETRY_LATER}.
+ * Safe for use by any thread.
+ */
+public interface ClusterClient {
+  long clusterId();
+
+  APIVersion apiVersion();
+
+  /** A new timestamp from PD. */
+  long timestamp();
+
+  /** The stores that hold data, without tombstones and TiFlash. */
+  List<Long> storeIds();
+
+  /**
+   * Regions in key order, from the one that contains {@code start}.
+   *
+   * @param end encoded like {@code start}; empty for no bound
+   */
+  List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
+
+  /** The highest GC safe point that applies to any key of the span. */
+  long gcSafePoint(KeySpan span);
+
+  /**
+   * Sets a service GC safe point; a zero {@code ttl} removes it.
+   *
+   * @return the minimum service safe point, which is above {@code safePoint} if PD refused it
+   */
+  long setServiceSafePoint(String serviceId, Duration ttl, long safePoint);
+
+  /** Streams a store's responses for the regions that it leads. */
+  void backup(long storeId, BackupRequest request, Consumer<BackupResponse> responses);
+
+  /**
+   * Resolves the locks that block a read at {@code timestamp}, or waits briefly for them.
+   *
+   * @param resolved receives the transactions that can no longer commit at or below it
+   */
+  void resolveLocks(List<KeyError> locks, long timestamp, List<Long> resolved);
+
+  DownloadResponse download(long storeId, DownloadRequest request);
+
+  /** Sent to the peer in the request's context; empty on success. */
+  Optional<io.rutile.proto.errorpb.Error> ingest(MultiIngestRequest request);
+
+  /** Sent to the peer in the request's context; the default instance on success. */
+  io.rutile.proto.importsstpb.Error apply(ApplyRequest request);
+
+  /** Sent to the peer in the request's context. The outcome shows in {@link #scanRegions}. */
+  void split(SplitRegionRequest request);
+
+  void scatter(List<Long> regionIds);
+
+  boolean hasRunningOperator(long regionId);
+
+  void switchMode(long storeId, SwitchMode mode);
+
+  /** Keeps PD's schedulers away from a range of encoded keys until {@code ttl} has passed. */
+  void pauseScheduling(String ruleId, byte[] start, byte[] end, Duration ttl);
+
+  void resumeScheduling(String ruleId);
+}

@@ -1,0 +1,51 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.base.text.Texts;
+import java.time.Duration;
+
+/** Keeps GC from removing the versions that are visible at a timestamp, or newer. */
+final class GcGuard {
+  private final ClusterClient cluster;
+  private final String serviceId;
+  private final KeySpan span;
+  private final long timestamp;
+  private final String advice;
+
+  /**
+   * @param advice tells the user what to do when GC has passed the timestamp
+   */
+  GcGuard(ClusterClient cluster, String serviceId, KeySpan span, long timestamp, String advice) {
+    this.cluster = cluster;
+    this.serviceId = serviceId;
+    this.span = span;
+    this.timestamp = timestamp;
+    this.advice = advice;
+  }
+
+  Lease acquire(CoordinatorContext context) {
+    return Lease.acquire("the service GC safe point", context, this::renew, this::release);
+  }
+
+  /**
+   * Also call this when the work is done: the lease may have lapsed meanwhile.
+   *
+   * @throws BackupException if GC has passed the timestamp
+   */
+  void renew() {
+    long granted = cluster.setServiceSafePoint(serviceId, Lease.TTL, timestamp - 1);
+    // A client may advance the safe point without regard to service safe points.
+    long safePoint = Math.max(granted, cluster.gcSafePoint(span));
+    if (safePoint >= timestamp) {
+      release();
+      throw new BackupException(
+          BackupException.Kind.GC_SAFE_POINT_EXCEEDED,
+          Texts.format(
+              "GC safe point %s has passed %s; %s",
+              Timestamps.format(safePoint), Timestamps.format(timestamp), advice));
+    }
+  }
+
+  private void release() {
+    long unused = cluster.setServiceSafePoint(serviceId, Duration.ZERO, 0);
+  }
+}

@@ -1,0 +1,176 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
+import io.rutile.client.bulk.BulkClient;
+import io.rutile.client.bulk.BulkException;
+import io.rutile.client.kv.KeyMode;
+import io.rutile.client.kv.TxnClient;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.backup.BackupRequest;
+import io.rutile.proto.backup.BackupResponse;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.importsstpb.ApplyRequest;
+import io.rutile.proto.importsstpb.DownloadRequest;
+import io.rutile.proto.importsstpb.DownloadResponse;
+import io.rutile.proto.importsstpb.MultiIngestRequest;
+import io.rutile.proto.importsstpb.SwitchMode;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.SplitRegionRequest;
+import io.rutile.proto.metapb.Store;
+import io.rutile.proto.pdpb.OperatorStatus;
+import io.rutile.rpc.channel.ChannelPool;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** {@link ClusterClient} for a real cluster. It closes nothing that it is given. */
+public final class GrpcClusterClient implements ClusterClient {
+  private static final String LABEL_RULE = "/pd/api/v1/config/region-label/rule";
+
+  /** PD's HTTP API, the only way to set region labels. */
+  @FunctionalInterface
+  public interface PdHttpApi {
+    /**
+     * @param json the body, as maps, lists and strings; null for none
+     * @throws RutileException when PD refuses or is unreachable
+     */
+    void send(String method, String path, @Nullable Object json);
+  }
+
+  private final ChannelPool channels;
+  private final PdClient pd;
+  private final PdHttpApi http;
+  private final BulkClient stores;
+
+  public GrpcClusterClient(ChannelPool channels, PdClient pd, PdHttpApi http) {
+    this.channels = channels;
+    this.pd = pd;
+    this.http = http;
+    this.stores = new BulkClient(channels, pd);
+  }
+
+  @Override
+  public long clusterId() {
+    return pd.clusterId();
+  }
+
+  /** Asks any store that answers: all have the same. */
+  @Override
+  public APIVersion apiVersion() {
+    RutileException failure = new BackupException("the cluster has no store");
+    for (long storeId : storeIds()) {
+      try {
+        return stores.apiVersion(storeId);
+      } catch (BulkException e) {
+        failure = e;
+      }
+    }
+    throw failure;
+  }
+
+  @Override
+  public long timestamp() {
+    return PdClient.await(pd.tso());
+  }
+
+  @Override
+  public List<Long> storeIds() {
+    return stores.dataStores().stream().map(Store::getId).sorted().toList();
+  }
+
+  @Override
+  public List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit) {
+    return PdClient.await(pd.scanRegions(start, end, limit));
+  }
+
+  @Override
+  public long gcSafePoint(KeySpan span) {
+    long highest = PdClient.await(pd.getGcSafePoint());
+    for (Map.Entry<Integer, Long> keyspace : PdClient.await(pd.keyspaceGcSafePoints()).entrySet()) {
+      byte[] prefix = KeyMode.txnV2(keyspace.getKey()).prefix();
+      if (span.overlaps(KeySpan.of(prefix, Bytes.prefixEnd(prefix)))) {
+        highest = Math.max(highest, keyspace.getValue());
+      }
+    }
+    return highest;
+  }
+
+  @Override
+  public long setServiceSafePoint(String serviceId, Duration ttl, long safePoint) {
+    return PdClient.await(pd.updateServiceGcSafePoint(serviceId, ttl.toSeconds(), safePoint));
+  }
+
+  @Override
+  public void backup(long storeId, BackupRequest request, Consumer<BackupResponse> responses) {
+    stores.backup(Store.newBuilder().setId(storeId).build(), request, responses);
+  }
+
+  @Override
+  public void resolveLocks(List<KeyError> locks, long timestamp, List<Long> resolved) {
+    new TxnClient(channels, pd, new KeyMode(apiVersion(), Bytes.EMPTY, true), Clock.system())
+        .clearLocks(locks, timestamp, resolved);
+  }
+
+  @Override
+  public DownloadResponse download(long storeId, DownloadRequest request) {
+    return stores.download(storeId, request);
+  }
+
+  @Override
+  public Optional<Error> ingest(MultiIngestRequest request) {
+    return stores.ingest(request);
+  }
+
+  @Override
+  public io.rutile.proto.importsstpb.Error apply(ApplyRequest request) {
+    return stores.apply(request);
+  }
+
+  @Override
+  public void split(SplitRegionRequest request) {
+    Object unused = stores.split(request);
+  }
+
+  @Override
+  public void scatter(List<Long> regionIds) {
+    Object unused = PdClient.await(pd.scatterRegions(regionIds, "rutile-restore"));
+  }
+
+  @Override
+  public boolean hasRunningOperator(long regionId) {
+    return PdClient.await(pd.getOperator(regionId)).getStatus() == OperatorStatus.RUNNING;
+  }
+
+  @Override
+  public void switchMode(long storeId, SwitchMode mode) {
+    stores.switchMode(storeId, mode);
+  }
+
+  @Override
+  public void pauseScheduling(String ruleId, byte[] start, byte[] end, Duration ttl) {
+    HexFormat hex = HexFormat.of();
+    String expiry = ttl.toMinutes() + "m" + ttl.toSecondsPart() + "s";
+    Map<String, Object> rule =
+        Map.ofEntries(
+            Map.entry("id", ruleId),
+            Map.entry("labels", List.of(Map.of("key", "schedule", "value", "deny", "ttl", expiry))),
+            Map.entry("rule_type", "key-range"),
+            Map.entry(
+                "data",
+                List.of(Map.of("start_key", hex.formatHex(start), "end_key", hex.formatHex(end)))));
+    http.send("POST", LABEL_RULE, rule);
+  }
+
+  @Override
+  public void resumeScheduling(String ruleId) {
+    http.send("DELETE", LABEL_RULE + "/" + ruleId, null);
+  }
+}

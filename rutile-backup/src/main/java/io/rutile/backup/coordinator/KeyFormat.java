@@ -1,0 +1,32 @@
+package io.rutile.backup.coordinator;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.proto.kvrpcpb.APIVersion;
+
+/** Converts between user keys and the encoded keys that bound regions. */
+record KeyFormat(boolean raw, APIVersion version) {
+  /** Transactional keys look the same in every API version. */
+  static final KeyFormat TXN = new KeyFormat(false, APIVersion.V1);
+
+  /** Raw keys before API V2 are stored unencoded and without a timestamp. */
+  private boolean isUnencoded() {
+    return raw && version != APIVersion.V2;
+  }
+
+  /** An empty bound stays empty. */
+  byte[] encode(ByteString bound) {
+    byte[] key = bound.toByteArray();
+    return isUnencoded() || key.length == 0 ? key : KeyCodec.encode(key);
+  }
+
+  ByteString decode(byte[] bound) {
+    return ByteString.copyFrom(isUnencoded() ? bound : KeyCodec.decodeBound(bound));
+  }
+
+  ByteString withoutTimestamp(ByteString storedKey) {
+    return isUnencoded()
+        ? storedKey
+        : ByteString.copyFrom(KeyCodec.truncateTimestamp(storedKey.toByteArray()));
+  }
+}

@@ -1,0 +1,161 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.backup.log.LogArchive.LogFile;
+import io.rutile.backup.log.LogEvent;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.text.Texts;
+import io.rutile.proto.backup.FileType;
+import io.rutile.txn.raw.Crc64;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteCodec;
+import io.rutile.txn.record.WriteType;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes from a log what an incremental backup from the backup to the restore point would have as
+ * its checksum: that of each key's newest commit in between. On the way it finds commits whose long
+ * value the log lacks.
+ *
+ * <p>The files overlap and may repeat each other, so the newest commits are collected in memory.
+ * When they exceed the budget, the highest keys are left to a further pass, which reads only the
+ * files that have such keys. Used once, by one thread.
+ */
+final class LogChecksum {
+  static final long MEMORY_BYTES = 48 << 20;
+
+  /** The heap that a commit takes besides its key. */
+  private static final int COMMIT_OVERHEAD_BYTES = 160;
+
+  /** Streams the events of a file. */
+  @FunctionalInterface
+  interface Reader {
+    void read(LogFile file, Consumer<LogEvent> visitor);
+  }
+
+  /**
+   * @param row null until the long value is found
+   */
+  private record Commit(long commitTs, long startTs, @Nullable Checksum row) {}
+
+  private final LogPlan plan;
+  private final Reader reader;
+  private final long memoryBytes;
+  private final Crc64 crc = new Crc64();
+
+  // The current pass.
+  private final NavigableMap<byte[], Commit> newest = new TreeMap<>(Bytes.ORDER);
+  private byte[] start;
+  private byte[] end;
+  private long heldBytes;
+
+  LogChecksum(LogPlan plan, Reader reader, long memoryBytes) {
+    this.plan = plan;
+    this.reader = reader;
+    this.memoryBytes = memoryBytes;
+    this.start = plan.span().startKey();
+    this.end = plan.span().endKey();
+  }
+
+  Checksum compute() {
+    List<LogFile> commits = inKeyOrder(plan.files().commits());
+    List<LogFile> values = inKeyOrder(plan.files().values());
+    Checksum total = Checksum.EMPTY;
+    while (true) {
+      read(commits, this::addCommit);
+      read(values, this::addValue);
+      total = total.plus(sum());
+      if (Arrays.equals(end, plan.span().endKey())) {
+        return total;
+      }
+      start = end;
+      end = plan.span().endKey();
+      newest.clear();
+      heldBytes = 0;
+    }
+  }
+
+  /** In this order a pass finds its end early, and skips the files beyond it. */
+  private static List<LogFile> inKeyOrder(List<LogFile> files) {
+    return files.stream()
+        .sorted(Comparator.comparing(file -> file.info().getStartKey(), KeySpan.ORDER))
+        .toList();
+  }
+
+  private void read(List<LogFile> files, BiConsumer<byte[], LogEvent> visitor) {
+    for (LogFile file : files) {
+      if (LogPlan.span(file).overlaps(KeySpan.of(start, end))) {
+        // Delete events remove only rollback records and the values of aborted transactions.
+        boolean puts = file.info().getType() == FileType.Put;
+        reader.read(
+            file,
+            event -> {
+              byte[] key = LogPlan.userKey(event.key());
+              if (puts && event.value().length > 0 && Bytes.inRange(key, start, end)) {
+                visitor.accept(key, event);
+              }
+            });
+      }
+    }
+  }
+
+  private void addCommit(byte[] key, LogEvent event) {
+    long commitTs = KeyCodec.timestamp(event.key());
+    Commit known = newest.get(key);
+    if (commitTs <= (known == null ? plan.backupTs() : known.commitTs())
+        || commitTs > plan.restoreTs()) {
+      return;
+    }
+    Write write = WriteCodec.decode(event.value());
+    if (!write.type().changesValue()) {
+      return;
+    }
+    byte[] value = write.type() == WriteType.DELETE ? Bytes.EMPTY : write.shortValue();
+    newest.put(key, new Commit(commitTs, write.startTs(), value == null ? null : row(key, value)));
+    heldBytes += known == null ? key.length + COMMIT_OVERHEAD_BYTES : 0;
+    while (heldBytes > memoryBytes && newest.size() > 1) {
+      end = newest.pollLastEntry().getKey();
+      heldBytes -= end.length + COMMIT_OVERHEAD_BYTES;
+    }
+  }
+
+  private void addValue(byte[] key, LogEvent event) {
+    Commit commit = newest.get(key);
+    if (commit != null
+        && commit.row() == null
+        && commit.startTs() == KeyCodec.timestamp(event.key())) {
+      newest.put(key, new Commit(commit.commitTs(), commit.startTs(), row(key, event.value())));
+    }
+  }
+
+  private Checksum row(byte[] key, byte[] value) {
+    crc.reset();
+    return new Checksum(crc.update(key).update(value).value(), 1, key.length + value.length);
+  }
+
+  private Checksum sum() {
+    Checksum sum = Checksum.EMPTY;
+    for (Map.Entry<byte[], Commit> entry : newest.entrySet()) {
+      Checksum row = entry.getValue().row();
+      if (row == null) {
+        throw new BackupException(
+            BackupException.Kind.CORRUPT,
+            Texts.format(
+                "%s is incomplete: it lacks the value of key %s, committed at %s",
+                plan.source(),
+                Bytes.hex(entry.getKey()),
+                Timestamps.format(entry.getValue().commitTs())));
+      }
+      sum = sum.plus(row);
+    }
+    return sum;
+  }
+}

@@ -1,0 +1,101 @@
+package io.rutile.backup.coordinator;
+
+import com.google.protobuf.ByteString;
+import io.rutile.backup.export.ScanMode;
+import io.rutile.proto.backup.BackupMeta;
+import io.rutile.proto.backup.BackupRange;
+import io.rutile.proto.backup.BackupRequest;
+import io.rutile.proto.backup.File;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Has the stores report on the key range of a backup, through the scan modes that write no files.
+ * Immutable.
+ */
+final class RangeInspector {
+  private final ClusterClient cluster;
+  private final CoordinatorContext context;
+
+  /** A file group whose keys in the cluster are not those in the backup. */
+  record Difference(FileGroup group, Checksum found) {
+    boolean lacksKeys() {
+      return found.keys() < group.checksum().keys();
+    }
+
+    @Override
+    public String toString() {
+      return "keys " + group.span() + ": expected " + group.checksum() + ", found " + found;
+    }
+  }
+
+  RangeInspector(ClusterClient cluster, CoordinatorContext context) {
+    this.cluster = cluster;
+    this.context = context;
+  }
+
+  /** The column family and key of a lock, a raw entry, or a version newer than {@code afterTs}. */
+  Optional<File> firstEntry(Backup backup, long afterTs) {
+    // Stores without the probe mode run a backup instead, which has deletes only if incremental.
+    BackupRequest request =
+        request(ScanMode.PROBE, backup, Math.max(afterTs, 1), cluster.timestamp());
+    return scan("target check", request, List.of(backup.span())).stream()
+        .flatMap(range -> range.getFilesList().stream())
+        .min(Comparator.comparing(File::getStartKey, KeySpan.ORDER));
+  }
+
+  /** Compares the backup with what the same backup of the cluster would contain. */
+  List<Difference> differences(Backup backup) {
+    List<FileGroup> groups = backup.groups();
+    NavigableMap<ByteString, Checksum> found = new TreeMap<>(KeySpan.ORDER);
+    groups.forEach(group -> found.put(group.span().start(), Checksum.EMPTY));
+    BackupRequest request =
+        request(ScanMode.CHECKSUM, backup, backup.meta().getStartVersion(), backup.backupTs());
+    for (BackupRange range :
+        scan("checksum", request, groups.stream().map(FileGroup::span).toList())) {
+      found.merge(
+          found.floorKey(range.getStartKey()), Checksum.of(range.getFilesList()), Checksum::plus);
+    }
+    return groups.stream()
+        .map(
+            group -> new Difference(group, Objects.requireNonNull(found.get(group.span().start()))))
+        .filter(difference -> !difference.found().equals(difference.group().checksum()))
+        .toList();
+  }
+
+  /**
+   * The checksum of each key's newest version in {@code (fromTs, toTs]}. Deletes count unless
+   * {@code fromTs} is 0.
+   */
+  Checksum checksum(Backup backup, long fromTs, long toTs) {
+    return scan(
+            "checksum", request(ScanMode.CHECKSUM, backup, fromTs, toTs), List.of(backup.span()))
+        .stream()
+        .map(range -> Checksum.of(range.getFilesList()))
+        .reduce(Checksum.EMPTY, Checksum::plus);
+  }
+
+  private BackupRequest request(ScanMode mode, Backup backup, long fromTs, long toTs) {
+    BackupMeta meta = backup.meta();
+    return mode.newRequest()
+        .setClusterId(cluster.clusterId())
+        .setStartKey(backup.span().start())
+        .setEndKey(backup.span().end())
+        .setStartVersion(fromTs)
+        .setEndVersion(toTs)
+        .setIsRawKv(backup.isRaw())
+        .setCf(meta.getRawRangesCount() == 0 ? "" : meta.getRawRanges(0).getCf())
+        .setDstApiVersion(meta.getApiVersion())
+        .build();
+  }
+
+  private List<BackupRange> scan(String phase, BackupRequest request, List<KeySpan> spans) {
+    try (ProgressListener.Phase progress = context.listener().begin(phase, spans.size())) {
+      return new RangeScan(cluster, context, request, spans).run(phase, progress::step, () -> {});
+    }
+  }
+}

@@ -1,0 +1,155 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.error.RutileException;
+import io.rutile.proto.backup.BackupRange;
+import io.rutile.proto.backup.BackupRequest;
+import io.rutile.proto.backup.BackupResponse;
+import io.rutile.proto.backup.Error;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.KeyRange;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/**
+ * Sends a backup request to every store, in rounds, until each key of some ranges has been answered
+ * for exactly once. Regions that move, split or hold locks leave holes for the next round.
+ *
+ * <p>Used once. Responses arrive on one thread per store; the monitor guards the state and is never
+ * held across a wait.
+ */
+final class RangeScan {
+  /** Bounds the size of a request. */
+  private static final int RANGES_PER_ROUND = 1024;
+
+  private static final Duration RETRY_DELAY = Duration.ofMillis(300);
+
+  /** The regions of a dead store have a new leader long before this. */
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(2);
+
+  private final ClusterClient cluster;
+  private final CoordinatorContext context;
+  private final BackupRequest request;
+  private final Coverage coverage;
+  private final List<BackupRange> completed = new ArrayList<>();
+  private final List<Long> resolvedLocks = new ArrayList<>();
+
+  /** What went wrong in one round. */
+  private record Obstacles(Queue<KeyError> locks, Queue<String> errors) {}
+
+  RangeScan(
+      ClusterClient cluster,
+      CoordinatorContext context,
+      BackupRequest request,
+      List<KeySpan> spans) {
+    this.cluster = cluster;
+    this.context = context;
+    this.request = request;
+    this.coverage = new Coverage(spans);
+  }
+
+  /**
+   * Counts a range as done, unless it overlaps one that is: two leaders may answer for a region.
+   */
+  synchronized boolean complete(BackupRange range) {
+    return coverage.cover(new KeySpan(range.getStartKey(), range.getEndKey()))
+        && completed.add(range);
+  }
+
+  synchronized List<BackupRange> completed() {
+    return List.copyOf(completed);
+  }
+
+  private synchronized int completedCount() {
+    return completed.size();
+  }
+
+  private synchronized List<KeyRange> missing() {
+    return coverage.missing(RANGES_PER_ROUND);
+  }
+
+  /**
+   * @param operation names the scan in errors
+   * @param onRange called on any thread after each completed range
+   * @param onRound called after each round that completed a range
+   */
+  List<BackupRange> run(String operation, Runnable onRange, Runnable onRound) {
+    long advancedNanos = context.clock().monotonicNanos();
+    for (List<KeyRange> ranges = missing(); !ranges.isEmpty(); ranges = missing()) {
+      int before = completedCount();
+      Obstacles met = round(ranges, onRange);
+      long now = context.clock().monotonicNanos();
+      if (completedCount() > before) {
+        advancedNanos = now;
+        onRound.run();
+        continue;
+      }
+      for (String error : met.errors()) {
+        if (StoreErrors.isPermanent(error)) {
+          throw StoreErrors.failed(operation, error);
+        }
+      }
+      if (!met.locks().isEmpty()) {
+        advancedNanos = now; // a live transaction may take as long as it likes
+      } else if (now - advancedNanos > STALL_TIMEOUT.toNanos()) {
+        String key = Bytes.hex(ranges.getFirst().getStartKey().toByteArray());
+        throw StoreErrors.failed(
+            operation,
+            Objects.requireNonNullElse(met.errors().peek(), "no leader serves key [" + key + "]"));
+      }
+      context.sleep(RETRY_DELAY);
+    }
+    return completed();
+  }
+
+  private Obstacles round(List<KeyRange> ranges, Runnable onRange) {
+    BackupRequest.Builder builder = request.toBuilder().addAllSubRanges(ranges);
+    builder.getContextBuilder().addAllResolvedLocks(resolvedLocks);
+    BackupRequest round = builder.build();
+    Obstacles met = new Obstacles(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
+    try {
+      List<Long> stores = cluster.storeIds();
+      context.forEach(stores, stores.size(), store -> ask(store, round, met, onRange));
+      if (!met.locks().isEmpty()) {
+        cluster.resolveLocks(List.copyOf(met.locks()), request.getEndVersion(), resolvedLocks);
+      }
+    } catch (RutileException e) {
+      met.errors().add(StoreErrors.transientMessage(e));
+    }
+    return met;
+  }
+
+  private void ask(long storeId, BackupRequest round, Obstacles met, Runnable onRange) {
+    try {
+      cluster.backup(
+          storeId,
+          round,
+          response -> {
+            Error error = response.getError();
+            if (error.hasKvError()) {
+              met.locks().add(error.getKvError());
+            } else if (!response.hasError()) {
+              if (complete(range(response))) {
+                onRange.run();
+              }
+            } else if (!error.hasRegionError()) {
+              met.errors().add("store " + storeId + ": " + error.getMsg());
+            }
+          });
+    } catch (RutileException e) {
+      met.errors().add(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static BackupRange range(BackupResponse response) {
+    return BackupRange.newBuilder()
+        .setStartKey(response.getStartKey())
+        .setEndKey(response.getEndKey())
+        .addAllFiles(response.getFilesList())
+        .build();
+  }
+}

@@ -1,0 +1,98 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.backup.coordinator.BackupException.Kind;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.text.Texts;
+import io.rutile.proto.backup.File;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks that a cluster can take a restore, without changing it. Immutable. */
+final class RestoreTarget {
+  /** How far PD's clock may lag behind the source's before a restore refuses to wait for it. */
+  private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(30);
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+  private final ClusterClient cluster;
+  private final CoordinatorContext context;
+  private final RangeInspector inspector;
+
+  RestoreTarget(ClusterClient cluster, CoordinatorContext context) {
+    this.cluster = cluster;
+    this.context = context;
+    this.inspector = new RangeInspector(cluster, context);
+  }
+
+  void requireApiVersion(Backup backup) {
+    APIVersion version = cluster.apiVersion();
+    if (backup.meta().getApiVersion() != version) {
+      throw Backup.incompatible(
+          Texts.format(
+              "%s has API version %s, but the cluster has %s; check storage.api-version and storage.enable-ttl",
+              backup, backup.meta().getApiVersion(), version));
+    }
+  }
+
+  /** Versions above the TSO would be invisible, and would then hide newer writes. */
+  void awaitTso(long restoreTs) {
+    long deadline = context.clock().monotonicNanos() + 2 * CLOCK_SKEW_MAX.toNanos();
+    for (long now = cluster.timestamp(); now <= restoreTs; now = cluster.timestamp()) {
+      long lagMillis = TimeStamp.physicalMillis(restoreTs) - TimeStamp.physicalMillis(now);
+      if (lagMillis > CLOCK_SKEW_MAX.toMillis()
+          || context.clock().monotonicNanos() - deadline > 0) {
+        throw new BackupException(
+            Kind.TSO_BEHIND,
+            "restore timestamp "
+                + Timestamps.format(restoreTs)
+                + " is ahead of PD's TSO; advance it with POST /pd/api/v1/admin/reset-ts");
+      }
+      context.sleep(POLL_INTERVAL);
+    }
+  }
+
+  /**
+   * Refuses if the backup's key range holds a lock, a raw entry, or a version committed after
+   * {@code afterTs}. Deletes count: they would hide the older versions of the backup.
+   */
+  void requireNothingAfter(Backup backup, long afterTs) {
+    Optional<File> found = inspector.firstEntry(backup, afterTs);
+    if (found.isPresent()) {
+      String what =
+          backup.isRaw()
+              ? "a raw entry"
+              : found.get().getCf().equals("lock") ? "a lock" : "a version (a delete counts too)";
+      throw notEmpty(
+          backup,
+          (afterTs == 0 ? what : what + " that is newer than the interrupted restore")
+              + " at key "
+              + Bytes.hex(found.get().getStartKey().toByteArray()));
+    }
+  }
+
+  private static BackupException notEmpty(Backup backup, String finding) {
+    return new BackupException(
+        Kind.TARGET_NOT_EMPTY,
+        "the cluster has data in the range of the "
+            + backup
+            + ": "
+            + finding
+            + "; restore into an empty cluster");
+  }
+
+  /** The file groups that an interrupted restore has not completed. */
+  List<FileGroup> missingGroups(Backup backup) {
+    List<FileGroup> missing = new ArrayList<>();
+    for (RangeInspector.Difference difference : inspector.differences(backup)) {
+      if (!backup.isIncremental() && !difference.lacksKeys()) {
+        throw notEmpty(backup, "the interrupted restore did not write it (" + difference + ")");
+      }
+      missing.add(difference.group());
+    }
+    return missing;
+  }
+}

@@ -1,0 +1,42 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+import java.util.List;
+
+/** Tells the failures that a retry may fix from those that it cannot. Stateless. */
+final class StoreErrors {
+  /** Backup and import responses carry only a message, which BR searches in the same way. */
+  private static final List<String> PERMANENT =
+      List.of(
+          "kind: NotFound",
+          "PermissionDenied",
+          "FileCorrupted",
+          "Corruption",
+          "is corrupt",
+          "default not found",
+          "bad storage backend",
+          "invalid storage URL",
+          "invalid backup version");
+
+  private StoreErrors() {}
+
+  static boolean isPermanent(String message) {
+    return PERMANENT.stream().anyMatch(message::contains);
+  }
+
+  /** Returns the message of a transient failure, and throws any other. */
+  static String transientMessage(RutileException failure) {
+    if (failure.category() != ErrorCategory.RETRY_LATER
+        && failure.category() != ErrorCategory.RETRY_ELSEWHERE) {
+      throw failure;
+    }
+    return String.valueOf(failure.getMessage());
+  }
+
+  static BackupException failed(String operation, String reason) {
+    return new BackupException(
+        BackupException.Kind.FAILED,
+        operation + " failed: " + reason + "; fix the cause and run the command again to resume");
+  }
+}

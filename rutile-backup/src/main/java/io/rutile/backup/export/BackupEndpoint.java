@@ -1,0 +1,178 @@
+package io.rutile.backup.export;
+
+import io.rutile.backup.limit.ConcurrencyLimit;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageException;
+import io.rutile.backup.storage.StorageOpener;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.file.Directories;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.rate.RateLimiter;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.proto.backup.BackupRequest;
+import io.rutile.proto.backup.BackupResponse;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.KeyRange;
+import io.rutile.store.RegionStatus;
+import io.rutile.store.Store;
+import io.rutile.txn.concurrency.ConcurrencyView;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+
+/**
+ * Backs up the regions that this store leads. Others are skipped silently: the client asks every
+ * store, and asks again for what is missing.
+ *
+ * <p>At most {@code backup.num-threads} regions are read at a time, over all requests, and a
+ * request whose client reads slowly starts no further ones. {@link #run} may be called by any
+ * thread, which it blocks.
+ */
+public final class BackupEndpoint {
+  private final Parts parts;
+  private final ConcurrencyLimit workers;
+  private final AtomicLong nextDraft = new AtomicLong();
+  private volatile BackupSettings settings;
+
+  /**
+   * What backups work with; all of it belongs to the caller.
+   *
+   * @param folder for files that are being built; emptied now
+   * @param executor runs the export of one region, which blocks in the engine
+   * @param memory large values are reserved from it
+   */
+  public record Parts(
+      Store store,
+      KvEngine engine,
+      ConcurrencyView concurrency,
+      APIVersion apiVersion,
+      Path folder,
+      Clock clock,
+      Executor executor,
+      StorageOpener storages,
+      MemoryQuota memory) {}
+
+  public BackupEndpoint(Parts parts, BackupSettings settings) {
+    this.parts = parts;
+    this.settings = settings;
+    this.workers = new ConcurrencyLimit(settings.threads(), parts.clock());
+    try {
+      if (Files.exists(parts.folder())) {
+        Directories.delete(parts.folder());
+      }
+      Files.createDirectories(parts.folder());
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to create backup directory " + parts.folder(), e);
+    }
+  }
+
+  public void setSettings(BackupSettings changed) {
+    settings = changed;
+    workers.setLimit(changed.threads());
+  }
+
+  /**
+   * Serves one request.
+   *
+   * @param client receives the responses, on the calling thread; returns whether it wants more
+   * @throws io.rutile.base.error.RutileException when the request names an unknown column family
+   */
+  public void run(BackupRequest request, Predicate<BackupResponse> client) {
+    Format format;
+    ObjectStorage storage;
+    try {
+      format = new Format(request, parts.apiVersion());
+      storage = parts.storages().open(request.getStorageBackend());
+    } catch (StorageException e) {
+      boolean unused =
+          client.test(BackupResponse.newBuilder().setError(RegionExport.error(e)).build());
+      return;
+    }
+    try (storage) {
+      export(task(request, storage), format, client);
+    }
+  }
+
+  private void export(BackupTask task, Format format, Predicate<BackupResponse> client) {
+    Queue<BackupResponse> responses = new ConcurrentLinkedQueue<>();
+    List<CompletableFuture<Void>> running = new ArrayList<>();
+    Iterator<RegionPart> regions = regions(task.request(), format).iterator();
+    try {
+      boolean wanted = true;
+      while (wanted && (regions.hasNext() || !running.isEmpty())) {
+        if (regions.hasNext() && running.size() < settings.threads()) {
+          running.add(start(new RegionExport(task, format, regions.next(), responses::add)));
+        } else {
+          parts.clock().join(CompletableFuture.anyOf(running.toArray(CompletableFuture[]::new)));
+        }
+        running.removeIf(CompletableFuture::isDone);
+        while (wanted && !responses.isEmpty()) {
+          wanted = client.test(responses.remove());
+        }
+      }
+    } finally {
+      running.forEach(parts.clock()::join); // they use the storage
+    }
+  }
+
+  private CompletableFuture<Void> start(RegionExport export) {
+    workers.acquire();
+    try {
+      return CompletableFuture.runAsync(export::run, parts.executor())
+          .whenComplete((done, failure) -> workers.release());
+    } catch (RejectedExecutionException e) {
+      workers.release();
+      throw e;
+    }
+  }
+
+  private BackupTask task(BackupRequest request, ObjectStorage storage) {
+    return new BackupTask(
+        request,
+        parts,
+        storage,
+        () -> parts.folder().resolve(nextDraft.getAndIncrement() + ".sst"),
+        new RateLimiter(request::getRateLimit, parts.clock()),
+        settings.fileBytesMax());
+  }
+
+  private List<RegionPart> regions(BackupRequest request, Format format) {
+    NavigableMap<byte[], RegionStatus> served = new TreeMap<>(Bytes.ORDER);
+    for (RegionStatus status : parts.store().regions()) {
+      if (status.isLeader() || request.getReplicaRead()) {
+        served.put(status.region().getStartKey().toByteArray(), status);
+      }
+    }
+    List<KeyRange> ranges =
+        request.getSubRangesCount() > 0
+            ? request.getSubRangesList()
+            : List.of(
+                KeyRange.newBuilder()
+                    .setStartKey(request.getStartKey())
+                    .setEndKey(request.getEndKey())
+                    .build());
+    List<RegionPart> found = new ArrayList<>();
+    for (KeyRange range : ranges) {
+      found.addAll(
+          RegionPart.of(
+              served,
+              format.encoded(range.getStartKey().toByteArray(), range.getEndKey().toByteArray())));
+    }
+    found.removeIf(part -> !format.hasRoom(part.range()));
+    return found;
+  }
+}
