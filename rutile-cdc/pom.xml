@@ -45,7 +45,19 @@
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
+      <artifactId>rutile-base</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
       <artifactId>rutile-engine</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-txn</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -3,26 +3,27 @@ package io.rutile.cdc;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.rate.RateLimiter;
+import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.cdcpb.Error;
-import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.metapb.Region;
-import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
-import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionSnapshot;
 import io.rutile.region.observe.AppliedBatch;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
+import io.rutile.txn.gc.CollectionLimit;
+import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,319 +31,222 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The change feeds of a store. A region's observer methods only note what happened; snapshots are
- * read by the threads {@code cdc-scan-i}, and changes are made into rows by {@code cdc-i}.
+ * The CDC endpoint of a store: accepts subscriptions and routes region events to them. The observer
+ * methods only queue work. Incremental scans run on the {@code cdc-scan} threads, and applied
+ * entries are decoded on the {@code cdc} threads. Nothing here blocks a thread.
  *
- * <p>Resolved timestamps come from whoever keeps them for the store, through {@link #onResolved}.
- * He must hear of every applied entry after this object does: so a commit at or below a resolved
- * timestamp is noted before the timestamp is.
+ * <p>The resolved ts arrives through {@link #onResolved}. Its source must observe each applied
+ * entry after this object does, so that a commit is always queued before a resolved ts that covers
+ * it.
  */
 public final class ChangeFeeds implements RegionObserver, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ChangeFeeds.class);
-  private static final String RAW_NEEDS = "6.2.0";
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-
-  /** How long changes wait for others. */
-  private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-
-  private static final int LOOKS_FOR_REGIONS = 100;
-  private static final int WAITING_MAX = 10_000;
+  private static final String RAW_KV_VERSION = "6.2.0";
 
   /**
-   * What feeds work with once the store is there; pools are closed with this.
+   * Waking a thread costs more than decoding most entries, so entries wait this long for others.
+   */
+  private static final long BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private static final long SPLIT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final int SPLIT_POLLS = 100;
+
+  private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int STALL_TICKS_WHILE_OTHERS_WAIT = 10;
+  private static final int STALL_TICKS = 300;
+
+  /** Subscriptions themselves may take as much memory again as the sink quota, or this much. */
+  private static final long REGISTRATIONS_BYTES_MIN = 32 << 20;
+
+  private static final long SUBSCRIPTION_BYTES = 640;
+
+  /**
+   * What CDC needs from the running store. The pools are closed with this object.
    *
-   * @param rawResolver lowers a timestamp to one that no raw write can still get; null where raw
-   *     pairs have no versions
-   * @param scans reads snapshots
-   * @param workers makes rows
+   * @param rawResolver lowers a timestamp to one that no raw write can still be assigned; null
+   *     unless the store uses API V2
+   * @param safePoints reads the GC safe points from PD
+   * @param collected how far GC has got on this store
+   * @param scans runs incremental scans
+   * @param workers decodes applied entries
    */
   public record Parts(
       Store store,
       KvEngine engine,
       @Nullable LongUnaryOperator rawResolver,
+      SafePoints.Source safePoints,
+      CollectionLimit collected,
       TaskPool scans,
       TaskPool workers,
       Clock clock,
       Timers timers) {}
 
-  /** A client's connection, and what it is interested in. */
-  public final class Client {
-    private final boolean multiplexed;
-    private final Outbox outbox;
-    private final Map<FeedKey, Subscription> subscriptions = new ConcurrentHashMap<>();
-
-    private Client(boolean multiplexed, Runnable wake) {
-      this.multiplexed = multiplexed;
-      this.outbox = new Outbox(memory, multiplexed, wake);
-    }
-
-    /** What is to be sent. */
-    public Outbox outbox() {
-      return outbox;
-    }
-
-    /** Begins or ends an interest; every refusal is an event. */
-    public void request(ChangeDataRequest request) {
-      if (request.hasDeregister()) {
-        for (Subscription subscription : subscriptions.values()) {
-          FeedKey key = subscription.key();
-          if (key.requestId() == request.getRequestId()
-              && (request.getRegionId() == 0 || key.regionId() == request.getRegionId())) {
-            subscription.end(FeedErrors.notFound(key.regionId()));
-          }
-        }
-      } else {
-        register(this, request);
-      }
-    }
-
-    /** The connection is gone. */
-    public void close() {
-      outbox.close();
-      subscriptions.values().forEach(Subscription::stop);
-    }
-
-    private boolean follows(FeedKey key) {
-      return multiplexed
-          ? subscriptions.containsKey(key)
-          : subscriptions.keySet().stream().anyMatch(any -> any.regionId() == key.regionId());
-    }
-  }
-
-  private final MemoryQuota memory;
+  private final FeedMemory memory;
+  private final MemoryQuota registrations = MemoryQuota.unlimited();
+  private final ScanScheduler scans;
+  private final List<Connection> connections = new CopyOnWriteArrayList<>();
   private final Map<Long, List<Subscription>> byRegion = new ConcurrentHashMap<>();
-  private final Queue<Subscription> changed = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean gathering = new AtomicBoolean();
-  private volatile @Nullable Parts parts;
-  private volatile Runnable wanted = () -> {};
-  private volatile long scanBytesPerSecond;
-  private final RateLimiter pace;
+  private volatile CdcSettings settings;
+  private volatile @Nullable Running running;
+  private volatile boolean closed;
 
-  public ChangeFeeds(FeedSettings settings) {
-    this.memory = new MemoryQuota(settings.memoryBytes());
-    this.scanBytesPerSecond = settings.scanBytesPerSecond();
-    this.pace = new RateLimiter(() -> scanBytesPerSecond, Clock.system());
+  public ChangeFeeds(CdcSettings settings) {
+    this.settings = settings;
+    this.memory = new FeedMemory(settings.memoryBytes(), this::runLater);
+    this.scans = new ScanScheduler(settings.scans());
+    registrations.setLimitBytes(Math.max(settings.memoryBytes(), REGISTRATIONS_BYTES_MIN));
   }
 
-  public void setSettings(FeedSettings changed) {
+  public void setSettings(CdcSettings changed) {
+    settings = changed;
     memory.setLimitBytes(changed.memoryBytes());
-    scanBytesPerSecond = changed.scanBytesPerSecond();
-    Parts with = parts;
-    if (with != null) {
-      with.scans().resize(changed.scans(), waitingPerThread(changed.scans()));
+    registrations.setLimitBytes(Math.max(changed.memoryBytes(), REGISTRATIONS_BYTES_MIN));
+    scans.setSlotsPerConnection(changed.scans());
+    Running now = running;
+    if (now != null) {
+      now.parts.scans().resize(changed.scans(), 1);
     }
   }
 
   /**
-   * @param onFirst told when a region is of interest that was not, so that its timestamp is
-   *     resolved soon
+   * Starts to accept subscriptions.
+   *
+   * @param onInitialized called when a subscription is ready for its first resolved ts
    */
-  public void start(Parts given, Runnable onFirst) {
-    parts = given;
-    wanted = onFirst;
+  public void start(Parts parts, Runnable onInitialized) {
+    running = new Running(parts, onInitialized);
+    parts.timers().after(TICK_NANOS, () -> tick(parts.timers()));
+  }
+
+  public void registerMetrics(MetricRegistry metrics) {
+    metrics
+        .gauge("tikv_cdc_sink_memory_bytes", "Bytes of CDC events that clients have not read yet")
+        .labels()
+        .callback(this::memoryBytes);
+    metrics
+        .gauge("tikv_cdc_captured_region_total", "Number of regions with a CDC subscription")
+        .labels()
+        .callback(byRegion::size);
   }
 
   /**
-   * @param multiplexed whether the client may follow a region more than once, by several requests
-   * @param wake told that the client's outbox has something; must not block
+   * @param multiplexed whether the client may subscribe to a region under several request ids
+   * @param wake called when the connection has a message; must not block
    */
-  public Client connect(boolean multiplexed, Runnable wake) {
-    return new Client(multiplexed, wake);
+  public Connection connect(boolean multiplexed, Runnable wake) {
+    Connection connection = new Connection(this, memory.openAccount(), multiplexed, wake);
+    connections.add(connection);
+    return connection;
   }
 
-  /** Whether somebody follows the region. */
+  void onClosed(Connection connection) {
+    connections.remove(connection);
+  }
+
+  /** Whether the region has a subscription. */
   public boolean follows(long regionId) {
     return byRegion.containsKey(regionId);
-  }
-
-  /** How many regions somebody follows. */
-  public int regionCount() {
-    return byRegion.size();
   }
 
   public boolean isEmpty() {
     return byRegion.isEmpty();
   }
 
-  /** Bytes of changes that wait for clients. */
+  /** The bytes that count against {@code cdc.sink-memory-quota}. */
   public long memoryBytes() {
     return memory.usedBytes();
   }
 
-  private void register(Client client, ChangeDataRequest request) {
-    Parts with = parts;
-    long regionId = request.getRegionId();
-    FeedKey key = new FeedKey(request.getRequestId(), regionId);
-    if (with == null) {
-      refuse(client, key, FeedErrors.notFound(regionId));
-      return;
-    }
-    long cluster = request.getHeader().getClusterId();
-    if (cluster != 0 && cluster != with.store().clusterId()) {
-      refuse(client, key, FeedErrors.cluster(with.store().clusterId(), cluster));
-      return;
-    }
-    RowSource maker = rowSource(with, request);
-    if (maker == null) {
-      refuse(client, key, FeedErrors.incompatible(RAW_NEEDS));
-      return;
-    }
-    RegionStatus region = with.store().region(regionId).orElse(null);
-    if (region == null) {
-      refuse(client, key, FeedErrors.notFound(regionId));
-      return;
-    }
-    if (client.follows(key)) {
-      refuse(client, key, FeedErrors.duplicate(regionId));
-      return;
-    }
-    if (request.getRegionEpoch().getVersion() != region.region().getRegionEpoch().getVersion()) {
-      refuse(client, key, FeedErrors.epoch(List.of(region.region())));
-      return;
-    }
-    Subscription subscription = subscription(client, key, region.region(), maker);
-    client.subscriptions.put(key, subscription);
-    byRegion.compute(
-        regionId,
-        (id, all) -> {
-          List<Subscription> grown = all == null ? new CopyOnWriteArrayList<>() : all;
-          grown.add(subscription);
-          return grown;
-        });
-    if (!with.scans()
-        .offer(Priority.NORMAL, () -> scan(with, client, subscription, region, request))) {
-      subscription.end(FeedErrors.congested(regionId));
+  public long memoryLimitBytes() {
+    return memory.limitBytes();
+  }
+
+  void register(Connection connection, ChangeDataRequest request) {
+    SubscriptionId id = new SubscriptionId(request.getRequestId(), request.getRegionId());
+    Running now = running;
+    Error refusal =
+        now == null || closed
+            ? CdcErrors.regionNotFound(id.regionId())
+            : register(now, connection, id, request);
+    if (refusal != null) {
+      connection.sink().addError(id, refusal);
     }
   }
 
-  /** Null when this store has no such rows. */
-  private static @Nullable RowSource rowSource(Parts with, ChangeDataRequest request) {
-    byte[] start = request.getStartKey().toByteArray();
-    byte[] end = request.getEndKey().toByteArray();
+  /** Returns the reason for a refusal, or null. */
+  private @Nullable Error register(
+      Running now, Connection connection, SubscriptionId id, ChangeDataRequest request) {
+    Store store = now.parts.store();
+    long clusterId = request.getHeader().getClusterId();
+    if (clusterId != 0 && clusterId != store.clusterId()) {
+      return CdcErrors.clusterIdMismatch(store.clusterId(), clusterId);
+    }
+    KeyRange range =
+        new KeyRange(request.getStartKey().toByteArray(), request.getEndKey().toByteArray());
+    RowDecoder decoder = decoder(now.parts, request, range);
+    if (decoder == null) {
+      return CdcErrors.incompatible(RAW_KV_VERSION);
+    }
+    RegionStatus status = store.region(id.regionId()).orElse(null);
+    if (status == null) {
+      return CdcErrors.regionNotFound(id.regionId());
+    }
+    if (connection.isSubscribed(id)) {
+      return CdcErrors.duplicateRequest(id.regionId());
+    }
+    Subscription subscription =
+        new Subscription(id, status.region(), range, connection, decoder, now);
+    if (request.getRegionEpoch().getVersion() != status.region().getRegionEpoch().getVersion()) {
+      return CdcErrors.epochNotMatch(List.of(status.region()));
+    }
+    Error collected = now.scanning.safePoints().refusal(subscription, request.getCheckpointTs());
+    if (collected != null) {
+      return collected;
+    }
+    if (!registrations.tryAcquire(sizeOf(subscription))) {
+      return CdcErrors.serverIsBusy("too many CDC subscriptions; raise cdc.sink-memory-quota");
+    }
+    add(subscription);
+    RegionContext context = RegionContext.of(status.context());
+    if (!scans.offer(
+        new IncrementalScan(now.scanning, subscription, context, request.getCheckpointTs()))) {
+      subscription.end(CdcErrors.serverIsBusy("too many pending incremental scans"));
+    }
+    return null;
+  }
+
+  /** Null if the store does not have this kind of data. */
+  private static @Nullable RowDecoder decoder(
+      Parts parts, ChangeDataRequest request, KeyRange range) {
+    long checkpointTs = request.getCheckpointTs();
     if (request.getKvApi() != ChangeDataRequest.KvAPI.RawKV) {
-      return new RowMaker(new OldValues(with.engine()), start, end, request.getFilterLoop());
+      return new TxnRowDecoder(parts.engine(), range, checkpointTs, request.getFilterLoop());
     }
-    LongUnaryOperator resolver = with.rawResolver();
-    return resolver == null ? null : new RawRowMaker(start, end, resolver);
+    LongUnaryOperator resolver = parts.rawResolver();
+    return resolver == null ? null : new RawRowDecoder(range, checkpointTs, resolver);
   }
 
-  private Subscription subscription(Client client, FeedKey key, Region region, RowSource maker) {
-    return new Subscription(
-        key,
-        region,
-        client.outbox,
-        memory,
-        maker,
-        ended -> {
-          client.subscriptions.remove(key, ended);
-          forget(ended);
+  /** The bounds are held twice, as encoded keys and as engine keys. */
+  private static long sizeOf(Subscription subscription) {
+    KeyRange range = subscription.range();
+    return SUBSCRIPTION_BYTES + 2L * range.start().length + 2L * range.end().length;
+  }
+
+  private void add(Subscription subscription) {
+    byRegion.compute(
+        subscription.id().regionId(),
+        (_, existing) -> {
+          List<Subscription> all = existing == null ? new CopyOnWriteArrayList<>() : existing;
+          all.add(subscription);
+          return all;
         });
-  }
-
-  private static void refuse(Client client, FeedKey key, Error reason) {
-    client.outbox.refuse(key, reason);
-  }
-
-  private void forget(Subscription subscription) {
-    byRegion.computeIfPresent(
-        subscription.key().regionId(),
-        (id, all) -> {
-          all.remove(subscription);
-          return all.isEmpty() ? null : all;
-        });
-  }
-
-  /** So many requests may wait for their region to be read. */
-  public static int waitingPerThread(int threads) {
-    return WAITING_MAX / threads;
-  }
-
-  private void scan(
-      Parts with,
-      Client client,
-      Subscription subscription,
-      RegionStatus region,
-      ChangeDataRequest request) {
-    long regionId = region.region().getId();
-    try (RegionSnapshot snapshot =
-        with.store()
-            .snapshot(RegionContext.of(region.context()), ReadGuard.LEADER)
-            .toCompletableFuture()
-            .join()) {
-
-      ScanRoom room = new ScanRoom(subscription, client.outbox, with.clock());
-      Parcels parcels =
-          new Parcels(rows -> {
-            pace.acquire(bytes(rows));
-            return subscription.send(rows) && room.await();
-          });
-      boolean done;
-      try {
-        done =
-            subscription.maker().scan(snapshot, request.getCheckpointTs(), parcels::add)
-                && parcels.flush();
-      } finally {
-        subscription.maker().rest();
-      }
-      if (done && subscription.onScanned(snapshot.lastIndex())) {
-        work(with, subscription);
-      }
-      wanted.run();
-    } catch (CompletionException e) {
-      subscription.end(
-          e.getCause() instanceof RegionErrorException refused
-              ? FeedErrors.of(refused.error(), regionId)
-              : FeedErrors.notFound(regionId));
-    } catch (RuntimeException e) {
-      LOG.warn("region {} cannot be read for a change feed", regionId, e);
-      subscription.end(FeedErrors.notFound(regionId));
+    subscription.connection().add(subscription);
+    if (subscription.connection().isClosed()) {
+      subscription.stop();
     }
-  }
-
-  private static long bytes(List<Row> rows) {
-    return rows.stream().mapToLong(row -> row.getSerializedSize()).sum();
-  }
-
-  /** Soon, together with others: to wake a thread costs more than most changes do. */
-  private void work(Parts with, Subscription subscription) {
-    changed.add(subscription);
-    if (gathering.compareAndSet(false, true)) {
-      with.timers().after(GATHER_NANOS, () -> workAll(with));
-    }
-  }
-
-  private void workAll(Parts with) {
-    gathering.set(false);
-    if (parts == null) {
-      return; // what changes are made of may be closed
-    }
-    for (Subscription next = changed.poll(); next != null; next = changed.poll()) {
-      with.workers().resume(Priority.NORMAL, next::work);
-    }
-  }
-
-  /** A feed that begins after a write has been made looks for what it does not say. */
-  @Override
-  public boolean wantsBefore(long regionId) {
-    return follows(regionId);
-  }
-
-  @Override
-  public void onApplied(List<AppliedBatch> batches) {
-    Parts with = parts;
-    if (byRegion.isEmpty() || with == null) {
-      return;
-    }
-    for (AppliedBatch batch : batches) {
-      for (Subscription subscription : of(batch.region().getId())) {
-        if (subscription.onApplied(batch)) {
-          work(with, subscription);
-        }
-      }
+    if (subscription.hasEnded()) {
+      subscription.connection().remove(subscription);
     }
   }
 
@@ -350,17 +254,31 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return byRegion.getOrDefault(regionId, List.of());
   }
 
+  @Override
+  public boolean wantsBefore(long regionId) {
+    return follows(regionId);
+  }
+
+  @Override
+  public void onApplied(List<AppliedBatch> batches) {
+    if (byRegion.isEmpty()) {
+      return;
+    }
+    for (AppliedBatch batch : batches) {
+      for (Subscription subscription : of(batch.region().getId())) {
+        subscription.onApplied(batch);
+      }
+    }
+  }
+
   /**
-   * No commit at or below the timestamp can still come in the region of that epoch, and this object
-   * has heard of all of them.
+   * No commit at or below the timestamp can still happen in this epoch of the region, and every
+   * earlier one has been passed to {@link #onApplied}.
    */
   public void onResolved(Region region, long timestamp) {
-    Parts with = parts;
     for (Subscription subscription : of(region.getId())) {
-      if (with != null
-          && subscription.isOfEpoch(region)
-          && subscription.onResolved(subscription.maker().resolved(timestamp))) {
-        work(with, subscription);
+      if (subscription.isOfEpoch(region)) {
+        subscription.onResolved(subscription.decoder().resolvedTs(timestamp));
       }
     }
   }
@@ -368,58 +286,150 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   @Override
   public void onRoleChange(Region region, long term, boolean leader) {
     if (!leader) {
-      endAll(region.getId(), FeedErrors.notLeader(region.getId()));
+      endAll(region.getId(), CdcErrors.notLeader(region.getId()));
     }
   }
 
   @Override
   public void onRegionRemoved(Region region) {
-    endAll(region.getId(), FeedErrors.notFound(region.getId()));
+    endAll(region.getId(), CdcErrors.regionNotFound(region.getId()));
   }
 
-  private void endAll(long regionId, Error reason) {
-    of(regionId).forEach(subscription -> subscription.end(reason));
+  private void endAll(long regionId, Error error) {
+    of(regionId).forEach(subscription -> subscription.end(error));
   }
 
-  /**
-   * Other peers are no matter; another range is: the client asks for the regions that it became.
-   */
+  /** A split or merge ends the region's subscriptions; a change of its peers does not. */
   @Override
   public void onRegionChange(Region region) {
-    Parts with = parts;
+    Running now = running;
     for (Subscription subscription : of(region.getId())) {
-      if (with != null && !subscription.isOfEpoch(region) && subscription.stop()) {
-        with.workers()
-            .resume(Priority.NORMAL, () -> tellRegions(with, subscription, LOOKS_FOR_REGIONS));
+      if (now != null && !subscription.isOfEpoch(region) && subscription.stop()) {
+        sendEpochNotMatch(now.parts, subscription, SPLIT_POLLS);
       }
     }
   }
 
-  /** The new regions of a split appear one after the other. */
-  private static void tellRegions(Parts with, Subscription subscription, int looks) {
-    List<Region> current =
-        RegionRanges.successors(
-            subscription.region(),
-            with.store().regions().stream().map(RegionStatus::region).toList());
-    if (looks > 0 && !RegionRanges.cover(subscription.region(), current)) {
-      with.timers()
-          .after(
-              PAUSE_NANOS,
-              () ->
-                  with.workers()
-                      .resume(Priority.NORMAL, () -> tellRegions(with, subscription, looks - 1)));
+  /** The regions of a split appear one by one, so this waits until they cover the old range. */
+  private static void sendEpochNotMatch(Parts parts, Subscription subscription, int pollsLeft) {
+    Runnable poll =
+        () -> {
+          List<Region> successors =
+              RegionRanges.successors(
+                  subscription.region(),
+                  parts.store().regions().stream().map(RegionStatus::region).toList());
+          if (pollsLeft > 0 && !RegionRanges.cover(subscription.region(), successors)) {
+            parts
+                .timers()
+                .after(
+                    SPLIT_POLL_NANOS, () -> sendEpochNotMatch(parts, subscription, pollsLeft - 1));
+          } else {
+            subscription.sendError(CdcErrors.epochNotMatch(successors));
+          }
+        };
+    parts.workers().resume(Priority.NORMAL, poll);
+  }
+
+  /** Takes memory and snapshots back from clients that have stopped reading. */
+  private void tick(Timers timers) {
+    if (closed) {
       return;
     }
-    subscription.tell(FeedErrors.epoch(current));
+    timers.after(TICK_NANOS, () -> tick(timers));
+    for (Connection connection : connections) {
+      int stalled = connection.sink().tick();
+      FeedMemory.Account account = connection.memory();
+      if ((stalled >= STALL_TICKS_WHILE_OTHERS_WAIT && account.blocksOthers())
+          || (stalled >= STALL_TICKS && account.hasPausedProducers())) {
+        connection.shed("the client has stopped reading");
+      }
+    }
+  }
+
+  private void runLater(Runnable task) {
+    Objects.requireNonNull(running).parts.timers().after(0, task);
   }
 
   @Override
   public void close() {
-    Parts with = parts;
-    parts = null;
-    if (with != null) {
-      with.scans().close();
-      with.workers().close();
+    closed = true;
+    connections.forEach(Connection::close);
+    Running now = running;
+    if (now != null) {
+      now.parts.scans().close();
+      now.parts.workers().close();
+    }
+  }
+
+  /** The state that exists once the store has started. */
+  private final class Running implements Subscription.Host {
+    private final Parts parts;
+    private final Runnable onInitialized;
+    private final IncrementalScan.Environment scanning;
+    private final Queue<Subscription> scheduled = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean timerSet = new AtomicBoolean();
+
+    Running(Parts parts, Runnable onInitialized) {
+      this.parts = parts;
+      this.onInitialized = onInitialized;
+      this.scanning =
+          new IncrementalScan.Environment(
+              parts.store(),
+              parts.scans(),
+              parts.timers(),
+              new RateLimiter(() -> settings.scanBytesPerSecond(), parts.clock()),
+              new SafePointCheck(parts.safePoints(), parts.timers()));
+    }
+
+    @Override
+    public void schedule(Subscription subscription) {
+      scheduled.add(subscription);
+      if (timerSet.compareAndSet(false, true)) {
+        parts.timers().after(BATCH_NANOS, this::resumeScheduled);
+      }
+    }
+
+    private void resumeScheduled() {
+      timerSet.set(false);
+      for (Subscription next = scheduled.poll(); next != null; next = scheduled.poll()) {
+        resume(next);
+      }
+    }
+
+    @Override
+    public void resume(Subscription subscription) {
+      parts.workers().resume(Priority.NORMAL, subscription::work);
+    }
+
+    @Override
+    public void onInitialized() {
+      onInitialized.run();
+    }
+
+    /** The connection with the largest backlog pays, not the one whose region was written last. */
+    @Override
+    public void onBacklogFull() {
+      connections.stream()
+          .max(Comparator.comparingLong(connection -> connection.memory().backlogBytes()))
+          .ifPresent(connection -> connection.shed("cdc.sink-memory-quota exceeded"));
+    }
+
+    @Override
+    public long collectedUpTo() {
+      return parts.collected().collectedUpTo().orElse(0);
+    }
+
+    @Override
+    public void onEnded(Subscription subscription) {
+      subscription.connection().remove(subscription);
+      scans.cancel(subscription);
+      registrations.release(sizeOf(subscription));
+      byRegion.computeIfPresent(
+          subscription.id().regionId(),
+          (_, all) -> {
+            all.remove(subscription);
+            return all.isEmpty() ? null : all;
+          });
     }
   }
 }

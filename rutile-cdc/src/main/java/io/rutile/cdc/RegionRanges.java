@@ -4,14 +4,14 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Region;
 import java.util.List;
 
-/** What a region's range has become. Stateless. */
+/** Finds the regions that replace a region after a split or merge. Stateless. */
 final class RegionRanges {
   private RegionRanges() {}
 
   /**
-   * Those that have keys of a region's former range.
+   * The regions that overlap a region's former range.
    *
-   * @param current in the order of their keys
+   * @param current in key order
    */
   static List<Region> successors(Region former, List<Region> current) {
     return current.stream()
@@ -31,7 +31,7 @@ final class RegionRanges {
     return end.length > 0 && Bytes.compare(end, start) <= 0;
   }
 
-  /** Whether the successors are all new and have the whole of the former range. */
+  /** Whether the successors are all new and cover the former range. */
   static boolean cover(Region former, List<Region> successors) {
     byte[] reached = start(former);
     for (Region region : successors) {

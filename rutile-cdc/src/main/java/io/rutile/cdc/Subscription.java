@@ -1,39 +1,59 @@
 package io.rutile.cdc;
 
-import io.rutile.base.memory.MemoryQuota;
+import io.rutile.engine.api.KeyRange;
 import io.rutile.proto.cdcpb.Error;
-import io.rutile.proto.cdcpb.Event;
-import io.rutile.proto.cdcpb.Event.Entries;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.Modify;
+import io.rutile.region.ValueBefore;
 import io.rutile.region.observe.AppliedBatch;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's interest in one region, from its request until something ends it; then nothing more
- * is sent for it.
+ * One client's subscription to one region, from the request to the error that ends it.
  *
- * <p>From the beginning it keeps what is applied. Meanwhile a snapshot is read; then it drops what
- * the snapshot had, and passes on the rest in the order of the log. So nothing is missed. Threads:
- * changes come from apply workers, are worked on by one thread at a time, and this object's monitor
- * guards what is between them.
+ * <p>No change is missed or sent twice: applied entries are buffered from before the incremental
+ * scan takes its snapshot, and those that the snapshot contains are then dropped. The rest are sent
+ * in log order as soon as the scan has sent its prewrites, so every COMMIT follows its PREWRITE and
+ * a long scan does not build up a backlog. A resolved ts is queued behind the entries it covers,
+ * and only after INITIALIZED.
+ *
+ * <p>Threads: apply workers add to the backlog, and one CDC worker at a time decodes it. The
+ * monitor guards the backlog and the phase, and is taken before that of the sink.
  */
 final class Subscription {
   private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
+  private static final long OVERHEAD_BYTES = 64;
+  private static final RowBatcher.Batch INITIALIZED_ROW =
+      new RowBatcher.Batch(List.of(Row.newBuilder().setType(LogType.INITIALIZED).build()), 0);
 
-  private static final int ITEMS_AT_A_TIME = 256;
-  private static final long BYTES_AT_A_TIME = 1 << 20;
-  private static final long ENTRY_BYTES = 64;
+  /** What a subscription needs from the store. */
+  interface Host {
+    /** Calls {@link #work} soon, batched with other subscriptions. */
+    void schedule(Subscription subscription);
 
-  /** What waits to be passed on. */
+    /** Calls {@link #work} without delay. */
+    void resume(Subscription subscription);
+
+    /** The subscription is ready for its first resolved ts. */
+    void onInitialized();
+
+    /** Frees memory in the backlog, possibly by ending this subscription. */
+    void onBacklogFull();
+
+    /** The highest safe point up to which GC may have removed versions on this store. */
+    long collectedUpTo();
+
+    /** Called once, when the subscription has ended. */
+    void onEnded(Subscription subscription);
+  }
+
   private sealed interface Item {
     record Applied(AppliedBatch batch, long bytes) implements Item {}
 
@@ -43,256 +63,335 @@ final class Subscription {
   }
 
   private enum Phase {
-    SCANNING,
-    LIVE,
+    /** Waiting for a scan slot. Entries are ignored: the snapshot will contain them. */
+    QUEUED,
+    /** The scan is sending prewrites. Entries are buffered. */
+    BUFFERING,
+    /** The scan is sending committed versions. Entries are sent alongside them. */
+    CATCHING_UP,
+    INITIALIZED,
     ENDED
   }
 
-  private final FeedKey key;
+  private final SubscriptionId id;
   private final Region region;
-  private final Outbox outbox;
-  private final MemoryQuota quota;
-  private final RowSource maker;
-  private final Consumer<Subscription> onStop;
-  private final Deque<Item> items = new ArrayDeque<>();
-  private Phase phase = Phase.SCANNING;
-  private long scannedIndex;
-  private long itemBytes;
-  private long resolved;
+  private final KeyRange range;
+  private final Connection connection;
+  private final RowDecoder decoder;
+  private final Host host;
+
+  private final Deque<Item> backlog = new ArrayDeque<>();
+  private volatile Phase phase = Phase.QUEUED;
+  private long backlogBytes;
+  private long snapshotIndex;
+  private long resolvedTs;
   private boolean working;
 
+  // Owned by the worker.
+  private final RowBatcher batcher;
+  private @Nullable RowCursor current;
+  private boolean delayed;
+
   /**
-   * @param region as it is now; another version of its epoch has another range
-   * @param onStop told once when it ends
+   * @param region as of the request; another epoch version ends the subscription
+   * @param range the encoded keys that the client wants
    */
   Subscription(
-      FeedKey key,
+      SubscriptionId id,
       Region region,
-      Outbox outbox,
-      MemoryQuota quota,
-      RowSource maker,
-      Consumer<Subscription> onStop) {
-    this.key = key;
+      KeyRange range,
+      Connection connection,
+      RowDecoder decoder,
+      Host host) {
+    this.id = id;
     this.region = region;
-    this.onStop = onStop;
-    this.outbox = outbox;
-    this.quota = quota;
-    this.maker = maker;
+    this.range = range;
+    this.connection = connection;
+    this.decoder = decoder;
+    this.host = host;
+    this.batcher = new RowBatcher(connection.memory(), FeedMemory.Producer.CHANGES);
   }
 
-  FeedKey key() {
-    return key;
+  SubscriptionId id() {
+    return id;
   }
 
   Region region() {
     return region;
   }
 
+  KeyRange range() {
+    return range;
+  }
+
+  Connection connection() {
+    return connection;
+  }
+
+  RowDecoder decoder() {
+    return decoder;
+  }
+
   boolean isOfEpoch(Region other) {
     return region.getRegionEpoch().getVersion() == other.getRegionEpoch().getVersion();
   }
 
-  synchronized boolean hasEnded() {
+  boolean hasEnded() {
     return phase == Phase.ENDED;
   }
 
-  RowSource maker() {
-    return maker;
+  /** Whether its scan is running or it has entries that are not decoded yet. */
+  synchronized boolean isBehind() {
+    return phase == Phase.BUFFERING || phase == Phase.CATCHING_UP || backlogBytes > 0;
+  }
+
+  /** The scan is about to take its snapshot. False if the subscription has ended. */
+  synchronized boolean startBuffering() {
+    if (phase == Phase.QUEUED) {
+      phase = Phase.BUFFERING;
+    }
+    return !hasEnded();
+  }
+
+  /**
+   * The scan's snapshot contains exactly the entries up to {@code index}. An entry is readable
+   * before observers hear of it, so some of those may still arrive.
+   */
+  synchronized void onSnapshot(long index) {
+    snapshotIndex = index;
+    while (backlog.peek() instanceof Item.Applied applied && applied.batch().index() <= index) {
+      removeFirst();
+    }
+  }
+
+  /** The scan has sent all its prewrites. */
+  void onPrewritesSent() {
+    synchronized (this) {
+      if (phase == Phase.BUFFERING) {
+        phase = Phase.CATCHING_UP;
+      }
+    }
+    scheduleIfIdle();
+  }
+
+  /** The scan has sent everything. */
+  void onScanFinished() {
+    synchronized (this) {
+      if (!hasEnded()) {
+        phase = Phase.INITIALIZED;
+        backlog.add(new Item.Initialized());
+      }
+    }
+    scheduleIfIdle();
+    host.onInitialized();
+  }
+
+  void onApplied(AppliedBatch batch) {
+    Item.Applied entry = new Item.Applied(batch, sizeOf(batch));
+    if (!offer(entry)) {
+      host.onBacklogFull();
+      if (!offer(entry)) {
+        end(CdcErrors.congested(id.regionId()));
+      }
+    }
+    scheduleIfIdle();
+  }
+
+  /** False if the entry is needed and there is no memory for it. */
+  private synchronized boolean offer(Item.Applied entry) {
+    if (phase == Phase.QUEUED || hasEnded() || entry.batch().index() <= snapshotIndex) {
+      return true;
+    }
+    if (!connection.memory().reserveBacklog(entry.bytes())) {
+      return false;
+    }
+    backlogBytes += entry.bytes();
+    backlog.add(entry);
+    return true;
   }
 
   private static long sizeOf(AppliedBatch batch) {
-    long bytes = ENTRY_BYTES;
+    long bytes = OVERHEAD_BYTES;
     for (Modify modify : batch.modifies()) {
+      bytes += OVERHEAD_BYTES;
       if (modify instanceof Modify.Put put) {
-        bytes += ENTRY_BYTES + put.key().length + put.value().length;
+        bytes += put.key().length + put.value().length;
+      } else if (modify instanceof Modify.Delete delete) {
+        bytes += delete.key().length;
       }
+    }
+    for (ValueBefore hint : batch.before()) {
+      bytes +=
+          OVERHEAD_BYTES + (hint instanceof ValueBefore.Known known ? known.value().length : 0);
     }
     return bytes;
   }
 
-  /**
-   * An entry was applied.
-   *
-   * @return whether {@link #work} has to be called
-   */
-  boolean onApplied(AppliedBatch batch) {
-    long bytes = sizeOf(batch);
+  /** Every commit at or below the timestamp has been passed to {@link #onApplied}. */
+  void onResolved(long timestamp) {
     synchronized (this) {
-      if (phase == Phase.ENDED || batch.index() <= scannedIndex) {
-        return false;
+      if (phase != Phase.INITIALIZED || Long.compareUnsigned(timestamp, resolvedTs) <= 0) {
+        return;
       }
-      if (quota.tryAcquire(bytes)) {
-        itemBytes += bytes;
-        items.add(new Item.Applied(batch, bytes));
-        return mustWork();
+      resolvedTs = timestamp;
+      // The first item may be in the worker's hands.
+      if (backlog.size() > 1 && backlog.peekLast() instanceof Item.Resolved) {
+        backlog.removeLast();
       }
+      backlog.add(new Item.Resolved(timestamp));
     }
-    end(FeedErrors.congested(key.regionId()));
-    return false;
+    scheduleIfIdle();
   }
 
-  /** Everything committed at or below the timestamp was applied, and this object was told. */
-  synchronized boolean onResolved(long timestamp) {
-    if (phase != Phase.LIVE || Long.compareUnsigned(timestamp, resolved) <= 0) {
-      return false;
+  private void scheduleIfIdle() {
+    synchronized (this) {
+      boolean sending = phase == Phase.CATCHING_UP || phase == Phase.INITIALIZED;
+      if (!sending || working || backlog.isEmpty()) {
+        return;
+      }
+      working = true;
     }
-    resolved = timestamp;
-    items.add(new Item.Resolved(timestamp));
-    return mustWork();
+    host.schedule(this);
   }
 
-  /**
-   * The rows of the snapshot are sent.
-   *
-   * @param index everything up to it was in the snapshot, and nothing else; an entry is readable
-   *     before it is told of, so some of them may still come
-   */
-  synchronized boolean onScanned(long index) {
-    if (phase != Phase.SCANNING) {
-      return false;
-    }
-    while (items.peek() instanceof Item.Applied applied && applied.batch().index() <= index) {
-      items.remove();
-      release(applied.bytes());
-    }
-    scannedIndex = index;
-    phase = Phase.LIVE;
-    items.add(new Item.Initialized());
-    return mustWork();
-  }
-
-  private void release(long bytes) {
-    itemBytes -= bytes;
-    quota.release(bytes);
-  }
-
-  /** One thread at a time works on the items, and only when the snapshot is done with. */
-  private boolean mustWork() {
-    if (phase != Phase.LIVE || working) {
-      return false;
-    }
-    working = true;
-    return true;
-  }
-
-  /** Passes on what waits, several entries at a time. */
+  /** Decodes and sends up to one batch of rows, and arranges the next call if more is waiting. */
   void work() {
-    for (List<Item> some = next(); !some.isEmpty(); some = next()) {
-      try {
-        pass(some);
-      } catch (RuntimeException e) {
-        LOG.warn("changes of region {} cannot be told", key.regionId(), e);
-        end(FeedErrors.notFound(key.regionId()));
-      } finally {
-        maker.rest();
-      }
+    RowBatcher.Stop stop = RowBatcher.Stop.END_OF_ROWS;
+    try {
+      stop = decodeBacklog();
+      flush();
+    } catch (RuntimeException e) {
+      batcher.discard();
+      LOG.atWarn()
+          .setCause(e)
+          .addKeyValue("region_id", id.regionId())
+          .log("cdc failed to decode applied entries");
+      end(CdcErrors.regionNotFound(id.regionId()));
+    } finally {
+      decoder.releaseCursors();
+    }
+    if (!hasMoreWork()) {
+      return;
+    }
+    if (stop == RowBatcher.Stop.NO_MEMORY) {
+      delayed = true;
+      connection.memory().whenAvailable(() -> host.resume(this));
+    } else {
+      host.resume(this);
     }
   }
 
-  private synchronized List<Item> next() {
-    List<Item> some = new ArrayList<>();
-    long bytes = 0;
-    while (some.size() < ITEMS_AT_A_TIME && bytes < BYTES_AT_A_TIME && !items.isEmpty()) {
-      Item item = items.remove();
-      bytes += item instanceof Item.Applied applied ? applied.bytes() : 0;
-      some.add(item);
-    }
-    release(bytes); // for their rows
-    working = !some.isEmpty();
-    return some;
-  }
-
-  private void pass(List<Item> some) {
-    Parcels parcels = new Parcels(this::offer);
-    for (Item item : some) {
-      switch (item) {
-        case Item.Applied applied -> maker.rows(applied.batch(), parcels::add);
-        case Item.Initialized _ ->
-            parcels.add(Row.newBuilder().setType(LogType.INITIALIZED).build());
-        case Item.Resolved reached -> {
-          if (parcels.flush()) {
-            sendResolved(reached.timestamp());
+  /** Stops before items that arrive meanwhile, whose writes the open cursors may not see. */
+  private RowBatcher.Stop decodeBacklog() {
+    for (int left = backlogSize(); left > 0; left--) {
+      switch (peekFirst()) {
+        case null -> {
+          return RowBatcher.Stop.END_OF_ROWS;
+        }
+        case Item.Applied applied -> {
+          if (current == null) {
+            current = decoder.decode(applied.batch());
           }
+          RowBatcher.Stop stop = batcher.fill(current);
+          if (stop != RowBatcher.Stop.END_OF_ROWS) {
+            return stop;
+          }
+          current = null;
+        }
+        case Item.Initialized _ -> {
+          flush();
+          send(INITIALIZED_ROW);
+        }
+        case Item.Resolved resolved -> {
+          flush();
+          sendResolvedTs(resolved.timestamp());
         }
       }
+      removeFirst();
     }
-    parcels.flush();
+    return RowBatcher.Stop.END_OF_ROWS;
   }
 
   /**
-   * Sends rows of changes; false when the subscription has ended. What was before may be longer
-   * than the changes that the quota has admitted: a client that has no room for them loses the
-   * region.
+   * If the client has held rows up for so long that GC has passed them, their old values may be
+   * gone. The client must then subscribe again, which checks its checkpoint against the safe point.
    */
-  private boolean offer(List<Row> rows) {
-    Event event = event(rows);
-    synchronized (this) {
-      if (phase == Phase.ENDED || outbox.offer(event)) {
-        return phase != Phase.ENDED;
+  private void flush() {
+    RowBatcher.Batch batch = batcher.take();
+    if (delayed) {
+      long collected = host.collectedUpTo();
+      if (batch.rows().stream()
+          .anyMatch(row -> Long.compareUnsigned(row.getStartTs(), collected) < 0)) {
+        end(CdcErrors.congested(id.regionId()));
       }
     }
-    end(FeedErrors.congested(key.regionId()));
-    return false;
+    send(batch);
   }
 
-  private synchronized void sendResolved(long timestamp) {
-    if (phase != Phase.ENDED) {
-      outbox.addResolved(key.regionId(), key.requestId(), timestamp);
+  private synchronized int backlogSize() {
+    return backlog.size();
+  }
+
+  private synchronized @Nullable Item peekFirst() {
+    return backlog.peek();
+  }
+
+  private synchronized void removeFirst() {
+    if (backlog.poll() instanceof Item.Applied applied) {
+      backlogBytes -= applied.bytes();
+      connection.memory().releaseBacklog(applied.bytes());
     }
   }
 
-  /** Sends rows of the scan, which waits for its client; false when the subscription has ended. */
-  synchronized boolean send(List<Row> rows) {
-    if (phase != Phase.ENDED) {
-      outbox.add(event(rows));
+  private synchronized boolean hasMoreWork() {
+    working = !backlog.isEmpty();
+    if (!working) {
+      delayed = false;
     }
-    return phase != Phase.ENDED;
+    return working;
   }
 
-  private Event event(List<Row> rows) {
-    return Event.newBuilder()
-        .setRegionId(key.regionId())
-        .setRequestId(key.requestId())
-        .setEntries(Entries.newBuilder().addAllEntries(rows))
-        .build();
+  /** Queues rows for the client, or drops them if the subscription has ended. */
+  synchronized void send(RowBatcher.Batch batch) {
+    if (batch.rows().isEmpty()) {
+      return;
+    }
+    if (hasEnded()) {
+      connection.memory().releaseRows(batch.bytes());
+    } else {
+      connection.sink().addRows(this, batch);
+    }
   }
 
-  /** Ends it without a word: its reason is to follow by {@link #tell}. False when it had ended. */
+  private synchronized void sendResolvedTs(long timestamp) {
+    if (!hasEnded()) {
+      connection.sink().addResolvedTs(this, timestamp);
+    }
+  }
+
+  /** Ends the subscription with an error, unless it has already ended. */
+  void end(Error error) {
+    if (stop()) {
+      sendError(error);
+    }
+  }
+
+  /** Ends the subscription and leaves {@link #sendError} to the caller. False if it had ended. */
   boolean stop() {
-    return stop(false);
-  }
-
-  /**
-   * @param drop whether what was not sent yet will not be
-   */
-  private boolean stop(boolean drop) {
     synchronized (this) {
-      if (phase == Phase.ENDED) {
+      if (hasEnded()) {
         return false;
       }
       phase = Phase.ENDED;
-      if (drop) {
-        outbox.drop(key);
-      }
-      items.clear();
-      quota.release(itemBytes);
-      itemBytes = 0;
+      backlog.clear();
+      connection.memory().releaseBacklog(backlogBytes);
+      backlogBytes = 0;
     }
-    onStop.accept(this);
+    host.onEnded(this);
     return true;
   }
 
-  void tell(Error reason) {
-    outbox.refuse(key, reason);
-  }
-
-  /**
-   * Ends it with a reason, if it has not ended. A client that did not read begins anew where it
-   * was, and makes room for others.
-   */
-  void end(Error reason) {
-    if (stop(reason.hasCongested())) {
-      tell(reason);
-    }
+  void sendError(Error error) {
+    connection.sink().addError(id, error);
   }
 }

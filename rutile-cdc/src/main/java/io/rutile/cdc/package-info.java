@@ -1,7 +1,11 @@
 /**
- * Change feeds: what is committed in a region, as it happens, after what was committed since a
- * client last looked. Captured where entries are applied and worked on by threads of their own, so
- * that a slow client costs memory up to a quota and never a write.
+ * Change data capture (CDC): the store side of TiCDC's protocol.
+ *
+ * <p>A client opens a {@link io.rutile.cdc.Connection} and subscribes to regions. For each {@code
+ * Subscription}, an {@code IncrementalScan} sends what was committed since the client's checkpoint,
+ * and applied Raft entries supply everything after that. A {@code RowDecoder} turns both into rows,
+ * which wait in the connection's {@code EventSink}. {@code FeedMemory} bounds every queue on the
+ * way, so a slow client never slows down a write.
  */
 @NullMarked
 package io.rutile.cdc;

@@ -1,213 +1,190 @@
 package io.rutile.cdc;
 
+import static io.rutile.cdc.CdcFixture.REGION;
+import static io.rutile.cdc.CdcFixture.prewrite;
+import static io.rutile.cdc.CdcFixture.request;
+import static io.rutile.cdc.CdcFixture.unlock;
+import static io.rutile.proto.cdcpb.Event.LogType.COMMIT;
+import static io.rutile.proto.cdcpb.Event.LogType.COMMITTED;
+import static io.rutile.proto.cdcpb.Event.LogType.INITIALIZED;
+import static io.rutile.proto.cdcpb.Event.LogType.PREWRITE;
+import static io.rutile.proto.cdcpb.Event.LogType.ROLLBACK;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
-import com.google.protobuf.ByteString;
-import io.rutile.base.bytes.Bytes;
-import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
-import io.rutile.base.memory.MemoryQuota;
-import io.rutile.engine.api.Cf;
-import io.rutile.engine.memory.MemoryKvEngine;
-import io.rutile.proto.cdcpb.ChangeDataEvent;
-import io.rutile.proto.cdcpb.Event;
-import io.rutile.proto.cdcpb.Event.LogType;
+import io.rutile.cdc.CdcFixture.Client;
+import io.rutile.proto.cdcpb.Error;
+import io.rutile.proto.cdcpb.Event.Row;
+import io.rutile.proto.cdcpb.ResolvedTs;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.Modify;
-import io.rutile.region.ValueBefore;
 import io.rutile.region.observe.AppliedBatch;
-import io.rutile.txn.record.Lock;
-import io.rutile.txn.record.LockType;
-import java.nio.charset.StandardCharsets;
+import io.rutile.txn.record.LastChange;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Which rows a subscription sends, and in which order. */
 class SubscriptionTest {
-  private static final long LIMIT = 10_000;
+  private final CdcFixture cdc = new CdcFixture(64 << 10);
 
-  private final MemoryQuota quota = new MemoryQuota(LIMIT);
-  private final Outbox outbox = new Outbox(quota, true, () -> {});
-  private final List<Subscription> stopped = new ArrayList<>();
+  @Test
+  void anEntryInTheSnapshotIsNotSentAgainWhenItIsObservedLate() {
+    AppliedBatch inSnapshot = cdc.write(prewrite("a", 1, 5, 0), false);
+    Client client = cdc.subscribe(1);
+    cdc.feeds.onApplied(List.of(inSnapshot));
+    cdc.apply(prewrite("b", 1, 6, 0), false);
 
-  private Subscription subscription(long regionId, boolean filterLoop) {
-    return new Subscription(
-        new FeedKey(1, regionId),
-        Region.newBuilder().setId(regionId).build(),
-        outbox,
-        quota,
-        new RowMaker(new OldValues(new MemoryKvEngine()), Bytes.EMPTY, Bytes.EMPTY, filterLoop),
-        stopped::add);
-  }
-
-  private static AppliedBatch prewrite(long index, int valueBytes, long txnSource) {
-    byte[] key = "k".getBytes(StandardCharsets.UTF_8);
-    Lock lock =
-        Lock.builder(LockType.PUT, key, index)
-            .shortValue(new byte[valueBytes])
-            .txnSource(txnSource)
-            .build();
-    Modify put = new Modify.Put(Cf.LOCK, KeyCodec.encode(key), lock.encode());
-    return new AppliedBatch(Region.getDefaultInstance(), 1, index, false, List.of(put), List.of());
-  }
-
-  private List<ChangeDataEvent> sent() {
-    List<ChangeDataEvent> messages = new ArrayList<>();
-    for (ChangeDataEvent next = outbox.poll(); next != null; next = outbox.poll()) {
-      messages.add(next);
-    }
-    return messages;
-  }
-
-  private List<Event.Row> rows() {
-    return sent().stream()
-        .flatMap(message -> message.getEventsList().stream())
-        .flatMap(event -> event.getEntries().getEntriesList().stream())
-        .toList();
+    assertThat(client.read().rows(PREWRITE)).extracting(Row::getStartTs).containsExactly(5L, 6L);
   }
 
   @Test
-  void whatTheSnapshotHadIsNotSentAgain() {
-    Subscription subscription = subscription(1, false);
-    assertThat(subscription.onApplied(prewrite(5, 1, 0))).isFalse();
-    assertThat(subscription.onApplied(prewrite(6, 1, 0))).isFalse();
-    assertThat(subscription.onResolved(4)).as("before it is initialized").isFalse();
-    assertThat(subscription.onScanned(5)).isTrue();
-    subscription.work();
-    List<Event.Row> rows = rows();
-    assertThat(rows)
-        .extracting(Event.Row::getType)
-        .containsExactly(LogType.PREWRITE, LogType.INITIALIZED);
-    assertThat(rows.getFirst().getStartTs()).isEqualTo(6);
-    assertThat(quota.usedBytes()).isZero();
-  }
-
-  /** TiCDC ends itself at a commit whose prewrite it has not seen. */
-  @Test
-  void whatTheSnapshotHadIsNotSentWhenItIsToldOfLate() {
-    Subscription subscription = subscription(1, false);
-    subscription.onScanned(5);
-    subscription.onApplied(prewrite(5, 1, 0));
-    subscription.onApplied(prewrite(6, 1, 0));
-    subscription.work();
-    assertThat(rows())
-        .filteredOn(row -> row.getType() != LogType.INITIALIZED)
-        .extracting(Event.Row::getStartTs)
-        .containsExactly(6L);
-  }
-
-  @Test
-  void aClientThatDoesNotReadLosesItsRegionAndNotMore() {
-    Subscription subscription = subscription(1, false);
-    assertThat(subscription.onScanned(0)).isTrue();
-    subscription.work();
+  void aCommitDuringTheScanFollowsItsPrewrite() {
     for (int i = 0; i < 100; i++) {
-      if (subscription.onApplied(prewrite(i + 1, 250, 0))) {
-        subscription.work();
-      }
-      assertThat(quota.usedBytes()).isLessThan(LIMIT + 1000);
+      cdc.apply(prewrite("k" + i, 1000, 5, 0), false);
     }
-    assertThat(stopped).containsExactly(subscription);
-    List<ChangeDataEvent> messages = sent();
-    List<Event> last = messages.getLast().getEventsList();
-    assertThat(last.getLast().getError().hasCongested()).isTrue();
-    assertThat(quota.usedBytes()).isZero();
+    Client client = cdc.subscribe(1);
+    cdc.apply(unlock("k99", 6, new Write(WriteType.PUT, 5, null)), false);
+    cdc.feeds.onResolved(REGION, 4);
+
+    assertThat(client.read().types()).hasSize(102).endsWith(PREWRITE, COMMIT, INITIALIZED);
+    assertThat(client.resolved).as("no resolved ts before INITIALIZED").isEmpty();
   }
 
-  /** What was before is not in the changes that the quota has admitted. */
   @Test
-  void longValuesFromBeforeCountToo() {
-    Subscription subscription = subscription(1, false);
-    assertThat(subscription.onScanned(0)).isTrue();
-    byte[] key = KeyCodec.encode("k".getBytes(StandardCharsets.UTF_8));
-    AppliedBatch some = prewrite(1, 1, 0);
-    AppliedBatch change =
-        new AppliedBatch(
-            some.region(),
-            some.term(),
-            some.index(),
-            false,
-            some.modifies(),
-            List.of(new ValueBefore.Known(key, new byte[(int) LIMIT])));
-    assertThat(subscription.onApplied(change)).isFalse();
-    subscription.work();
-    assertThat(stopped).containsExactly(subscription);
-    assertThat(sent().getLast().getEventsList().getLast().getError().hasCongested()).isTrue();
-    assertThat(quota.usedBytes()).isZero();
+  void aRollbackThatOverlapsACommitIsSent() {
+    Client client = cdc.subscribe(30);
+    cdc.apply(prewrite("k", 1, 20, 0), false);
+    long restored = 1 << 16;
+    Write fenced =
+        new Write(WriteType.PUT, 10, new byte[1], true, 0L, LastChange.UNKNOWN, restored);
+    cdc.apply(unlock("k", 20, fenced), false);
+
+    assertThat(client.read().rows)
+        .extracting(Row::getType, Row::getStartTs)
+        .containsExactly(tuple(INITIALIZED, 0L), tuple(PREWRITE, 20L), tuple(ROLLBACK, 20L));
   }
 
-  /** Regions without changes tell of themselves every second, whether the client reads or not. */
   @Test
-  void onlyTheLastTimestampWaits() {
+  void aHeartbeatDoesNotResendALongValue() {
+    Client client = cdc.subscribe(1);
+    List<Modify> valueAndLock = prewrite("k", 300, 5, 0);
+    cdc.apply(valueAndLock, false);
+    cdc.apply(List.of(valueAndLock.getLast()), false);
+
+    assertThat(client.read().rows(PREWRITE))
+        .extracting(r -> r.getValue().size())
+        .containsExactly(300);
+  }
+
+  /** TiCDC exits on a COMMITTED row at or below its checkpoint. */
+  @Test
+  void aOnePhaseCommitAtTheCheckpointIsNotSent() {
+    Client client = cdc.subscribe(10);
+    cdc.put("a", 1, 10);
+    cdc.put("b", 1, 11);
+
+    assertThat(client.read().rows(COMMITTED)).extracting(Row::getCommitTs).containsExactly(11L);
+  }
+
+  @Test
+  void writesOfTiCdcAndOfRestoresAreFiltered() {
+    long[] sources = {1, 1 << 8, 1 << 16, 0};
+    for (long source : sources) {
+      cdc.apply(prewrite("scanned" + source, 1, 7, source), false);
+    }
+    Client client = cdc.connect();
+    client.connection.request(request(1, 1).setFilterLoop(true).build());
+    for (long source : sources) {
+      cdc.apply(prewrite("live" + source, 1, 7, source), false);
+    }
+
+    assertThat(client.read().rows(PREWRITE))
+        .extracting(row -> row.getKey().toStringUtf8())
+        .containsExactly("scanned0", "live0");
+  }
+
+  @Test
+  void resolvedTsIsCoalescedButNeverOvertakesARow() {
+    Client client = cdc.subscribe(1).read();
     for (int timestamp = 1; timestamp <= 100; timestamp++) {
-      outbox.addResolved(1, 9, timestamp);
+      cdc.feeds.onResolved(REGION, timestamp);
+      cdc.advance(Duration.ofMillis(20));
     }
-    outbox.add(Event.newBuilder().setRequestId(9).setRegionId(1).build());
-    outbox.addResolved(1, 9, 101);
-    List<ChangeDataEvent> messages = sent();
-    assertThat(messages)
-        .extracting(message -> message.getResolvedTs().getTs())
-        .containsExactly(100L, 0L, 101L);
-  }
+    cdc.put("k", 1, 101);
+    cdc.feeds.onResolved(REGION, 101);
 
-  /** Others wait for the thread that reads the region for it. */
-  @Test
-  void aScanWaitsForItsClientNotForEver() {
-    Clock clock = new PassingClock();
-    Subscription subscription = subscription(1, false);
-    ScanRoom room = new ScanRoom(subscription, outbox, clock);
-    assertThat(room.await()).isTrue();
-    Event.Row row = Event.Row.newBuilder().setValue(ByteString.copyFrom(new byte[9 << 20])).build();
-    assertThat(subscription.send(List.of(row))).isTrue();
-    assertThat(room.await()).isFalse();
-    assertThat(clock.monotonicNanos()).isGreaterThan(Duration.ofMinutes(5).toNanos());
-    assertThat(stopped).containsExactly(subscription);
-    assertThat(sent().getLast().getEventsList().getLast().getError().hasCongested()).isTrue();
-  }
-
-  /** Whoever waits has waited. */
-  private static final class PassingClock implements Clock {
-    private long nanos;
-
-    @Override
-    public long wallMillis() {
-      return nanos / 1_000_000;
-    }
-
-    @Override
-    public long monotonicNanos() {
-      return nanos;
-    }
-
-    @Override
-    public boolean awaitMonotonic(long wanted) {
-      nanos = wanted;
-      return true;
-    }
+    assertThat(client.read().resolved).extracting(ResolvedTs::getTs).containsExactly(100L, 101L);
   }
 
   @Test
-  void whatFeedsOrRestoresWroteIsLeftOut() {
-    Subscription loop = subscription(1, true);
-    assertThat(loop.onScanned(0)).isTrue();
-    loop.work();
-    rows();
-    for (long source : new long[] {1, 1 << 8, 1 << 16, 0}) {
-      assertThat(loop.onApplied(prewrite(7, 1, source))).isTrue();
-      loop.work();
+  void regionsWithTheSameResolvedTsShareAMessage() {
+    Client client = cdc.connect();
+    for (long regionId = 1; regionId <= 3; regionId++) {
+      client.connection.request(request(9, 1).setRegionId(regionId).build());
     }
-    assertThat(rows()).hasSize(1);
+    client.read();
+    for (long regionId = 1; regionId <= 3; regionId++) {
+      cdc.feeds.onResolved(Region.newBuilder().setId(regionId).build(), regionId == 3 ? 8 : 7);
+    }
+
+    assertThat(client.read().resolved)
+        .extracting(ResolvedTs::getRequestId, ResolvedTs::getRegionsList)
+        .containsExactly(tuple(9L, List.of(1L, 2L)), tuple(9L, List.of(3L)));
   }
 
   @Test
-  void equalTimestampsTravelTogether() {
-    for (int region = 1; region <= 3; region++) {
-      outbox.addResolved(region, 9, region == 3 ? 8 : 7);
+  void aCheckpointBelowTheSafePointIsRefusedForGood() {
+    cdc.put("k", 1, 8);
+    cdc.safePoint = 10;
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      Client client = cdc.subscribe(9).read();
+      assertThat(client.rows).isEmpty();
+      assertThat(client.errors.getFirst().getCompatibility().getRequiredVersion())
+          .contains("checkpoint ts 9 is earlier than GC safe point 10");
     }
-    List<ChangeDataEvent> messages = sent();
-    assertThat(messages).hasSize(2);
-    assertThat(messages.getFirst().getResolvedTs().getRegionsList()).containsExactly(1L, 2L);
-    assertThat(messages.getFirst().getResolvedTs().getRequestId()).isEqualTo(9);
+    assertThat(cdc.subscribe(10).read().types()).containsExactly(INITIALIZED);
+    assertThat(cdc.subscribe(0).read().types()).containsExactly(COMMITTED, INITIALIZED);
+  }
+
+  @Test
+  void aScanThatGcOvertakesIsNeverInitialized() {
+    for (int version = 1; version <= 100; version++) {
+      cdc.put("k", 1000, 2L * version);
+    }
+    Client client = cdc.subscribe(1);
+    assertThat(client.readOne()).isTrue();
+    cdc.safePoint = 150;
+
+    assertThat(client.read().types()).doesNotContain(INITIALIZED);
+    assertThat(client.errors).singleElement().matches(Error::hasCompatibility);
+  }
+
+  @Test
+  void initializationWaitsForTheSafePoint() {
+    cdc.pdIsDown = true;
+    Client client = cdc.subscribe(1).read();
+    assertThat(client.rows).isEmpty();
+
+    cdc.pdIsDown = false;
+    cdc.advance(Duration.ofSeconds(1));
+    assertThat(client.read().types()).containsExactly(INITIALIZED);
+  }
+
+  @Test
+  void changesThatGcOvertakesAreNotResolved() {
+    Client client = cdc.subscribe(1).read();
+    for (int version = 1; version <= 20; version++) {
+      cdc.put("k", 1000, 2L * version);
+    }
+    cdc.feeds.onResolved(REGION, 40);
+    cdc.advance(Duration.ofSeconds(1));
+    cdc.safePoint = 40;
+
+    assertThat(client.read().resolved).isEmpty();
+    assertThat(client.errors).singleElement().matches(Error::hasCongested);
   }
 }

@@ -12,6 +12,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.cdc.ChangeFeeds;
+import io.rutile.cdc.Connection;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataGrpc;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
@@ -20,16 +21,15 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Change feeds, as TiCDC follows them. A stream goes no faster than its client reads; what waits is
- * held to the quota of {@link ChangeFeeds}.
+ * The gRPC side of CDC. A stream is written only as fast as its client reads; the rest waits in
+ * {@link ChangeFeeds}, within its memory quota.
  */
 public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
   private static final Metadata.Key<String> FEATURES =
       Metadata.Key.of("features", Metadata.ASCII_STRING_MARSHALLER);
-  private static final Context.Key<String> ASKED = Context.key("features");
+  private static final Context.Key<String> REQUESTED_FEATURES = Context.key("features");
   private static final String MULTIPLEXING = "stream-multiplexing";
 
   private final ChangeFeeds feeds;
@@ -45,7 +45,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     this.streams = streams;
   }
 
-  /** The service with a look at what clients ask for in their headers. */
+  /** The service with an interceptor that reads the {@code features} header. */
   public BindableService withFeatures() {
     ServerInterceptor reader =
         new ServerInterceptor() {
@@ -54,7 +54,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
               ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
             String features = Optional.ofNullable(headers.get(FEATURES)).orElse("");
             return Contexts.interceptCall(
-                Context.current().withValue(ASKED, features), call, headers, next);
+                Context.current().withValue(REQUESTED_FEATURES, features), call, headers, next);
           }
         };
     return () -> ServerInterceptors.intercept(this, reader);
@@ -62,43 +62,67 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
 
   @Override
   public StreamObserver<ChangeDataRequest> eventFeed(StreamObserver<ChangeDataEvent> call) {
-    return open(false, call);
+    return new EventStream(false, call);
   }
 
   @Override
   public StreamObserver<ChangeDataRequest> eventFeedV2(StreamObserver<ChangeDataEvent> call) {
     Optional<String> unknown =
-        Arrays.stream(Optional.ofNullable(ASKED.get()).orElse("").split(","))
+        Arrays.stream(Optional.ofNullable(REQUESTED_FEATURES.get()).orElse("").split(","))
             .map(String::strip)
             .filter(feature -> !feature.isEmpty() && !feature.equals(MULTIPLEXING))
             .findFirst();
     if (unknown.isPresent()) {
       call.onError(
           Status.UNIMPLEMENTED
-              .withDescription("feature " + unknown.get() + " is not known")
+              .withDescription("unknown CDC feature " + unknown.get())
               .asRuntimeException());
-      return new Requests(null);
+      return new Ignored();
     }
-    return open(true, call);
+    return new EventStream(true, call);
   }
 
-  private Requests open(boolean multiplexed, StreamObserver<ChangeDataEvent> call) {
-    return new Requests(new Feed(multiplexed, (ServerCallStreamObserver<ChangeDataEvent>) call));
-  }
-
-  /** Writes what is there while the client reads. One thread at a time does so. */
-  private final class Feed {
+  /** Passes requests to a {@link Connection} and writes its events, on one thread at a time. */
+  private final class EventStream implements StreamObserver<ChangeDataRequest> {
     private final ServerCallStreamObserver<ChangeDataEvent> call;
     private final AtomicBoolean writing = new AtomicBoolean();
-    private final ChangeFeeds.Client client;
-    private final Runnable ended;
+    private final AtomicBoolean readsPaused = new AtomicBoolean(true);
+    private final Connection connection;
+    private final Runnable unregister;
 
-    Feed(boolean multiplexed, ServerCallStreamObserver<ChangeDataEvent> call) {
-      this.call = call;
-      this.client = feeds.connect(multiplexed, this::write);
-      this.ended = streams.add(this::end);
+    /** Guarded by this object, like every write to the call. */
+    private boolean shutDown;
+
+    EventStream(boolean multiplexed, StreamObserver<ChangeDataEvent> responses) {
+      this.call = (ServerCallStreamObserver<ChangeDataEvent>) responses;
+      this.connection = feeds.connect(multiplexed, this::write);
       call.setOnReadyHandler(this::write);
       call.setOnCancelHandler(this::close);
+      call.disableAutoRequest();
+      readNextRequest();
+      this.unregister = streams.add(this::shutDown);
+    }
+
+    @Override
+    public void onNext(ChangeDataRequest request) {
+      connection.request(request);
+      readsPaused.set(true);
+      readNextRequest();
+    }
+
+    @Override
+    public void onError(Throwable cancelled) {
+      close();
+    }
+
+    /** The client has no more requests but still reads. */
+    @Override
+    public void onCompleted() {}
+
+    private void readNextRequest() {
+      if (connection.acceptsRequests() && readsPaused.compareAndSet(true, false)) {
+        call.request(1);
+      }
     }
 
     private void write() {
@@ -108,53 +132,50 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     }
 
     private void writeAll() {
-      boolean more = true;
-      while (more && call.isReady() && !call.isCancelled()) {
-        ChangeDataEvent message = client.outbox().poll();
-        if (message != null) {
-          call.onNext(message);
-        }
-        more = message != null;
+      while (writeNext()) {
+        readNextRequest();
       }
       writing.set(false);
-      // What came between the last look and this moment found somebody writing.
-      if (client.outbox().hasNext()) {
+      // An event that arrived after the last poll found this thread still writing.
+      if (connection.hasNext()) {
         write();
       }
     }
 
-    private void close() {
-      client.close();
-      ended.run();
+    private synchronized boolean writeNext() {
+      ChangeDataEvent message =
+          !shutDown && call.isReady() && !call.isCancelled() ? connection.poll() : null;
+      if (message != null) {
+        call.onNext(message);
+      }
+      return message != null;
     }
 
-    private void end() {
-      client.close();
-      if (!call.isCancelled()) {
-        call.onError(Status.UNAVAILABLE.withDescription("the store stops").asRuntimeException());
+    private void close() {
+      connection.close();
+      unregister.run();
+    }
+
+    private void shutDown() {
+      connection.close();
+      synchronized (this) {
+        shutDown = true;
+        if (!call.isCancelled()) {
+          call.onError(
+              Status.UNAVAILABLE.withDescription("store is shutting down").asRuntimeException());
+        }
       }
     }
   }
 
-  /**
-   * @param feed null when the call was refused
-   */
-  private record Requests(@Nullable Feed feed) implements StreamObserver<ChangeDataRequest> {
+  /** The requests of a call that was refused. */
+  private static final class Ignored implements StreamObserver<ChangeDataRequest> {
     @Override
-    public void onNext(ChangeDataRequest request) {
-      if (feed != null) {
-        feed.client.request(request);
-      }
-    }
+    public void onNext(ChangeDataRequest request) {}
 
     @Override
-    public void onError(Throwable cancelled) {
-      if (feed != null) {
-        feed.close();
-      }
-    }
+    public void onError(Throwable cancelled) {}
 
-    /** The client asks for nothing more, and still listens. */
     @Override
     public void onCompleted() {}
   }

@@ -8,7 +8,7 @@ import io.rutile.base.config.OtherKeys;
 import io.rutile.base.config.ReadableSize;
 import io.rutile.base.config.Setting;
 import io.rutile.base.log.LogConfig;
-import io.rutile.cdc.FeedSettings;
+import io.rutile.cdc.CdcSettings;
 import io.rutile.coprocessor.request.Coprocessor;
 import io.rutile.engine.crypt.EncryptionSettings;
 import io.rutile.engine.raftlog.RaftLogConfig;
@@ -86,7 +86,7 @@ public record TikvConfig(
             byDefault = "true")
         boolean resourceControl,
     BackupSettings backup,
-    FeedSettings feeds,
+    CdcSettings feeds,
     LogSettings logBackup,
     ImportSettings imports,
     SecuritySection security,
@@ -189,7 +189,7 @@ public record TikvConfig(
     items.putAll(StorageOptions.derivedFromHeap(machine.heapBytes()));
     items.putAll(RaftstoreConfig.derived(raftstore.split().regionSplitBytes()));
     items.putAll(BackupSettings.derived(cores, raftstore.split().regionMaxBytes()));
-    items.putAll(FeedSettings.derived(machine.heapBytes()));
+    items.putAll(CdcSettings.derived(machine.heapBytes()));
     items.putAll(LogSettings.derived(machine.heapBytes()));
     return items;
   }

@@ -21,6 +21,7 @@ import io.rutile.server.config.TikvConfig;
 import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.store.Store;
 import io.rutile.store.disk.DiskSpace;
+import io.rutile.txn.gc.CollectionLimit;
 import io.rutile.txn.pool.TaskPools;
 import io.rutile.txn.storage.TxnStorage;
 import java.nio.file.Path;
@@ -52,6 +53,7 @@ final class DataMovement implements AutoCloseable {
       ChannelPool channels,
       StoreAddresses addresses,
       ResolvedTs resolvedTs,
+      CollectionLimit collected,
       Clock clock,
       Timers timers,
       MetricRegistry metrics,
@@ -59,7 +61,6 @@ final class DataMovement implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DataMovement.class);
   private static final int FEED_THREADS = 2;
-  private static final int FEEDS_WAITING_MAX = 10_000;
 
   private final LiveConfig live;
   private final TikvConfig config;
@@ -114,26 +115,20 @@ final class DataMovement implements AutoCloseable {
   }
 
   private void startFeeds(Parts with) {
-    int scans = config.feeds().scans();
     TaskPools pools = TaskPools.threads(with.clock(), with.metrics());
     feeds.start(
         new ChangeFeeds.Parts(
             with.store(),
             with.engine(),
             config.storage().api() == APIVersion.V2 ? with.storage()::resolveRaw : null,
-            pools.create("cdc-scan", scans, ChangeFeeds.waitingPerThread(scans)),
-            pools.create("cdc", FEED_THREADS, FEEDS_WAITING_MAX),
+            GcWiring.safePoints(with.pd(), config.storage().api()),
+            with.collected(),
+            pools.create("cdc-scan", config.feeds().scans(), 1),
+            pools.create("cdc", FEED_THREADS, 1),
             with.clock(),
             with.timers()),
         with.resolvedTs()::onFollowed);
-    with.metrics()
-        .gauge("tikv_cdc_sink_memory_bytes", "Changes that wait for clients of change feeds")
-        .labels()
-        .callback(feeds::memoryBytes);
-    with.metrics()
-        .gauge("tikv_cdc_captured_region_total", "Regions that change feeds follow")
-        .labels()
-        .callback(feeds::regionCount);
+    feeds.registerMetrics(with.metrics());
     started.push(feeds);
   }
 

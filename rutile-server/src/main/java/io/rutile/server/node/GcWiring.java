@@ -42,17 +42,9 @@ final class GcWiring {
       PdClient pd,
       LiveConfig live) {
     APIVersion api = live.current().storage().api();
-    boolean keyspaces = api == APIVersion.V2;
     GcWorker worker =
         storage.startGc(
-            () -> led(store),
-            () -> local(store),
-            () ->
-                keyspaces
-                    ? pd.getGcSafePoint().thenCombine(pd.keyspaceGcSafePoints(), SafePoints::new)
-                    : pd.getGcSafePoint().thenApply(SafePoints::ofCluster),
-            filter,
-            live.current().gc());
+            () -> led(store), () -> local(store), safePoints(pd, api), filter, live.current().gc());
     worker.pauseWhile(() -> imports.admission().mode() == SwitchMode.Import);
     worker.startOrphanSweep(
         new OrphanSweep.Host(
@@ -70,6 +62,12 @@ final class GcWiring {
   private static boolean isApplyingSnapshot(EngineReader data) {
     return LocalRecords.regionStates(data).stream()
         .anyMatch(state -> state.getState() == PeerState.Applying);
+  }
+
+  static SafePoints.Source safePoints(PdClient pd, APIVersion api) {
+    return api == APIVersion.V2
+        ? () -> pd.getGcSafePoint().thenCombine(pd.keyspaceGcSafePoints(), SafePoints::new)
+        : () -> pd.getGcSafePoint().thenApply(SafePoints::ofCluster);
   }
 
   private static List<LocalRegions.LocalRegion> local(Store store) {

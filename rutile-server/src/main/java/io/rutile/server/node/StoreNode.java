@@ -246,6 +246,7 @@ public final class StoreNode implements AutoCloseable {
                 wire.channels(),
                 addresses,
                 resolvedTs,
+                hooks::collectedUpTo,
                 clock,
                 wire.timers(),
                 metrics,

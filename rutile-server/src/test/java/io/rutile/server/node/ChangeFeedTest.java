@@ -1,6 +1,7 @@
 package io.rutile.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -27,6 +28,8 @@ import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
+import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
@@ -60,7 +63,11 @@ class ChangeFeedTest {
 
   @BeforeAll
   static void start() throws Exception {
-    stores = new StoreGroup(directory, 3, Map.of("cdc.min-ts-interval", "100ms"));
+    stores =
+        new StoreGroup(
+            directory,
+            3,
+            Map.of("cdc.min-ts-interval", "100ms", "raftstore.raft-entry-max-size", "1MB"));
   }
 
   @AfterAll
@@ -189,7 +196,7 @@ class ChangeFeedTest {
                   public void onCompleted() {}
                 });
     assertThat(ended.join().getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
-    assertThat(ended.join().getDescription()).contains("feature x");
+    assertThat(ended.join().getDescription()).contains("unknown CDC feature x");
   }
 
   private static void transfer(TxnClient client, SplittableRandom random) {
@@ -268,6 +275,73 @@ class ChangeFeedTest {
       }
       assertThat(reader.failure()).isNull();
     }
+  }
+
+  /** The values add up to more than a Raft entry can hold. */
+  @Test
+  void aFlashbackArrivesAsCommittedRowsWithOldValues() {
+    List<String> keys = List.of("f1", "f2", "f3", "f4", "f5");
+    String good = "g".repeat(300 << 10);
+    keys.forEach(key -> stores.commit(bytes(key), stores.prewrite(bytes(key), good)));
+    long version = stores.pd.timestamp();
+    keys.forEach(key -> stores.commit(bytes(key), stores.prewrite(bytes(key), "bad")));
+    stores.commit(bytes("f6"), stores.prewrite(bytes("f6"), "bad"));
+    long abandoned = stores.prewrite(bytes("f7"), "open");
+    FeedReader.Key feed = new FeedReader.Key(1, region("f").getId());
+    try (FeedReader reader = new FeedReader(stores.channel(leader("f")))) {
+      reader.follow(1, region("f"), stores.pd.timestamp());
+      await().atMost(PATIENCE).until(() -> reader.resolvedTs(feed) > 0);
+      long commitTs = flashBack("f", "g", version);
+      await().atMost(PATIENCE).until(() -> reader.resolvedTs(feed) >= commitTs);
+
+      List<Row> rows = reader.rows(1, feed.regionId());
+      assertThat(of(rows, "f1"))
+          .extracting(Row::getType)
+          .containsExactly(LogType.PREWRITE, LogType.COMMIT);
+      for (String key : keys) {
+        Row row = of(rows, key).getFirst();
+        assertThat(row.getType())
+            .isEqualTo(key.equals("f1") ? LogType.PREWRITE : LogType.COMMITTED);
+        assertThat(row.getValue().size()).isEqualTo(good.length());
+        assertThat(row.getOldValue().toStringUtf8()).isEqualTo("bad");
+      }
+      assertThat(of(rows, "f6"))
+          .extracting(Row::getType, Row::getOpType)
+          .containsExactly(tuple(LogType.COMMITTED, Row.OpType.DELETE));
+      assertThat(of(rows, "f7"))
+          .extracting(Row::getType, Row::getStartTs)
+          .containsExactly(tuple(LogType.PREWRITE, abandoned), tuple(LogType.ROLLBACK, abandoned));
+    }
+  }
+
+  /** Returns the commit ts. */
+  private static long flashBack(String start, String end, long version) {
+    var tikv = stores.tikv(leader(start));
+    var context = stores.leader(KeyCodec.encode(bytes(start)));
+    long startTs = stores.pd.timestamp();
+    assertThat(
+            tikv.kvPrepareFlashbackToVersion(
+                PrepareFlashbackToVersionRequest.newBuilder()
+                    .setContext(context)
+                    .setStartKey(ByteString.copyFromUtf8(start))
+                    .setEndKey(ByteString.copyFromUtf8(end))
+                    .setStartTs(startTs)
+                    .setVersion(version)
+                    .build()))
+        .matches(response -> !response.hasRegionError() && response.getError().isEmpty());
+    long commitTs = stores.pd.timestamp();
+    assertThat(
+            tikv.kvFlashbackToVersion(
+                FlashbackToVersionRequest.newBuilder()
+                    .setContext(context)
+                    .setStartKey(ByteString.copyFromUtf8(start))
+                    .setEndKey(ByteString.copyFromUtf8(end))
+                    .setStartTs(startTs)
+                    .setCommitTs(commitTs)
+                    .setVersion(version)
+                    .build()))
+        .matches(response -> !response.hasRegionError() && response.getError().isEmpty());
+    return commitTs;
   }
 
   @Test

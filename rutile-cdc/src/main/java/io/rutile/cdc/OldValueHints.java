@@ -5,17 +5,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What the writers of an entry knew of its keys. They stand in the order of the changes, mostly: so
- * each look begins behind the last one. Owned by one thread.
+ * The old values that the transactions of an applied entry came across while writing. They are
+ * mostly in the order of the changes, so each lookup starts after the previous match. Owned by one
+ * thread at a time.
  */
-final class KnownBefore {
-  /** To look the value up costs less than more steps. */
+final class OldValueHints {
+  /** Beyond this, reading the value from the engine is cheaper. */
   private static final int STEPS_MAX = 64;
 
   private final List<ValueBefore> known;
   private int next;
 
-  KnownBefore(List<ValueBefore> known) {
+  OldValueHints(List<ValueBefore> known) {
     this.known = known;
   }
 

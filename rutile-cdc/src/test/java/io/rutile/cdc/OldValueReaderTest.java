@@ -2,8 +2,10 @@ package io.rutile.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.region.ValueBefore;
@@ -15,7 +17,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-class OldValuesTest {
+class OldValueReaderTest {
+  private static final KeyRange ALL_KEYS = new KeyRange(Bytes.EMPTY, Bytes.EMPTY);
   private static final int KEYS = 30;
   private static final int TIMES = 40;
 
@@ -32,32 +35,33 @@ class OldValuesTest {
   }
 
   @Test
-  void whatTheWriterKnowsIsNotLookedFor() {
+  void usesTheHintsOfTheWriter() {
     MemoryKvEngine engine = new MemoryKvEngine();
     WriteBatch batch = engine.newWriteBatch();
     put(batch, Cf.DEFAULT, 0, 3, bytes("long"));
     put(batch, Cf.WRITE, 0, 5, new Write(WriteType.PUT, 3, null).encode());
     put(batch, Cf.WRITE, 0, 7, new Write(WriteType.DELETE, 6, null).encode());
     engine.write(batch, false);
-    KnownBefore known =
-        new KnownBefore(
+    OldValueHints known =
+        new OldValueHints(
             List.of(
                 new ValueBefore.Known(key(1), bytes("known")),
                 new ValueBefore.Long(key(0), 3),
                 new ValueBefore.Version(key(2), 9),
                 new ValueBefore.Unknown(key(3))));
-    try (OldValues old = new OldValues(engine)) {
-      assertThat(old.at(key(0), 9, known.of(key(0)))).isEqualTo(bytes("long"));
-      assertThat(old.at(key(1), 9, known.of(key(1)))).isEqualTo(bytes("known"));
-      assertThat(old.at(key(0), 9, new ValueBefore.Version(key(0), 5))).isEqualTo(bytes("long"));
-      assertThat(old.at(key(0), 9, new ValueBefore.Version(key(0), 7))).isEmpty();
-      assertThat(old.at(key(2), 9, known.of(key(2)))).as("a record that is gone").isEmpty();
-      assertThat(old.at(key(0), 9, new ValueBefore.Unknown(key(0)))).isEmpty();
+    try (OldValueReader old = new OldValueReader(engine, ALL_KEYS)) {
+      assertThat(old.at(key(0), 9, known.of(key(0))).read()).isEqualTo(bytes("long"));
+      assertThat(old.at(key(1), 9, known.of(key(1))).read()).isEqualTo(bytes("known"));
+      assertThat(old.at(key(0), 9, new ValueBefore.Version(key(0), 5)).read())
+          .isEqualTo(bytes("long"));
+      assertThat(old.at(key(0), 9, new ValueBefore.Version(key(0), 7)).read()).isEmpty();
+      assertThat(old.at(key(2), 9, known.of(key(2))).read()).as("a record that is gone").isEmpty();
+      assertThat(old.at(key(0), 9, new ValueBefore.Unknown(key(0))).read()).isEmpty();
     }
     assertThat(known.of(key(4))).isInstanceOf(ValueBefore.Unknown.class);
   }
 
-  /** The deletion is collected; the fence on the value tells of it. */
+  /** The delete has been collected, and only the GC fence on the value records it. */
   @Test
   void aValueBehindAFenceIsGone() {
     MemoryKvEngine engine = new MemoryKvEngine();
@@ -65,16 +69,15 @@ class OldValuesTest {
     Write fenced = new Write(WriteType.PUT, 3, bytes("v"), true, 8L, LastChange.UNKNOWN, 0);
     put(batch, Cf.WRITE, 0, 5, fenced.encode());
     engine.write(batch, false);
-    try (OldValues old = new OldValues(engine)) {
-      assertThat(old.at(key(0), 7)).isEqualTo(bytes("v"));
-      assertThat(old.at(key(0), 8)).isEmpty();
-      assertThat(old.at(key(0), 8, new ValueBefore.Version(key(0), 5))).isEmpty();
+    try (OldValueReader old = new OldValueReader(engine, ALL_KEYS)) {
+      assertThat(old.at(key(0), 7).read()).isEqualTo(bytes("v"));
+      assertThat(old.at(key(0), 8).read()).isEmpty();
+      assertThat(old.at(key(0), 8, new ValueBefore.Version(key(0), 5)).read()).isEmpty();
     }
   }
 
-  /** Whatever is looked for in between, the answer is that of a fresh look. */
   @Test
-  void oneCursorSeesWhatManyWouldSee() {
+  void aReusedCursorAgreesWithAFreshOne() {
     SplittableRandom random = new SplittableRandom(3);
     MemoryKvEngine engine = new MemoryKvEngine();
     WriteBatch batch = engine.newWriteBatch();
@@ -93,13 +96,14 @@ class OldValuesTest {
           write.encode());
     }
     engine.write(batch, false);
-    try (OldValues one = new OldValues(engine)) {
+    try (OldValueReader one = new OldValueReader(engine, ALL_KEYS)) {
       int number = 0;
       for (int i = 0; i < 5_000; i++) {
         number = random.nextInt(3) == 0 ? random.nextInt(KEYS) : (number + 1) % KEYS;
         int time = random.nextInt(TIMES + 2);
-        try (OldValues fresh = new OldValues(engine)) {
-          assertThat(one.at(key(number), time)).isEqualTo(fresh.at(key(number), time));
+        try (OldValueReader fresh = new OldValueReader(engine, ALL_KEYS)) {
+          assertThat(one.at(key(number), time).read())
+              .isEqualTo(fresh.at(key(number), time).read());
         }
       }
     }

@@ -12,21 +12,21 @@ import io.rutile.proto.errorpb.ServerIsBusy;
 import io.rutile.proto.metapb.Region;
 import java.util.List;
 
-/** Why a subscription ends, in the feed's own errors. Stateless. */
-final class FeedErrors {
-  private FeedErrors() {}
+/** The errors that end or refuse a subscription. Stateless. */
+final class CdcErrors {
+  private CdcErrors() {}
 
   static Error notLeader(long regionId) {
     return Error.newBuilder().setNotLeader(NotLeader.newBuilder().setRegionId(regionId)).build();
   }
 
-  static Error notFound(long regionId) {
+  static Error regionNotFound(long regionId) {
     return Error.newBuilder()
         .setRegionNotFound(RegionNotFound.newBuilder().setRegionId(regionId))
         .build();
   }
 
-  static Error epoch(List<Region> current) {
+  static Error epochNotMatch(List<Region> current) {
     return Error.newBuilder()
         .setEpochNotMatch(EpochNotMatch.newBuilder().addAllCurrentRegions(current))
         .build();
@@ -36,13 +36,13 @@ final class FeedErrors {
     return Error.newBuilder().setCongested(Congested.newBuilder().setRegionId(regionId)).build();
   }
 
-  static Error duplicate(long regionId) {
+  static Error duplicateRequest(long regionId) {
     return Error.newBuilder()
         .setDuplicateRequest(DuplicateRequest.newBuilder().setRegionId(regionId))
         .build();
   }
 
-  static Error cluster(long current, long requested) {
+  static Error clusterIdMismatch(long current, long requested) {
     return Error.newBuilder()
         .setClusterIdMismatch(
             ClusterIDMismatch.newBuilder().setCurrent(current).setRequest(requested))
@@ -55,8 +55,25 @@ final class FeedErrors {
         .build();
   }
 
-  /** What a snapshot was refused with. */
-  static Error of(io.rutile.proto.errorpb.Error refusal, long regionId) {
+  /**
+   * The protocol has no error for this. TiCDC retries every error except a cluster id mismatch and
+   * this one, and shows this one's text to the user.
+   */
+  static Error checkpointCollected(long checkpointTs, long safePoint) {
+    return incompatible(
+        "checkpoint ts "
+            + Long.toUnsignedString(checkpointTs)
+            + " is earlier than GC safe point "
+            + Long.toUnsignedString(safePoint)
+            + "; changes since the checkpoint may have been garbage collected");
+  }
+
+  static Error serverIsBusy(String reason) {
+    return Error.newBuilder().setServerIsBusy(ServerIsBusy.newBuilder().setReason(reason)).build();
+  }
+
+  /** Translates the error with which the region refused a snapshot. */
+  static Error ofRegionError(io.rutile.proto.errorpb.Error refusal, long regionId) {
     if (refusal.hasNotLeader()) {
       return Error.newBuilder().setNotLeader(refusal.getNotLeader()).build();
     }
@@ -64,10 +81,8 @@ final class FeedErrors {
       return Error.newBuilder().setEpochNotMatch(refusal.getEpochNotMatch()).build();
     }
     if (refusal.hasRegionNotFound()) {
-      return notFound(regionId);
+      return regionNotFound(regionId);
     }
-    return Error.newBuilder()
-        .setServerIsBusy(ServerIsBusy.newBuilder().setReason(refusal.getMessage()))
-        .build();
+    return serverIsBusy(refusal.getMessage());
   }
 }

@@ -5,19 +5,19 @@ import io.rutile.base.config.Setting;
 import java.time.Duration;
 import java.util.Map;
 
-/** Section {@code [cdc]}: change feeds. */
+/** Section {@code [cdc]}: change data capture. */
 @Section("cdc")
-public record FeedSettings(
+public record CdcSettings(
     @Setting(
             key = "min-ts-interval",
-            about = "How often clients are told up to when their regions are complete.",
+            about = "Interval between resolved ts updates for CDC clients.",
             byDefault = "1s",
             min = "10ms",
             online = true)
         Duration interval,
     @Setting(
             key = "sink-memory-quota",
-            about = "Memory for changes that clients have not taken yet.",
+            about = "Memory for CDC events that clients have not read yet.",
             byDefault = "512MB",
             derived = true,
             min = "1MB",
@@ -26,31 +26,31 @@ public record FeedSettings(
         long memoryBytes,
     @Setting(
             key = "incremental-scan-threads",
-            about = "Regions that are read at a time for clients that begin.",
+            about = "Number of threads for CDC incremental scans.",
             byDefault = "4",
             min = "1")
         int scanThreads,
     @Setting(
             key = "incremental-scan-concurrency",
-            about = "The same, for a limit below that which can change while the store runs.",
+            about = "Maximum number of concurrent CDC incremental scans, up to the thread count.",
             byDefault = "6",
             min = "1",
             online = true)
         int scansMax,
     @Setting(
             key = "incremental-scan-speed-limit",
-            about = "Bytes a second that clients which begin get in all; 0 for no limit.",
+            about = "Maximum bytes per second of all CDC incremental scans; 0 for no limit.",
             byDefault = "128MB",
             bytes = true,
             online = true)
         long scanBytesPerSecond) {
 
-  /** Regions that are read at a time. */
+  /** The number of incremental scans that read at the same time. */
   public int scans() {
     return Math.min(scanThreads, scansMax);
   }
 
-  /** What follows from the size of the Java heap, by key. */
+  /** The defaults that depend on the size of the Java heap, by key. */
   public static Map<String, String> derived(long heapBytes) {
     return Map.of("cdc.sink-memory-quota", Math.clamp(heapBytes / 8, 1L << 20, 512L << 20) + "");
   }

@@ -1,0 +1,175 @@
+package io.rutile.cdc;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+
+/**
+ * Enforces {@code cdc.sink-memory-quota}. Half of it holds the backlog, the applied entries that
+ * have not been decoded yet, and half holds the rows that clients have not read yet.
+ *
+ * <p>The halves are separate because they overflow differently. Writes cannot wait for a client, so
+ * a full backlog cancels subscriptions. Rows can wait: their producer pauses until a client has
+ * read, which needs no memory, so nothing deadlocks.
+ *
+ * <p>No entry or row is too large. An empty backlog accepts any entry, and a row is accepted
+ * whenever the rows before it are below the limit, so usage can exceed each half by one item.
+ *
+ * <p>Safe for use by any thread. Calls nothing but its executor, so any lock may be held.
+ */
+final class FeedMemory {
+  /** What produces rows. A scan stops at half of a connection's share to leave room for changes. */
+  enum Producer {
+    SCAN,
+    CHANGES
+  }
+
+  /** One connection may hold this fraction of the memory for rows. */
+  private static final int CONNECTION_SHARES = 4;
+
+  private final Executor wakeUps;
+  private final Set<Account> waiting = new LinkedHashSet<>();
+  private long limitBytes;
+  private long backlogBytes;
+  private long rowBytes;
+
+  /**
+   * @param wakeUps runs the callbacks of paused producers later, on another stack
+   */
+  FeedMemory(long limitBytes, Executor wakeUps) {
+    this.limitBytes = limitBytes;
+    this.wakeUps = wakeUps;
+  }
+
+  synchronized void setLimitBytes(long bytes) {
+    limitBytes = bytes;
+    wakeProducers();
+  }
+
+  synchronized long limitBytes() {
+    return limitBytes;
+  }
+
+  synchronized long usedBytes() {
+    return backlogBytes + rowBytes;
+  }
+
+  Account openAccount() {
+    return new Account();
+  }
+
+  private long half() {
+    return limitBytes / 2;
+  }
+
+  private boolean isOutOfRowMemory() {
+    return rowBytes > half();
+  }
+
+  private void wakeProducers() {
+    for (Iterator<Account> accounts = waiting.iterator(); accounts.hasNext(); ) {
+      Account account = accounts.next();
+      if (account.canResume()) {
+        accounts.remove();
+        List<Runnable> producers = List.copyOf(account.paused);
+        account.paused.clear();
+        wakeUps.execute(() -> producers.forEach(Runnable::run));
+      }
+    }
+  }
+
+  /** The memory that one connection holds. */
+  final class Account {
+    private final List<Runnable> paused = new ArrayList<>();
+    private long ownBacklogBytes;
+    private long ownRowBytes;
+    private boolean closed;
+
+    private Account() {}
+
+    boolean reserveBacklog(long bytes) {
+      synchronized (FeedMemory.this) {
+        if (backlogBytes > 0 && backlogBytes + bytes > half()) {
+          return false;
+        }
+        backlogBytes += bytes;
+        ownBacklogBytes += bytes;
+        return true;
+      }
+    }
+
+    void releaseBacklog(long bytes) {
+      synchronized (FeedMemory.this) {
+        backlogBytes -= bytes;
+        ownBacklogBytes -= bytes;
+      }
+    }
+
+    long backlogBytes() {
+      synchronized (FeedMemory.this) {
+        return ownBacklogBytes;
+      }
+    }
+
+    boolean reserveRow(long bytes, Producer producer) {
+      synchronized (FeedMemory.this) {
+        long share = producer == Producer.SCAN ? share() / 2 : share();
+        if (isOutOfRowMemory() || ownRowBytes > share) {
+          return false;
+        }
+        rowBytes += bytes;
+        ownRowBytes += bytes;
+        return true;
+      }
+    }
+
+    void releaseRows(long bytes) {
+      synchronized (FeedMemory.this) {
+        rowBytes -= bytes;
+        ownRowBytes -= bytes;
+        wakeProducers();
+      }
+    }
+
+    /** Runs {@code resume} once there is room for rows again, or the account is closed. */
+    void whenAvailable(Runnable resume) {
+      synchronized (FeedMemory.this) {
+        paused.add(resume);
+        waiting.add(this);
+        wakeProducers();
+      }
+    }
+
+    boolean hasPausedProducers() {
+      synchronized (FeedMemory.this) {
+        return !paused.isEmpty();
+      }
+    }
+
+    /** Whether the memory for rows is exhausted while another connection waits for it. */
+    boolean blocksOthers() {
+      synchronized (FeedMemory.this) {
+        return isOutOfRowMemory() && waiting.size() > (waiting.contains(this) ? 1 : 0);
+      }
+    }
+
+    void close() {
+      synchronized (FeedMemory.this) {
+        closed = true;
+        wakeProducers();
+      }
+    }
+
+    private long share() {
+      return half() / CONNECTION_SHARES;
+    }
+
+    /** Waits for more room than one row needs, to avoid a wake-up for every message. */
+    private boolean canResume() {
+      return closed || (!isOutOfRowMemory() && ownRowBytes <= share() / 4);
+    }
+  }
+}

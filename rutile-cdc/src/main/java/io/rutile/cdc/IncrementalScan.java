@@ -1,0 +1,174 @@
+package io.rutile.cdc;
+
+import io.rutile.base.clock.Timers;
+import io.rutile.base.rate.RateLimiter;
+import io.rutile.proto.cdcpb.Event.LogType;
+import io.rutile.proto.cdcpb.Event.Row;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.store.Store;
+import io.rutile.txn.pool.Priority;
+import io.rutile.txn.pool.TaskPool;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends a new subscription what it has missed: the open prewrites of its region and the versions
+ * committed after its checkpoint.
+ *
+ * <p>The scan runs as a chain of short tasks, one batch of rows each, and never blocks a thread.
+ * Between tasks it waits for the rate limiter or for its client, keeping its snapshot and cursors.
+ * Owned by whichever thread runs the current task.
+ */
+final class IncrementalScan {
+  private static final Logger LOG = LoggerFactory.getLogger(IncrementalScan.class);
+
+  /** What all scans of a store share. */
+  record Environment(
+      Store store, TaskPool pool, Timers timers, RateLimiter limiter, SafePointCheck safePoints) {}
+
+  private final Environment env;
+  private final Subscription subscription;
+  private final RegionContext context;
+  private final long checkpointTs;
+  private final RowBatcher batcher;
+  private Runnable releaseSlot = () -> {};
+  private @Nullable RegionSnapshot snapshot;
+  private @Nullable RowCursor rows;
+
+  IncrementalScan(
+      Environment env, Subscription subscription, RegionContext context, long checkpointTs) {
+    this.env = env;
+    this.subscription = subscription;
+    this.context = context;
+    this.checkpointTs = checkpointTs;
+    this.batcher = new RowBatcher(subscription.connection().memory(), FeedMemory.Producer.SCAN);
+  }
+
+  Subscription subscription() {
+    return subscription;
+  }
+
+  /**
+   * @param onClosed called once, when the scan no longer holds a snapshot
+   */
+  void start(Runnable onClosed) {
+    releaseSlot = onClosed;
+    submit(this::takeSnapshot);
+  }
+
+  private void takeSnapshot() {
+    if (!subscription.startBuffering()) {
+      close();
+      return;
+    }
+    env.store()
+        .snapshot(context, ReadGuard.LEADER)
+        .whenComplete((taken, failure) ->
+            submit(() -> {
+              if (taken == null) {
+                onSnapshotRefused(failure);
+              } else {
+                open(taken);
+              }
+            }));
+  }
+
+  private void onSnapshotRefused(Throwable failure) {
+    long regionId = subscription.id().regionId();
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    subscription.end(
+        cause instanceof RegionErrorException refused
+            ? CdcErrors.ofRegionError(refused.error(), regionId)
+            : CdcErrors.regionNotFound(regionId));
+    close();
+  }
+
+  private void open(RegionSnapshot taken) {
+    snapshot = taken;
+    subscription.onSnapshot(taken.lastIndex());
+    rows = subscription.decoder().scan(taken);
+    sendBatch();
+  }
+
+  private void sendBatch() {
+    if (subscription.hasEnded()) {
+      close();
+      return;
+    }
+    RowBatcher.Stop stop = batcher.fill(Objects.requireNonNull(rows));
+    RowBatcher.Batch batch = batcher.take();
+    subscription.send(batch);
+    if (!batch.rows().isEmpty() && batch.rows().getLast().getType() == LogType.COMMITTED) {
+      subscription.onPrewritesSent();
+    }
+    long wireBytes = batch.rows().stream().mapToLong(Row::getSerializedSize).sum();
+    long delayNanos = wireBytes == 0 ? 0 : env.limiter().reserve(wireBytes);
+    Runnable next =
+        switch (stop) {
+          case END_OF_ROWS -> () -> submit(this::finish);
+          case BATCH_FULL -> () -> submit(this::sendBatch);
+          case NO_MEMORY ->
+              () -> subscription.connection().memory().whenAvailable(() -> submit(this::sendBatch));
+        };
+    if (delayNanos > 0) {
+      env.timers().after(delayNanos, next);
+    } else {
+      next.run();
+    }
+  }
+
+  private void finish() {
+    close();
+    subscription.onPrewritesSent();
+    env.safePoints().verify(subscription, checkpointTs, subscription::onScanFinished);
+  }
+
+  /** GC that overtakes a scan can look like corruption, so it is ruled out first. */
+  private void fail(RuntimeException failure) {
+    batcher.discard();
+    close();
+    long regionId = subscription.id().regionId();
+    env.safePoints()
+        .verify(
+            subscription,
+            checkpointTs,
+            () -> {
+              LOG.atWarn()
+                  .setCause(failure)
+                  .addKeyValue("region_id", regionId)
+                  .log("cdc incremental scan failed");
+              subscription.end(CdcErrors.regionNotFound(regionId));
+            });
+  }
+
+  private void submit(Runnable task) {
+    env.pool()
+        .resume(
+            Priority.NORMAL,
+            () -> {
+              try {
+                task.run();
+              } catch (RuntimeException e) {
+                fail(e);
+              }
+            });
+  }
+
+  private void close() {
+    Runnable release = releaseSlot;
+    releaseSlot = () -> {};
+    try (RegionSnapshot _ = snapshot;
+        RowCursor _ = rows) {
+      snapshot = null;
+      rows = null;
+    } finally {
+      release.run();
+    }
+  }
+}

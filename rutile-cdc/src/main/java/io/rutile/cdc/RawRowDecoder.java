@@ -1,0 +1,147 @@
+package io.rutile.cdc;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.KeyRange;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.proto.cdcpb.Event.LogType;
+import io.rutile.proto.cdcpb.Event.Row;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.region.Modify;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.region.observe.AppliedBatch;
+import io.rutile.txn.keymode.KeyMode;
+import io.rutile.txn.raw.RawEntries;
+import io.rutile.txn.raw.RawValue;
+import java.util.Iterator;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes RawKV data of API V2. Every version is a COMMITTED row without an old value. As in TiKV,
+ * a range deletion leaves no versions and therefore produces no rows.
+ */
+final class RawRowDecoder implements RowDecoder {
+  private static final RawEntries ENTRIES = new RawEntries(APIVersion.V2);
+  private static final byte[] RAW_KEYS = {KeyMode.RAW_PREFIX};
+
+  private final byte[] start;
+  private final byte[] end;
+  private final long checkpointTs;
+  private final LongUnaryOperator resolver;
+
+  /**
+   * @param range encoded keys
+   * @param resolver lowers a timestamp to one that no raw write can still be assigned
+   */
+  RawRowDecoder(KeyRange range, long checkpointTs, LongUnaryOperator resolver) {
+    this.start = Bytes.compare(range.start(), RAW_KEYS) > 0 ? range.start() : RAW_KEYS;
+    this.end = Bytes.smallerEnd(range.end(), Bytes.prefixEnd(RAW_KEYS));
+    this.checkpointTs = checkpointTs;
+    this.resolver = resolver;
+  }
+
+  @Override
+  public RowCursor scan(RegionSnapshot snapshot) {
+    return new Scan(
+        snapshot.inPlace(Cf.DEFAULT, start, end, ReadOptions.DEFAULT.withFillCache(false)));
+  }
+
+  @Override
+  public RowCursor decode(AppliedBatch batch) {
+    Iterator<Modify> modifies = batch.modifies().iterator();
+    return () -> {
+      while (modifies.hasNext()) {
+        if (modifies.next() instanceof Modify.Put put
+            && put.cf() == Cf.DEFAULT
+            && Bytes.inRange(put.key(), start, end)) {
+          return row(put.key(), LazyValue.of(put.value()));
+        }
+      }
+      return null;
+    };
+  }
+
+  @Override
+  public long resolvedTs(long ofTransactions) {
+    return resolver.applyAsLong(ofTransactions);
+  }
+
+  private static PendingRow row(byte[] versionedKey, LazyValue stored) {
+    return PendingRow.withPayload(
+        (long) versionedKey.length + stored.length(), () -> row(versionedKey, stored.read()));
+  }
+
+  private static Row row(byte[] versionedKey, byte[] stored) {
+    long timestamp = KeyCodec.timestamp(versionedKey);
+    Row.Builder row =
+        Row.newBuilder()
+            .setType(LogType.COMMITTED)
+            .setStartTs(timestamp)
+            .setCommitTs(timestamp)
+            .setKey(unsafeWrap(ENTRIES.userKey(ENTRIES.encodedKeyOf(versionedKey))));
+    RawValue value = ENTRIES.written(stored);
+    if (value == null) {
+      return row.setOpType(Row.OpType.DELETE).build();
+    }
+    return row.setOpType(Row.OpType.PUT)
+        .setValue(unsafeWrap(value.value()))
+        .setExpireTsUnixSecs(value.expireSeconds())
+        .build();
+  }
+
+  /** Stays on a version until the next one is requested, so that its value can be read late. */
+  private final class Scan implements RowCursor {
+    private final InPlaceCursor versions;
+    private boolean started;
+    private boolean valid = true;
+
+    Scan(InPlaceCursor versions) {
+      this.versions = versions;
+    }
+
+    @Override
+    public @Nullable PendingRow next() {
+      PendingRow row = null;
+      while (row == null && valid) {
+        row = step();
+      }
+      return row;
+    }
+
+    private @Nullable PendingRow step() {
+      versions.hold();
+      try {
+        valid = started ? versions.next() : versions.seekToFirst();
+        started = true;
+        if (!valid) {
+          return null;
+        }
+        byte[] key = versions.key();
+        return Long.compareUnsigned(KeyCodec.timestamp(key), checkpointTs) > 0
+            ? row(key, new LazyValue(versions.valueLength(), this::value))
+            : null;
+      } finally {
+        versions.release();
+      }
+    }
+
+    private byte[] value() {
+      versions.hold();
+      try {
+        return versions.value();
+      } finally {
+        versions.release();
+      }
+    }
+
+    @Override
+    public void close() {
+      versions.close();
+    }
+  }
+}

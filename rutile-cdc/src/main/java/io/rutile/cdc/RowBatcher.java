@@ -1,0 +1,72 @@
+package io.rutile.cdc;
+
+import io.rutile.proto.cdcpb.Event.Row;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects rows into one event, reserving memory for each row before its values are read. Owned by
+ * one thread at a time.
+ */
+final class RowBatcher {
+  private static final int ROWS_MAX = 256;
+  private static final long BYTES_MAX = 1 << 20;
+
+  /** Why {@link #fill} stopped. */
+  enum Stop {
+    END_OF_ROWS,
+    BATCH_FULL,
+    NO_MEMORY
+  }
+
+  /**
+   * @param bytes reserved for the rows; the holder of the batch must release them
+   */
+  record Batch(List<Row> rows, long bytes) {}
+
+  private final FeedMemory.Account memory;
+  private final FeedMemory.Producer producer;
+  private List<Row> rows = new ArrayList<>();
+  private long bytes;
+
+  /** The row for which there was no memory. */
+  private @Nullable PendingRow pending;
+
+  RowBatcher(FeedMemory.Account memory, FeedMemory.Producer producer) {
+    this.memory = memory;
+    this.producer = producer;
+  }
+
+  /** Adds rows. Until it reports their end, it must be called with the same cursor. */
+  Stop fill(RowCursor cursor) {
+    while (rows.size() < ROWS_MAX && bytes < BYTES_MAX) {
+      PendingRow row = pending != null ? pending : cursor.next();
+      if (row == null) {
+        return Stop.END_OF_ROWS;
+      }
+      if (!memory.reserveRow(row.bytes(), producer)) {
+        pending = row;
+        return Stop.NO_MEMORY;
+      }
+      pending = null;
+      bytes += row.bytes();
+      rows.add(row.read());
+    }
+    return Stop.BATCH_FULL;
+  }
+
+  /** Hands over the collected rows and starts a new batch. */
+  Batch take() {
+    Batch batch = new Batch(rows, bytes);
+    rows = new ArrayList<>();
+    bytes = 0;
+    return batch;
+  }
+
+  /** Drops the collected rows after a failure. */
+  void discard() {
+    pending = null;
+    memory.releaseRows(take().bytes());
+  }
+}

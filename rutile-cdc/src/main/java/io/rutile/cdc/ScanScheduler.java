@@ -1,0 +1,105 @@
+package io.rutile.cdc;
+
+import java.util.LinkedHashMap;
+import java.util.Objects;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when an incremental scan may take its snapshot. A scan keeps the snapshot while it waits
+ * for its client, so each connection has slots of its own, and one slow client does not hold up the
+ * scans of others. Connections take turns. Safe for use by any thread.
+ */
+final class ScanScheduler {
+  private static final int QUEUED_MAX = 10_000;
+
+  /** This many connections can use all their slots at the same time. */
+  private static final int BUSY_CONNECTIONS_MAX = 8;
+
+  private static final class Lane {
+    final SequencedMap<Subscription, IncrementalScan> queued = new LinkedHashMap<>();
+    int open;
+  }
+
+  private final SequencedMap<Connection, Lane> lanes = new LinkedHashMap<>();
+  private int slotsPerConnection;
+  private int queued;
+  private int open;
+
+  ScanScheduler(int slotsPerConnection) {
+    this.slotsPerConnection = slotsPerConnection;
+  }
+
+  void setSlotsPerConnection(int slots) {
+    synchronized (this) {
+      slotsPerConnection = slots;
+    }
+    dispatch();
+  }
+
+  /** Queues a scan; false if too many are queued. */
+  boolean offer(IncrementalScan scan) {
+    synchronized (this) {
+      if (queued >= QUEUED_MAX) {
+        return false;
+      }
+      Subscription subscription = scan.subscription();
+      lanes
+          .computeIfAbsent(subscription.connection(), _ -> new Lane())
+          .queued
+          .put(subscription, scan);
+      queued++;
+    }
+    dispatch();
+    return true;
+  }
+
+  /** Forgets the subscription's scan if it has not started. A running scan stops by itself. */
+  synchronized void cancel(Subscription subscription) {
+    Lane lane = lanes.get(subscription.connection());
+    if (lane != null && lane.queued.remove(subscription) != null) {
+      queued--;
+      removeIfIdle(subscription.connection(), lane);
+    }
+  }
+
+  private void dispatch() {
+    for (IncrementalScan scan = takeNext(); scan != null; scan = takeNext()) {
+      Connection connection = scan.subscription().connection();
+      scan.start(() -> onClosed(connection));
+    }
+  }
+
+  private synchronized @Nullable IncrementalScan takeNext() {
+    if (open >= (long) slotsPerConnection * BUSY_CONNECTIONS_MAX) {
+      return null;
+    }
+    for (Lane lane : lanes.values()) {
+      if (lane.open < slotsPerConnection && !lane.queued.isEmpty()) {
+        IncrementalScan scan = lane.queued.pollFirstEntry().getValue();
+        queued--;
+        lane.open++;
+        open++;
+        lanes.putLast(scan.subscription().connection(), lane);
+        return scan;
+      }
+    }
+    return null;
+  }
+
+  private void onClosed(Connection connection) {
+    synchronized (this) {
+      Lane lane = Objects.requireNonNull(lanes.get(connection));
+      lane.open--;
+      open--;
+      removeIfIdle(connection, lane);
+    }
+    dispatch();
+  }
+
+  private void removeIfIdle(Connection connection, Lane lane) {
+    if (lane.open == 0 && lane.queued.isEmpty()) {
+      lanes.remove(connection);
+    }
+  }
+}
