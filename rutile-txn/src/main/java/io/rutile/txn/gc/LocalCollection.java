@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * garbage, the worker deletes what the filter cannot drop, compacts the write CF for the rest, and
  * compacts the default CF to free the space of the deleted values. Smaller amounts wait for the
  * engine's own compactions. Without the filter, a region is swept ({@link VersionSweep}) and all
- * its garbage deleted.
+ * its garbage deleted; the default CF is then compacted by the same rule.
  *
  * <p>Threads: rounds and their steps are tasks of the worker, one after the other; a step blocks it
  * for one batch or one region's compactions.
@@ -161,6 +161,9 @@ final class LocalCollection {
       metrics.scannedRecords.add(counts.records() - before);
       if (next != null) {
         then(0, () -> survey(counts, next));
+      } else if (survey == null) {
+        reclaimValues(counts);
+        finishSweep();
       } else if (counts.hasLeftovers()
           && (history.missedRows || counts.reaches(settings.get().compactAt()))) {
         then(0, () -> sweep(start));
@@ -192,10 +195,16 @@ final class LocalCollection {
     private void afterSweep() {
       if (survey != null) {
         compact(survey);
+      } else if (history.deletedValues > 0) {
+        survey(new VersionSurvey(safePoint), start); // to weigh them against the live ones
       } else {
-        // A sweep skips the remaining versions of the keys it collects, so its forecast is partial.
-        finish(new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt));
+        finishSweep();
       }
+    }
+
+    /** A sweep skips the remaining versions of the keys it collects, so its forecast is partial. */
+    private void finishSweep() {
+      finish(new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt));
     }
 
     private void compact(VersionSurvey counts) {
@@ -204,17 +213,21 @@ final class LocalCollection {
       if (reached) {
         compact(Cf.WRITE);
       }
+      reclaimValues(counts);
+      long records = counts.records() - (reached ? counts.garbage() : 0);
+      long worthAt = counts.worthAt(thresholds, reached);
+      finish(new Mark(true, safePoint, region.appliedIndex(), records, worthAt));
+    }
+
+    private void reclaimValues(VersionSurvey counts) {
       history.liveValues = counts.liveValues();
       if (counts.meanValueBytes() > 0) {
         history.meanValueBytes = counts.meanValueBytes();
       }
-      if (history.hasSpaceToReclaim(thresholds)) {
+      if (history.hasSpaceToReclaim(settings.get().compactAt())) {
         compact(Cf.DEFAULT);
         history.deletedValues = 0;
       }
-      long records = counts.records() - (reached ? counts.garbage() : 0);
-      long worthAt = counts.worthAt(thresholds, reached);
-      finish(new Mark(true, safePoint, region.appliedIndex(), records, worthAt));
     }
 
     /** Only the filter needs the last level rewritten; deletions are merged into it anyway. */

@@ -41,7 +41,7 @@ public final class OrphanSweep {
   /** How much is read between two checkpoints, each of which may compact that range. */
   private static final long CHECKPOINT_BYTES = 256 << 20;
 
-  /** A restart forgets import mode, and a running restore renews it within five minutes. */
+  /** A restart clears import mode, which a running restore renews within five minutes. */
   static final Duration RESUME_DELAY = Duration.ofMinutes(6);
 
   private static final byte[] DATA_START = {KeyCodec.DATA_PREFIX};
@@ -85,6 +85,7 @@ public final class OrphanSweep {
   private final Supplier<GcSettings> settings;
   private final BooleanSupplier stopped;
   private BooleanSupplier closed = () -> false;
+  private boolean waiting;
 
   // Since the last checkpoint.
   private byte[] position = Bytes.EMPTY;
@@ -166,7 +167,12 @@ public final class OrphanSweep {
     }
     byte[] from = position.length == 0 ? checkpoint.next() : position;
     OrphanScan.Batch batch = remover.remove(snapshot -> scan(snapshot, from, checkpoint, current));
-    if (Arrays.equals(batch.next(), from)) {
+    boolean wasWaiting = waiting;
+    waiting = Arrays.equals(batch.next(), from);
+    if (waiting) {
+      if (!wasWaiting) {
+        LOG.info("orphan value sweep is waiting for staged import SSTs or a Raft snapshot");
+      }
       pollLater();
       return;
     }

@@ -60,6 +60,18 @@ class SpaceReclaimTest {
 
   @Test
   void overwrittenAndDeletedRowsGiveTheirSpaceBack() throws IOException {
+    collectThinnedRows(true);
+  }
+
+  @Test
+  void spaceComesBackWithoutTheCompactionFilterToo() throws IOException {
+    collectThinnedRows(false);
+  }
+
+  private void collectThinnedRows(boolean withFilter) throws IOException {
+    GcSettings usual = GcSettings.defaults();
+    worker.setSettings(
+        new GcSettings(512, 0, withFilter, 1.1, true, usual.compactAt(), usual.pollInterval()));
     fillTwiceAndThin(5000, 400);
     long before = sstBytes();
     store.safePoint = T0 + 100;
