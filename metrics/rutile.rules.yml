@@ -52,6 +52,16 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} compacts less than is written, and slows writes down."}
+      - alert: LogBackupFailed
+        expr: max by (task) (tikv_log_backup_task_status{}) == 2
+        for: 2m
+        labels: {severity: page}
+        annotations: {summary: "Log backup {{ $labels.task }} is failing or has stopped with an error, so new writes are not protected. Run rutile log-backup status."}
+      - alert: LogBackupPaused
+        expr: max by (task) (tikv_log_backup_task_status{}) == 1
+        for: 2h
+        labels: {severity: ticket}
+        annotations: {summary: "Log backup {{ $labels.task }} has been paused for two hours. Resume it before its GC safe point expires."}
       - alert: LogBackupBehind
         expr: time() - tikv_log_backup_store_last_checkpoint_ts{} / 262144000 > 1800 and tikv_log_backup_observed_region{} > 0
         for: 5m

@@ -97,5 +97,17 @@
       <artifactId>local-s3-rest</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-engine</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-txn</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -2,6 +2,7 @@
 import { h, update } from './dom.js';
 import { get } from './server.js';
 import { showHotSpots } from './hot.js';
+import { watchLogBackup } from './logbackup.js';
 import { showLogs } from './logs.js';
 import { showOperators } from './operators.js';
 import { showProfile } from './profile.js';
@@ -96,6 +97,7 @@ async function start() {
   }
   document.getElementById('whose').textContent =
     about.kind === 'pd' ? `${about.name} · cluster ${about.cluster_id} · ${about.version}` : `store ${about.id} · ${about.address}`;
+  if (about.kind === 'pd') watchLogBackup(document.getElementById('alerts'));
   window.addEventListener('hashchange', () => {
     open();
     main.focus();

@@ -5,8 +5,12 @@ import static io.rutile.pd.PdHarness.region;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import io.rutile.pd.PdHarness;
+import io.rutile.proto.backup.StreamBackupError;
+import io.rutile.proto.etcdserverpb.KVGrpc;
+import io.rutile.proto.etcdserverpb.PutRequest;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.pdpb.PutStoreRequest;
 import io.rutile.proto.pdpb.TimeInterval;
@@ -49,6 +53,34 @@ class DashboardRoutesTest {
     assertThat(health.get("regions").intValue()).isEqualTo(2);
     assertThat(health.get("miss_peer").intValue()).isEqualTo(1);
     assertThat(health.get("down_peer").intValue()).isZero();
+  }
+
+  @Test
+  void logBackupErrorsAreShownWithoutTheTaskDefinition() {
+    assertThat(pd.get("/dashboard/api/log-backup")).isEmpty();
+    put("info/daily", ByteString.copyFromUtf8("secret access key"));
+    put("pause/daily", ByteString.EMPTY);
+    put(
+        "last-error/daily/4",
+        StreamBackupError.newBuilder()
+            .setStoreId(4)
+            .setErrorMessage("GC passed")
+            .build()
+            .toByteString());
+
+    JsonNode task = pd.get("/dashboard/api/log-backup").get(0);
+    assertThat(task.get("paused").booleanValue()).isTrue();
+    assertThat(task.at("/errors/0/message").stringValue()).isEqualTo("GC passed");
+    assertThat(task.toString()).contains("daily").doesNotContain("secret");
+  }
+
+  private static void put(String key, ByteString value) {
+    KVGrpc.newBlockingStub(pd.stub().getChannel())
+        .put(
+            PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("/tidb/br-stream/" + key))
+                .setValue(value)
+                .build());
   }
 
   /** PD asks the stores that registered, at the address that they gave, and nobody else. */

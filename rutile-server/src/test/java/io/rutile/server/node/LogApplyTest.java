@@ -168,7 +168,7 @@ class LogApplyTest {
     event("old8", timestamp, put("1"));
     Context leader = stores.leader(KeyCodec.encode(bytes("new8"))).build();
     KVMeta.Builder meta = store("bad.log").setSha256(ByteString.copyFrom(new byte[32]));
-    assertThat(apply(meta, leader).getMessage()).contains("bad.log is damaged: sha256");
+    assertThat(apply(meta, leader).getMessage()).contains("bad.log is corrupt: sha256");
     assertThat(apply(meta.setName("none.log"), leader).getMessage()).contains("NotFound");
     assertThat(get("new8", timestamp)).isEmpty();
   }

@@ -61,7 +61,10 @@ class DashboardsTest {
 
   /** What they ask for that a cluster without trouble does not have. */
   private static final Set<String> RARE =
-      Set.of("pd_schedule_operators_count{}", "tikv_scheduler_too_busy_total{}");
+      Set.of(
+          "pd_schedule_operators_count{}",
+          "tikv_scheduler_too_busy_total{}",
+          "tikv_log_backup_task_status{}");
 
   private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z0-9_:]+)(?:\\{(.*)})? \\S+");
   private static final Pattern LABEL = Pattern.compile("([a-z_]+)(=~|=)\"([^\"]*)\"");

@@ -1,0 +1,166 @@
+package io.rutile.backup.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.backup.storage.StorageException;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.proto.backup.CipherInfo;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Reading and truncating what a store has logged. */
+class LogArchiveTest {
+  private final LogFixture store = new LogFixture();
+  private final Map<String, byte[]> objects = store.storage.objects;
+
+  @BeforeEach
+  void logOneKey() {
+    store.round();
+    store.put("a");
+    store.round();
+  }
+
+  private List<String> dataObjects() {
+    return objects.keySet().stream().filter(name -> name.endsWith(".log")).toList();
+  }
+
+  private String firstMetadata() {
+    return FlushReceipt.list(store.storage).firstKey();
+  }
+
+  private void assertUnrestorable(String message) {
+    assertThatThrownBy(() -> store.archive().window(store.startTs, store.archive().checkpoint()))
+        .isInstanceOf(LogBackupException.class)
+        .hasMessageContaining(message);
+  }
+
+  @Test
+  void missingMetadataIsDetected() {
+    objects.remove(firstMetadata());
+    assertUnrestorable(firstMetadata() + " is missing");
+  }
+
+  @Test
+  void emptiedMetadataIsDetected() {
+    objects.put(firstMetadata(), new byte[0]);
+    assertUnrestorable("checksum mismatch");
+  }
+
+  @Test
+  void shortOrMissingDataIsDetected() {
+    String object = dataObjects().getFirst();
+    objects.put(object, Arrays.copyOf(store.storage.read(object), 10));
+    assertUnrestorable(object + " is corrupt");
+    objects.remove(object);
+    assertUnrestorable(object + " is missing");
+  }
+
+  @Test
+  void logOfAnEarlierReleaseEndsAtItsCentralCheckpoint() {
+    long checkpoint = store.archive().checkpoint();
+    objects
+        .keySet()
+        .removeIf(name -> name.startsWith("rutile/") || name.contains("central_global_"));
+    objects.put("v1/global_checkpoint/1.ts", new byte[] {0, 0, 0, 0, 0, 0, 0, 0x70});
+
+    assertThat(store.archive().checkpoint()).isEqualTo(checkpoint);
+    assertThat(store.restorable(store.startTs)).containsExactly("a");
+  }
+
+  @Test
+  void largeFileIsVerifiedBeforeItsFirstEvent() {
+    byte[] value = new byte[9 << 20];
+    new Random(1).nextBytes(value);
+    store.commit("large", store.prewrite("large", value, 0));
+    store.round();
+    store.round();
+    assertThat(store.restorable(store.startTs)).containsExactly("a", "large");
+
+    LogArchive log = store.archive();
+    LogArchive.LogFile file = log.window(store.startTs, log.checkpoint()).values().getLast();
+    store.storage.read(file.object())[5 << 20] ^= 1;
+    List<LogEvent> events = new ArrayList<>();
+    assertThatThrownBy(() -> log.read(file, CipherInfo.getDefaultInstance(), events::add))
+        .isInstanceOf(CorruptionException.class);
+    assertThat(events).isEmpty();
+  }
+
+  @Test
+  void truncationKeepsValuesPrewrittenBeforeItsPoint() {
+    String obsolete = dataObjects().getFirst();
+    long start = store.prewrite("b", new byte[300], 0);
+    store.flush();
+    long until = store.timestamp();
+    store.commit("b", start);
+    store.round();
+
+    assertThat(LogTruncation.run(store.storage, until))
+        .isEqualTo(new LogTruncation.Result(until, 1));
+    assertThat(objects).doesNotContainKey(obsolete);
+    assertThat(store.storage.read("v1_stream_trancate_safepoint.txt"))
+        .asString()
+        .isEqualTo(Long.toString(until));
+    assertThat(store.restorable(until)).containsExactly("b");
+  }
+
+  @Test
+  void truncationKeepsValuesOfAnOpenPipelinedTransaction() {
+    long start = store.prewrite("b", new byte[300], 1);
+    store.round();
+    store.pass(Duration.ofHours(1));
+    long until = store.round();
+    LogTruncation.run(store.storage, until);
+
+    store.commit("b", start);
+    store.round();
+    assertThat(store.restorable(until)).containsExactly("b");
+  }
+
+  @Test
+  void truncationIsResumableAtEveryStep() {
+    long until = store.round();
+    store.put("b");
+    store.round();
+    Map<String, byte[]> whole = Map.copyOf(objects);
+    LogTruncation.run(store.storage, until);
+    List<String> truncated = List.copyOf(objects.keySet());
+
+    for (int steps = 0; steps < whole.size() + 2 - truncated.size(); steps++) {
+      objects.clear();
+      objects.putAll(whole);
+      int[] left = {steps};
+      store.storage.beforeChange =
+          name -> {
+            if (left[0]-- == 0) {
+              throw StorageException.refused("connection reset");
+            }
+          };
+      assertThatThrownBy(() -> LogTruncation.run(store.storage, until))
+          .hasMessage("connection reset");
+      assertThat(store.archive().truncatedTs()).isEqualTo(steps == 0 ? 0 : until);
+      assertThat(store.restorable(until)).containsExactly("b");
+
+      LogTruncation.run(store.storage, until);
+      assertThat(objects.keySet()).containsExactlyElementsOf(truncated);
+    }
+  }
+
+  @Test
+  void truncationPointNeitherPassesTheCheckpointNorGoesBack() {
+    long checkpoint = store.archive().checkpoint();
+    assertThatThrownBy(() -> LogTruncation.run(store.storage, checkpoint + 1))
+        .hasMessageContaining("complete only up to");
+    assertThat(store.archive().truncatedTs()).isZero();
+
+    LogTruncation.run(store.storage, checkpoint);
+    LogTruncation.run(store.storage, store.startTs);
+    assertThat(store.archive().truncatedTs()).isEqualTo(checkpoint);
+  }
+}

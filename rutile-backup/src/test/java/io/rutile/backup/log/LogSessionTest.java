@@ -1,0 +1,381 @@
+package io.rutile.backup.log;
+
+import static io.rutile.backup.log.LogFixture.LIMIT_BYTES;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.backup.StreamBackupError;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.logbackuppb.RegionIdentity;
+import io.rutile.proto.metapb.Region;
+import io.rutile.region.Modify;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** The checkpoint never passes a change that is not in the log, whatever happens in between. */
+class LogSessionTest {
+  private static final String ROOT = "/tidb/br-stream/";
+
+  private final LogFixture store = new LogFixture();
+  private final List<String> written = new ArrayList<>();
+
+  private void write(int keys) {
+    for (int i = 0; i < keys; i++) {
+      written.add("k" + written.size());
+      store.put(written.getLast());
+      assertThat(store.log.heldBytes()).isLessThanOrEqualTo(store.log.quotaBytes());
+    }
+  }
+
+  private void assertCatchesUp() {
+    store.round();
+    long now = store.round();
+    assertThat(store.task().storageCheckpoint()).isEqualTo(now);
+    assertThat(store.restorable(store.startTs)).containsExactlyInAnyOrderElementsOf(written);
+    assertThat(store.log.heldBytes()).isZero();
+    assertThat(store.task().currentErrors()).isEmpty();
+  }
+
+  private String errors() {
+    store.watch();
+    return store.task().currentErrors().stream()
+        .map(StreamBackupError::getErrorMessage)
+        .toList()
+        .toString();
+  }
+
+  private Map<String, Double> metrics() {
+    Map<String, Double> values = new TreeMap<>();
+    store
+        .log
+        .readings()
+        .read((name, _, value) -> values.put(name.replace("tikv_log_backup_", ""), value));
+    return values;
+  }
+
+  @Test
+  void scanCancelledByWritesDuringASlowUploadDoesNotCount() {
+    write(40);
+    store.whileScanWaits =
+        () -> {
+          store.storage.beforeChange =
+              name -> {
+                store.storage.recover();
+                write(40);
+              };
+          store.flush();
+        };
+    store.round();
+    assertThat(store.task().globalCheckpoint()).isEqualTo(store.startTs);
+
+    store.whileScanWaits = store::flush;
+    write(1);
+    assertCatchesUp();
+  }
+
+  @Test
+  void scanOfManyTimesTheQuotaWaitsForFlushes() {
+    write(200);
+    store.put("huge", (int) LIMIT_BYTES * 5);
+    written.add("huge");
+    List<Long> held = new ArrayList<>();
+    store.whileScanWaits =
+        () -> {
+          held.add(store.log.heldBytes());
+          store.flush();
+        };
+
+    assertCatchesUp();
+    assertThat(held).hasSizeGreaterThan(10);
+    assertThat(held).filteredOn(bytes -> bytes > store.log.quotaBytes()).hasSize(1);
+  }
+
+  @Test
+  void failedFlushIsRetriedAfterItsRegionOverflowedAndMoved() {
+    long before = store.round();
+    write(3);
+    store.storage.refuse(LogLayout.METADATA, "disk full");
+    store.round();
+    write(40);
+    store.reelect();
+    store.round();
+    assertThat(store.archive().checkpoint()).isEqualTo(before);
+    assertThat(errors()).contains("flush failed: disk full");
+    assertThat(metrics()).containsEntry("task_status", 2.0);
+
+    store.storage.recover();
+    assertCatchesUp();
+    assertThat(store.board.get(ROOT + "last-error/")).isEmpty();
+    assertThat(metrics()).containsEntry("task_status", 0.0).containsEntry("observed_region", 1.0);
+  }
+
+  @Test
+  void splitDuringAnUploadLosesNothing() {
+    store.round();
+    write(3);
+    store.storage.beforeChange =
+        name -> {
+          store.storage.recover();
+          write(3);
+          store.lead(1, 2, "", "k4");
+          store.lead(2, 2, "k4", "");
+        };
+    store.round();
+    assertCatchesUp();
+  }
+
+  @Test
+  void resolvedTsOfAnEarlierEpochIsIgnored() {
+    Region small = store.lead(1, 2, "", "m");
+    store.lead(1, 3, "", "");
+    store.scan();
+    store.log.onResolved(small, store.timestamp());
+    store.flush();
+    store.advance();
+    assertThat(store.task().globalCheckpoint()).isEqualTo(store.startTs);
+  }
+
+  @Test
+  void valuePrewrittenBeforeTheScanIsLoggedWithItsLaterCommit() {
+    long start = store.prewrite("long", new byte[300], 0);
+    store.scan();
+    store.commit("long", start);
+    written.add("long");
+    assertCatchesUp();
+  }
+
+  @Test
+  void holeInTheRegionListHoldsTheCheckpoint() {
+    store.lead(1, 2, "", "g");
+    store.lead(2, 2, "g", "p");
+    store.lead(3, 2, "p", "");
+    store.unknownToPd.add(2L);
+    store.pass(Duration.ofMinutes(1));
+    store.round();
+    assertThat(store.task().globalCheckpoint()).isEqualTo(store.startTs);
+    assertThat(errors()).contains("PD knows no region before region 3");
+
+    // Regions need not all answer in the same round.
+    store.unknownToPd.clear();
+    store.unknownToPd.add(3L);
+    store.advance();
+    assertThat(store.task().globalCheckpoint()).isGreaterThan(store.startTs);
+  }
+
+  @Test
+  void unreadableRegionHoldsTheCheckpointButNotOtherRegions() {
+    store.lead(1, 2, "", "g");
+    store.lead(2, 2, "g", "");
+    store.unreadable.add(1L);
+    write(2);
+    long now = store.round();
+
+    RegionIdentity other = RegionIdentity.newBuilder().setId(2).setEpochVersion(2).build();
+    assertThat(store.log.checkpoints(List.of(other)).getFirst().getCheckpoint()).isEqualTo(now);
+    assertThat(errors()).contains("initial scan failed: region 1: bad block");
+    assertThat(metrics()).containsEntry("store_last_checkpoint_region_id", 1.0);
+    // BR takes the largest of these for the end of the log.
+    assertThat(store.storage.list("v1/global_checkpoint/"))
+        .extracting(name ->
+            Long.reverseBytes(
+                ByteString.copyFrom(store.storage.read(name)).asReadOnlyByteBuffer().getLong()))
+        .containsOnly(store.startTs);
+    assertThat(store.board.get(ROOT + "storage-checkpoint/").values())
+        .extracting(value -> value.asReadOnlyByteBuffer().getLong())
+        .containsOnly(store.startTs);
+
+    store.unreadable.clear();
+    assertCatchesUp();
+  }
+
+  @Test
+  void gcIsHeldFromTheStartAndWhileFlushesFail() {
+    assertThat(store.serviceSafePoints.values()).containsExactly(store.startTs);
+    store.storage.refuse("", "access denied");
+    store.round();
+    store.serviceSafePoints.clear();
+    store.pass(Duration.ofHours(1));
+    store.round();
+    assertThat(store.serviceSafePoints.values()).containsExactly(store.startTs);
+
+    store.storage.recover();
+    assertCatchesUp();
+    assertThat(store.serviceSafePoints.values()).containsExactly(store.task().globalCheckpoint());
+    store.admin.stop();
+    assertThat(store.serviceSafePoints).isEmpty();
+  }
+
+  @Test
+  void gcPassingTheStartOfARunningScanStopsTheTask() {
+    write(40);
+    store.whileScanWaits =
+        () -> {
+          store.gcSafePoint = store.timestamp();
+          store.flush();
+        };
+    store.round();
+    store.round();
+
+    assertThat(store.task().state()).isEqualTo(LogTask.State.FAILED);
+    assertThat(store.archive().checkpoint()).isEqualTo(store.startTs);
+    assertThat(errors()).contains("has passed the log backup checkpoint");
+    assertThat(metrics()).containsEntry("task_status", 2.0).containsEntry("observed_region", 0.0);
+  }
+
+  @Test
+  void gcUpToACheckpointThatTheStoreHasNotSeenYetIsHarmless() {
+    store.scan();
+    long reached = store.resolve();
+    store.flush();
+    store.advance();
+    store.reelect();
+    store.gcSafePoint = reached;
+    write(1);
+    assertCatchesUp();
+  }
+
+  @Test
+  void checkpointsOfAStoppedTaskDoNotCountForItsSuccessor() {
+    store.round();
+    FakeStorage first = store.storage;
+    long end = store.archive().checkpoint();
+    store.admin.stop();
+    store.startTask();
+    write(1);
+    store.resolve();
+    store.flush();
+    store.advance();
+
+    RegionIdentity region = RegionIdentity.newBuilder().setId(1).setEpochVersion(1).build();
+    assertThat(store.log.checkpoints(List.of(region)).getFirst().hasErr()).isTrue();
+    assertThat(store.task().globalCheckpoint()).isZero();
+    assertThat(LogArchive.open(first).checkpoint()).isEqualTo(end);
+    store.watch();
+    assertThat(store.serviceSafePoints.values()).containsExactly(store.startTs);
+    assertCatchesUp();
+  }
+
+  @Test
+  void advancerOfAStoppedTaskPublishesNothing() {
+    long end = store.round();
+    store.resolve();
+    store.flush();
+    store.afterAnswer = store.admin::stop;
+    store.advance();
+    assertThat(store.archive().checkpoint()).isEqualTo(end);
+    assertThat(store.board.pairs).isEmpty();
+  }
+
+  @Test
+  void slowAdvancerLowersNoCheckpoint() {
+    store.round();
+    LogTask stale = store.task();
+    long newest = store.round();
+
+    LogLayout.raiseCheckpoint(store.storage, 9, stale.globalCheckpoint());
+    assertThat(new LogTasks(store.board).advance(stale, 9, stale.globalCheckpoint() + 1)).isFalse();
+    assertThat(store.task().globalCheckpoint()).isEqualTo(newest);
+    assertThat(store.archive().checkpoint()).isEqualTo(newest);
+  }
+
+  @Test
+  void pausedTaskKeepsItsSafePointAndResumesFromItsCheckpoint() {
+    long checkpoint = store.round();
+    write(2);
+    store.board.pairs.put(ROOT + "pause/rutile2", ByteString.EMPTY);
+    assertThat(store.task().state()).isEqualTo(LogTask.State.RUNNING);
+    store.board.pairs.put(ROOT + "pause/rutile", ByteString.EMPTY);
+    store.watch();
+    write(2);
+    assertThat(store.serviceSafePoints.values()).containsExactly(checkpoint);
+    assertThat(metrics()).containsEntry("task_status", 1.0).containsEntry("heap_memory", 0.0);
+
+    store.board.pairs.remove(ROOT + "pause/rutile");
+    store.watch();
+    assertCatchesUp();
+  }
+
+  @Test
+  void liveTransactionIsNamedAndAbandonedOneIsResolved() {
+    store.round();
+    long start = store.prewrite("locked", new byte[300], 0);
+    store.pass(Duration.ofMinutes(1));
+    store.sweepLocks();
+    assertThat(errors()).contains("transaction " + start + " is still open");
+    assertThat(store.task().currentErrors()).allMatch(LogTask::isStall);
+
+    store.resolver =
+        lock -> {
+          written.add(lock.getKey().toStringUtf8());
+          store.commit(written.getLast(), lock.getLockVersion());
+          return true;
+        };
+    store.sweepLocks();
+    assertThat(written).containsExactly("locked");
+    assertCatchesUp();
+  }
+
+  @Test
+  void errorsDoNotRevealTheSecretKey() {
+    store.storage.refuse("", "signature mismatch for " + LogFixture.SECRET);
+    CompletableFuture<String> answer = store.log.flushNow();
+    store.flush();
+    assertThat(List.of(answer.join(), errors()))
+        .allSatisfy(text ->
+            assertThat(text).contains("signature mismatch").doesNotContain(LogFixture.SECRET));
+  }
+
+  @Test
+  void flushRequestedDuringAFlushWaitsForTheNext() {
+    List<CompletableFuture<String>> answers = new ArrayList<>();
+    store.storage.beforeChange = name -> answers.add(store.log.flushNow());
+    store.flush();
+    assertThat(answers.getFirst()).isNotDone();
+    store.flush();
+    assertThat(answers.getFirst()).isCompletedWithValue("");
+  }
+
+  @Test
+  void emptyMountPointIsNotTakenForTheLog() {
+    store.round();
+    Map<String, byte[]> volume = Map.copyOf(store.storage.objects);
+    store.storage.objects.clear();
+    write(1);
+    store.round();
+    assertThat(store.storage.objects).isEmpty();
+    assertThat(errors()).contains("still mounted");
+
+    store.storage.objects.putAll(volume);
+    assertCatchesUp();
+  }
+
+  @Test
+  void rawPairsOfApiV1AreSkipped() {
+    store.round();
+    for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
+      store.apply(new Modify.Put(cf, "r".getBytes(UTF_8), "P".getBytes(UTF_8)));
+      store.apply(
+          new Modify.Put(cf, "a raw key that is not encoded".getBytes(UTF_8), "P".getBytes(UTF_8)));
+    }
+    write(1);
+    assertCatchesUp();
+  }
+
+  @Test
+  void rawPairsOfApiV2AreSkipped() {
+    LogFixture v2 = new LogFixture(APIVersion.V2);
+    v2.round();
+    v2.apply(
+        new Modify.Put(
+            Cf.DEFAULT, KeyCodec.encode("r000a".getBytes(UTF_8), v2.timestamp()), new byte[1]));
+    assertThat(v2.log.heldBytes()).isZero();
+  }
+}
