@@ -1,22 +1,33 @@
 package io.rutile.coprocessor.corpus;
 
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RowStore;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.txn.mvcc.BlockScanner;
-import io.rutile.txn.mvcc.RowSink;
+import io.rutile.txn.mvcc.ReadSpec;
+import io.rutile.txn.mvcc.ReadStatistics;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
+import io.rutile.txn.scan.RowBlocks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.Iterator;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A store of rows without versions and locks. */
+/**
+ * Rows with one version each and no locks. They are read as a store reads them, by address, through
+ * cursors that poison what they showed before.
+ */
 public final class MemoryRows implements RowStore {
-  private final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
+  private static final long START_TS = 1;
+  private static final long COMMIT_TS = 2;
+  private static final int SHORT_VALUE_MAX = 255;
+
+  private final MemoryKvEngine engine = new MemoryKvEngine();
 
   /** Lines of a key and a value in hex, and a note. */
   static MemoryRows read(Path file) throws IOException {
@@ -31,12 +42,20 @@ public final class MemoryRows implements RowStore {
   }
 
   public void put(byte[] key, byte[] value) {
-    rows.put(key, value);
+    byte[] encoded = KeyCodec.encode(key);
+    boolean isShort = value.length <= SHORT_VALUE_MAX;
+    WriteBatch batch = engine.newWriteBatch();
+    if (!isShort) {
+      batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(encoded, START_TS), value);
+    }
+    Write write = new Write(WriteType.PUT, START_TS, isShort ? value : null);
+    batch.put(Cf.WRITE, KeyCodec.appendTimestamp(encoded, COMMIT_TS), write.encode());
+    engine.write(batch, true);
   }
 
   @Override
   public BlockScanner open(boolean backward, boolean keyOnly, boolean commitTs) {
-    return new Scanner(backward, keyOnly);
+    return scanner(backward, keyOnly);
   }
 
   /** The same rows, of which those with keys below {@code end} can be looked up by an index. */
@@ -44,7 +63,7 @@ public final class MemoryRows implements RowStore {
     return new RowStore() {
       @Override
       public BlockScanner open(boolean backward, boolean keyOnly, boolean commitTs) {
-        return new Scanner(backward, keyOnly);
+        return scanner(backward, keyOnly);
       }
 
       @Override
@@ -58,7 +77,7 @@ public final class MemoryRows implements RowStore {
 
               @Override
               public BlockScanner open(boolean keyOnly, boolean commitTs) {
-                return new Scanner(false, keyOnly);
+                return scanner(false, keyOnly);
               }
             };
         return place.has(key) ? place : null;
@@ -66,52 +85,7 @@ public final class MemoryRows implements RowStore {
     };
   }
 
-  private final class Scanner implements BlockScanner {
-    private final boolean backward;
-    private final boolean keyOnly;
-    private Iterator<Map.Entry<byte[], byte[]>> range =
-        new TreeMap<byte[], byte[]>().entrySet().iterator();
-
-    Scanner(boolean backward, boolean keyOnly) {
-      this.backward = backward;
-      this.keyOnly = keyOnly;
-    }
-
-    @Override
-    public void begin(byte[] start, byte[] end) {
-      NavigableMap<byte[], byte[]> part = rows.subMap(start, true, end, false);
-      range = (backward ? part.descendingMap() : part).entrySet().iterator();
-    }
-
-    @Override
-    public boolean fill(RowSink sink, int wanted) {
-      while (sink.size() < wanted && !sink.isFull()) {
-        if (!range.hasNext()) {
-          return false;
-        }
-        Map.Entry<byte[], byte[]> row = range.next();
-        sink.add(row.getKey(), keyOnly ? new byte[0] : row.getValue(), 0);
-      }
-      return true;
-    }
-
-    @Override
-    public boolean get(byte[] key, RowSink sink) {
-      byte[] value = rows.get(key);
-      if (value != null) {
-        sink.add(key, value, 0);
-      }
-      return value != null;
-    }
-
-    @Override
-    public boolean sawUnsettled() {
-      return false;
-    }
-
-    @Override
-    public void close() {
-      // Nothing is open.
-    }
+  private BlockScanner scanner(boolean backward, boolean keyOnly) {
+    return new RowBlocks(engine, ReadSpec.at(COMMIT_TS), backward, keyOnly, new ReadStatistics());
   }
 }
