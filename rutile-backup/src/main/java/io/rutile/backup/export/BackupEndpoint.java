@@ -71,10 +71,9 @@ public final class BackupEndpoint {
     this.settings = settings;
     this.workers = new ConcurrencyLimit(settings.threads(), parts.clock());
     try {
-      if (Files.exists(parts.folder())) {
-        Directories.delete(parts.folder());
-      }
       Files.createDirectories(parts.folder());
+      // Only our own drafts: an operator may well keep backups in a directory of this name.
+      Directories.deleteFiles(parts.folder(), name -> name.matches("\\d+\\.sst"));
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create backup directory " + parts.folder(), e);
     }

@@ -50,6 +50,7 @@ final class LogFrame {
   }
 
   static byte[] compress(byte[] plain) {
+    ZstdLibrary.load();
     return Zstd.compress(plain);
   }
 
@@ -113,6 +114,7 @@ final class LogFrame {
       throw StorageException.refused(
           "logs are compressed by ZSTD, not by " + meta.getCompressionType());
     }
+    ZstdLibrary.load();
     return new ZstdInputStream(decrypted);
   }
 

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Whole directories. */
@@ -17,6 +18,18 @@ public final class Directories {
   public static void force(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
+    }
+  }
+
+  /**
+   * Deletes the directory's files that have one of the given names. This is how to clean up a
+   * directory that an operator may have linked to the root of a disk, or put other files into.
+   */
+  public static void deleteFiles(Path directory, Predicate<String> names) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path file : files.filter(each -> names.test(each.getFileName().toString())).toList()) {
+        Files.deleteIfExists(file);
+      }
     }
   }
 

@@ -2,6 +2,7 @@ package io.rutile.cli.pdctl;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jline.reader.Candidate;
@@ -39,7 +40,7 @@ final class Shell {
         LineReaderBuilder.builder()
             .terminal(terminal)
             .appName("pd-ctl")
-            .variable(LineReader.HISTORY_FILE, history)
+            .variable(LineReader.HISTORY_FILE, isWritable(history) ? history : null)
             .completer((r, line, candidates) -> complete(line, candidates))
             .build();
     while (true) {
@@ -55,6 +56,11 @@ final class Shell {
         return;
       }
     }
+  }
+
+  /** If not, as with a read-only home, JLine would print a stack trace after every command. */
+  private static boolean isWritable(Path file) {
+    return Files.isWritable(Files.exists(file) ? file : file.resolveSibling("."));
   }
 
   /** Whether to go on. */

@@ -250,4 +250,17 @@ class PdCtlTest {
         .contains("take a timestamp apart");
     assertThat(history).content().contains("cluster");
   }
+
+  @Test
+  void theShellKeepsNoHistoryWithoutAWritableHome() throws Exception {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    byte[] lines = "cluster\nexit\n".getBytes(StandardCharsets.UTF_8);
+    Path home = directory.resolve("missing");
+    try (Terminal terminal = new DumbTerminal(new ByteArrayInputStream(lines), out);
+        PdHttp http = new PdHttp(pd.clientUrl(), null)) {
+      new Shell(VerbTable.all(), http).run(terminal, home.resolve("history"));
+    }
+    assertThat(out.toString(StandardCharsets.UTF_8)).contains("max_peer_count");
+    assertThat(home).doesNotExist();
+  }
 }

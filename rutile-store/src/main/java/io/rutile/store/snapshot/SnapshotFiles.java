@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.file.Directories;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.proto.eraftpb.Snapshot;
@@ -11,11 +12,9 @@ import io.rutile.proto.raftserverpb.RaftSnapshotData;
 import io.rutile.proto.raftserverpb.SnapshotCFFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -189,9 +188,7 @@ public final class SnapshotFiles {
     for (Cf cf : empty) {
       Files.write(file(directory, Kind.INCOMING, key, cf), new byte[0]);
     }
-    try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
-      names.force(true);
-    }
+    Directories.force(directory);
   }
 
   /**
@@ -268,11 +265,7 @@ public final class SnapshotFiles {
   /** Removes all snapshot files, and nothing else: the directory may be the root of a disk. */
   public static void deleteAll(Path directory) {
     try {
-      for (Path file : list(directory, "")) {
-        if (isSnapshotFile(file.getFileName().toString())) {
-          Files.deleteIfExists(file);
-        }
-      }
+      Directories.deleteFiles(directory, SnapshotFiles::isSnapshotFile);
     } catch (IOException e) {
       throw new SnapshotException("failed to delete stale snapshot files in " + directory, e);
     }

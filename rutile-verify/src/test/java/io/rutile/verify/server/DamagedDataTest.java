@@ -119,9 +119,11 @@ class DamagedDataTest {
     Files.write(current, contents);
 
     Path foreign = Files.createDirectories(data.resolve("snap/lost+found/file"));
+    Path backup = Files.createFile(data.resolve("backup/backupmeta"));
     Path stale = Files.createFile(data.resolve("snap/gen_2_5_6_lock.sst"));
     restarted().close();
     assertThat(foreign).exists();
+    assertThat(backup).exists();
     assertThat(stale).doesNotExist();
   }
 
