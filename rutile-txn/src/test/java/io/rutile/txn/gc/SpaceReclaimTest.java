@@ -76,7 +76,8 @@ class SpaceReclaimTest {
     long before = sstBytes();
     store.safePoint = T0 + 100;
     worker.start();
-    awaitSpace(500, before / 10);
+    // Without the filter only the default CF is compacted; the write CF keeps its tombstones.
+    awaitSpace(500, withFilter ? before / 10 : before / 5);
   }
 
   @Test
@@ -126,7 +127,7 @@ class SpaceReclaimTest {
 
   private void awaitSpace(long liveRows, long maxBytes) {
     await()
-        .atMost(Duration.ofMinutes(3))
+        .atMost(Duration.ofMinutes(2))
         .pollInSameThread()
         .untilAsserted(() -> {
           store.advanceOnePoll();
