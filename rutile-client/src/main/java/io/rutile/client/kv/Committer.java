@@ -1,8 +1,7 @@
 package io.rutile.client.kv;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
-import io.rutile.base.bytes.Bytes;
+import io.rutile.base.error.RutileException;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
 import io.rutile.proto.kvrpcpb.CommitRequest;
@@ -18,37 +17,57 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SortedSet;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Commits one transaction: prewrites all keys, the primary's region first, then commits the
- * primary, which decides, then the others. With async commit the prewrites decide; with one-phase
- * commit a single request does all. Used once, by one thread.
+ * primary, which decides the outcome, then the secondaries. With async commit the prewrites decide;
+ * with 1PC a single request does everything. Used once, by one thread.
  *
- * <p>A one-phase commit whose answer got lost is sent again, and its repetition is told when it
- * committed. If the region was split meanwhile it goes on with locks, which succeed on what is
- * committed, but in two phases without a word of that. So the primary is asked before it is
- * committed, or a wrong timestamp would be reported.
+ * <p>A failure is reported by what is known about the outcome. If a request that can decide it went
+ * unanswered, the result is UNDETERMINED and the locks stay for readers to resolve. Otherwise the
+ * transaction is rolled back. Once it is committed, no later failure is reported.
+ *
+ * <p>A 1PC request whose response was lost is sent again, and the retry returns the commit ts. If
+ * the region has split meanwhile, the retry is a 2PC prewrite, which succeeds on committed keys
+ * without saying so. The primary is therefore checked first, or a wrong commit ts would be
+ * reported.
  */
 final class Committer {
+  private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
   private static final long LIMIT_MILLIS = 20_000;
+
+  /** Cleanup only saves others from waiting for the lock TTL, so it is not retried for long. */
+  static final long CLEANUP_LIMIT_MILLIS = 2_000;
+
   private static final int ASYNC_KEYS_MAX = 256;
+
+  /**
+   * The pessimistic locks of a transaction.
+   *
+   * @param forUpdateTs 0 for an optimistic transaction
+   */
+  record HeldLocks(Set<ByteString> keys, long forUpdateTs) {}
 
   private final RegionRequests requests;
   private final LockResolver resolver;
   private final PdClient pd;
   private final TxnOptions options;
   private final long startTs;
-  private final long forUpdateTs;
-  private final byte[] primary;
-  private final SortedSet<byte[]> pessimistic;
+  private final ByteString primary;
+  private final HeldLocks held;
   private boolean async;
   private boolean onePc;
 
-  /** The answer to a one-phase commit did not come: all may be committed already. */
-  private boolean maybeCommitted;
+  /** A 1PC request went unanswered, so everything may be committed already. */
+  private boolean onePcInDoubt;
 
-  /** Greatest min_commit_ts of the prewrites, or the commit timestamp after one-phase commit. */
+  /** A request that can commit the transaction went unanswered. */
+  private boolean inDoubt;
+
+  /** The greatest min_commit_ts of the prewrites. */
   private long minCommitTs;
 
   private long onePcCommitTs;
@@ -59,49 +78,51 @@ final class Committer {
       PdClient pd,
       TxnOptions options,
       long startTs,
-      long forUpdateTs,
-      byte[] primary,
-      SortedSet<byte[]> pessimistic) {
+      ByteString primary,
+      HeldLocks held) {
     this.requests = requests;
     this.resolver = resolver;
     this.pd = pd;
     this.options = options;
     this.startTs = startTs;
-    this.forUpdateTs = forUpdateTs;
     this.primary = primary;
-    this.pessimistic = pessimistic;
+    this.held = held;
   }
 
   long commit(List<Mutation> mutations) {
+    long commitTs;
+    try {
+      commitTs = decide(mutations);
+    } catch (RutileException e) {
+      throw abort(mutations, e);
+    }
+    if (onePcCommitTs == 0) {
+      commitSecondaries(mutations, commitTs);
+    }
+    return commitTs;
+  }
+
+  /** Takes the transaction to its commit point and returns the commit ts. */
+  private long decide(List<Mutation> mutations) {
     Backoff backoff = requests.backoff(LIMIT_MILLIS);
     async = options.asyncCommit() && mutations.size() <= ASYNC_KEYS_MAX;
     onePc =
         options.onePc()
             && requests.byRegion(mutations, m -> m.getKey().toByteArray(), backoff).size() == 1;
-    // Makes async commit as late as every commit that was answered before this one began.
+    // Orders this commit after every commit that was acknowledged before it began.
     minCommitTs = async || onePc ? PdClient.await(pd.tso()) : 0;
-    try {
-      prewrite(mutations, backoff);
-    } catch (KvException e) {
-      rollBack(mutations, e);
-      throw e;
-    }
+    prewrite(mutations, backoff);
     if (onePcCommitTs != 0) {
       return onePcCommitTs;
     }
     if (async) {
-      commitSecondaries(mutations, minCommitTs);
       return minCommitTs;
     }
-    if (maybeCommitted) {
-      OptionalLong committed = resolver.commitOf(primary, startTs, backoff);
-      if (committed.isPresent()) {
-        return committed.getAsLong();
-      }
-    }
-    long commitTs = commitPrimary(backoff);
-    commitSecondaries(mutations, commitTs);
-    return commitTs;
+    OptionalLong committed =
+        onePcInDoubt
+            ? resolver.commitOf(primary.toByteArray(), startTs, backoff)
+            : OptionalLong.empty();
+    return committed.orElseGet(this::commitPrimary);
   }
 
   private void prewrite(List<Mutation> mutations, Backoff backoff) {
@@ -129,15 +150,11 @@ final class Committer {
     Optional<PrewriteResponse> answered;
     try {
       answered =
-          requests.attempt(
-              target,
-              Rpc.PREWRITE,
-              (region, context) -> prewriteRequest(context, some, all),
-              backoff);
-    } catch (RegionRequests.Interrupted interrupted) {
-      maybeCommitted |= onePc;
-      backoff.pauseForLeader(interrupted.reason);
-      return false;
+          requests.attemptRepeatable(
+              target, Rpc.PREWRITE, context -> prewriteRequest(context, some, all), backoff);
+    } finally {
+      onePcInDoubt |= onePc && backoff.undetermined();
+      inDoubt |= (onePc || async) && backoff.undetermined();
     }
     if (answered.isEmpty()) {
       return false;
@@ -175,11 +192,11 @@ final class Committer {
         PrewriteRequest.newBuilder()
             .setContext(context)
             .addAllMutations(some)
-            .setPrimaryLock(wrap(primary))
+            .setPrimaryLock(primary)
             .setStartVersion(startTs)
             .setLockTtl(options.lockTtlMillis())
             .setTxnSize(all.size())
-            .setForUpdateTs(forUpdateTs)
+            .setForUpdateTs(held.forUpdateTs())
             .setMinCommitTs(LockResolver.maxUnsigned(minCommitTs, startTs + 1))
             .setUseAsyncCommit(async)
             .setTryOnePc(onePc);
@@ -190,10 +207,10 @@ final class Committer {
         }
       }
     }
-    if (forUpdateTs != 0) {
+    if (held.forUpdateTs() != 0) {
       for (Mutation mutation : some) {
         request.addPessimisticActions(
-            pessimistic.contains(mutation.getKey().toByteArray())
+            held.keys().contains(mutation.getKey())
                 ? PrewriteRequest.PessimisticAction.DO_PESSIMISTIC_CHECK
                 : PrewriteRequest.PessimisticAction.DO_CONSTRAINT_CHECK);
       }
@@ -201,95 +218,112 @@ final class Committer {
     return request.build();
   }
 
-  /** The moment of decision. An answer that does not come makes the outcome unknown. */
-  private long commitPrimary(Backoff backoff) {
-    long commitTs = PdClient.await(pd.tso());
-    while (true) {
-      long attempted = commitTs;
-      CommitResponse response =
-          requests
-              .send(
-                  primary,
-                  Rpc.COMMIT,
-                  context ->
-                      CommitRequest.newBuilder()
-                          .setContext(context)
-                          .setStartVersion(startTs)
-                          .setCommitVersion(attempted)
-                          .setCommitRole(CommitRole.Primary)
-                          .setPrimaryKey(wrap(primary))
-                          .addKeys(wrap(primary))
-                          .build(),
-                  backoff)
-              .value();
-      if (!response.hasError()) {
-        return response.getCommitVersion() == 0 ? attempted : response.getCommitVersion();
-      }
-      if (!response.getError().hasCommitTsExpired()) {
-        throw KeyErrors.toException(response.getError());
-      }
-      commitTs = PdClient.await(pd.tso());
-    }
-  }
-
-  /** Tidies up; whoever meets a lock that is left behind finishes it. */
-  private void commitSecondaries(List<Mutation> mutations, long commitTs) {
-    List<ByteString> left =
-        mutations.stream().filter(m -> async || !isPrimary(m)).map(Mutation::getKey).toList();
-    try {
-      Backoff backoff = requests.backoff(LIMIT_MILLIS);
-      while (!left.isEmpty()) {
-        List<ByteString> again = new ArrayList<>();
-        for (var group : requests.byRegion(left, ByteString::toByteArray, backoff).entrySet()) {
-          Optional<CommitResponse> response =
-              requests.attempt(
-                  group.getKey(),
-                  Rpc.COMMIT,
-                  (region, context) ->
-                      CommitRequest.newBuilder()
-                          .setContext(context)
-                          .setStartVersion(startTs)
-                          .setCommitVersion(commitTs)
-                          .setCommitRole(CommitRole.Secondary)
-                          .setPrimaryKey(wrap(primary))
-                          .setUseAsyncCommit(async)
-                          .addAllKeys(group.getValue())
-                          .build(),
-                  backoff);
-          if (response.isEmpty()) {
-            again.addAll(group.getValue());
-          }
-        }
-        left = again;
-      }
-    } catch (KvException | RegionRequests.Interrupted e) {
-      return; // The transaction is committed; readers resolve what is left.
-    }
-  }
-
-  /** Removes the locks of a transaction that failed, as far as that works at once. */
-  private void rollBack(List<Mutation> mutations, KvException cause) {
-    if ((async || onePc) && cause.kind() == KvException.Kind.UNDETERMINED) {
-      return; // It may have committed.
-    }
-    List<ByteString> keys = mutations.stream().map(Mutation::getKey).toList();
+  /** The commit point of 2PC. */
+  private long commitPrimary() {
     Backoff backoff = requests.backoff(LIMIT_MILLIS);
     try {
-      for (var group : requests.byRegion(keys, ByteString::toByteArray, backoff).entrySet()) {
-        requests.attempt(
-            group.getKey(),
-            Rpc.BATCH_ROLLBACK,
-            (region, context) ->
-                BatchRollbackRequest.newBuilder()
-                    .setContext(context)
-                    .setStartVersion(startTs)
-                    .addAllKeys(group.getValue())
-                    .build(),
-            backoff);
+      while (true) {
+        long commitTs = PdClient.await(pd.tso());
+        CommitResponse response =
+            requests
+                .send(
+                    primary.toByteArray(),
+                    Rpc.COMMIT,
+                    context ->
+                        commitRequest(context, CommitRole.Primary, commitTs)
+                            .addKeys(primary)
+                            .build(),
+                    backoff)
+                .value();
+        if (!response.getError().hasCommitTsExpired()) {
+          KeyErrors.check(response.getError());
+          return response.getCommitVersion() == 0 ? commitTs : response.getCommitVersion();
+        }
       }
-    } catch (KvException | RegionRequests.Interrupted e) {
-      cause.addSuppressed(e); // Others roll the locks back when their time is over.
+    } finally {
+      inDoubt |= backoff.undetermined();
     }
+  }
+
+  private CommitRequest.Builder commitRequest(Context context, CommitRole role, long commitTs) {
+    return CommitRequest.newBuilder()
+        .setContext(context)
+        .setStartVersion(startTs)
+        .setCommitVersion(commitTs)
+        .setCommitRole(role)
+        .setPrimaryKey(primary)
+        .setUseAsyncCommit(async);
+  }
+
+  /** Best effort: the transaction is committed, and readers resolve any lock that is left. */
+  private void commitSecondaries(List<Mutation> mutations, long commitTs) {
+    try {
+      requests.sendToEach(
+          mutations.stream().filter(m -> async || !isPrimary(m)).map(Mutation::getKey).toList(),
+          Rpc.COMMIT,
+          (context, keys) ->
+              commitRequest(context, CommitRole.Secondary, commitTs).addAllKeys(keys).build(),
+          (_, response) -> {
+            KeyErrors.check(response.getError());
+            return true;
+          },
+          requests.backoff(CLEANUP_LIMIT_MILLIS));
+    } catch (RutileException e) {
+      LOG.atWarn()
+          .setCause(e)
+          .addKeyValue("start_ts", startTs)
+          .addKeyValue("commit_ts", commitTs)
+          .log("failed to commit secondary keys; readers will resolve their locks");
+    }
+  }
+
+  /** Rolls back if the transaction cannot have committed, and returns what to report. */
+  private RutileException abort(List<Mutation> mutations, RutileException failure) {
+    KvException.Kind kind = failure instanceof KvException known ? known.kind() : null;
+    // With these a store states that a key is not committed and never will be.
+    boolean refused = kind == KvException.Kind.CONFLICT || kind == KvException.Kind.ALREADY_EXISTS;
+    if (inDoubt && !refused) {
+      return kind == KvException.Kind.UNDETERMINED
+          ? failure
+          : new KvException(
+              KvException.Kind.UNDETERMINED,
+              "commit result is undetermined: " + failure.getMessage(),
+              failure);
+    }
+    RutileException reported = notCommitted(failure);
+    try {
+      rollBack(mutations);
+    } catch (RutileException e) {
+      reported.addSuppressed(e); // Others roll the locks back once their TTL has passed.
+    }
+    return reported;
+  }
+
+  /** A request that cannot commit the transaction leaves no doubt, even if it went unanswered. */
+  static RutileException notCommitted(RutileException failure) {
+    return failure instanceof KvException known && known.kind() == KvException.Kind.UNDETERMINED
+        ? new KvException(
+            KvException.Kind.TIMEOUT,
+            "transaction was not committed: " + failure.getMessage(),
+            failure)
+        : failure;
+  }
+
+  private void rollBack(List<Mutation> mutations) {
+    requests.sendToEach(
+        mutations.stream().map(Mutation::getKey).toList(),
+        Rpc.BATCH_ROLLBACK,
+        (context, keys) ->
+            BatchRollbackRequest.newBuilder()
+                .setContext(context)
+                .setStartVersion(startTs)
+                .addAllKeys(keys)
+                .build(),
+        (_, response) -> {
+          KeyErrors.check(response.getError());
+          return true;
+        },
+        requests.backoff(CLEANUP_LIMIT_MILLIS));
   }
 
   private boolean holdsPrimary(List<Mutation> mutations) {
@@ -297,10 +331,6 @@ final class Committer {
   }
 
   private boolean isPrimary(Mutation mutation) {
-    return Bytes.compare(mutation.getKey().toByteArray(), primary) == 0;
-  }
-
-  private static ByteString wrap(byte[] bytes) {
-    return UnsafeByteOperations.unsafeWrap(bytes);
+    return mutation.getKey().equals(primary);
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.client.kv;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.kvrpcpb.KeyError;
 
@@ -9,6 +10,18 @@ import io.rutile.proto.kvrpcpb.KeyError;
  */
 final class KeyErrors {
   private KeyErrors() {}
+
+  /** Throws if a response's error field is set. */
+  static void check(KeyError error) {
+    if (!error.equals(KeyError.getDefaultInstance())) {
+      throw toException(error);
+    }
+  }
+
+  static KvException alreadyExists(ByteString key) {
+    return new KvException(
+        KvException.Kind.ALREADY_EXISTS, "key exists: " + Bytes.hex(key.toByteArray()));
+  }
 
   static KvException toException(KeyError error) {
     if (error.hasConflict()) {
@@ -27,9 +40,7 @@ final class KeyErrors {
           "deadlock of " + error.getDeadlock().getWaitChainCount() + " transactions");
     }
     if (error.hasAlreadyExist()) {
-      return new KvException(
-          KvException.Kind.ALREADY_EXISTS,
-          "key exists: " + Bytes.hex(error.getAlreadyExist().getKey().toByteArray()));
+      return alreadyExists(error.getAlreadyExist().getKey());
     }
     if (error.hasTxnLockNotFound() || error.hasCommitTsExpired() || error.hasCommitTsTooLarge()) {
       return new KvException(KvException.Kind.CONFLICT, error.toString());

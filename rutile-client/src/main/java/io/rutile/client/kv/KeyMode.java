@@ -16,6 +16,16 @@ public record KeyMode(APIVersion version, byte[] prefix, boolean encodedInPd) {
   public static final KeyMode RAW_V1 = new KeyMode(APIVersion.V1, Bytes.EMPTY, false);
   public static final KeyMode TXN_V1 = new KeyMode(APIVersion.V1, Bytes.EMPTY, true);
 
+  public KeyMode {
+    prefix = prefix.clone();
+  }
+
+  /** A copy of the prefix. */
+  @Override
+  public byte[] prefix() {
+    return prefix.clone();
+  }
+
   public static KeyMode rawV2(int keyspaceId) {
     return new KeyMode(APIVersion.V2, keyspacePrefix('r', keyspaceId), true);
   }
@@ -24,9 +34,9 @@ public record KeyMode(APIVersion version, byte[] prefix, boolean encodedInPd) {
     return new KeyMode(APIVersion.V2, keyspacePrefix('x', keyspaceId), true);
   }
 
-  /** The key as requests carry it. */
+  /** The key as requests carry it, in a new array: the caller may reuse its own. */
   byte[] toRequest(byte[] key) {
-    return prefix.length == 0 ? key : Bytes.concat(prefix, key);
+    return prefix.length == 0 ? key.clone() : Bytes.concat(prefix, key);
   }
 
   /** An upper bound as requests carry it: the end of the keyspace for no bound. */

@@ -5,7 +5,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
-import io.rutile.proto.kvrpcpb.CheckSecondaryLocksResponse;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusResponse;
 import io.rutile.proto.kvrpcpb.KeyError;
@@ -55,7 +54,9 @@ final class LockResolver {
       if (!error.hasLocked()) {
         throw KeyErrors.toException(error);
       }
-      locks.add(error.getLocked());
+      LockInfo lock = error.getLocked();
+      locks.addAll(
+          lock.getSharedLockInfosCount() > 0 ? lock.getSharedLockInfosList() : List.of(lock));
     }
     if (!resolve(locks, callerStartTs, passable)) {
       backoff.pause("locked by transaction " + locks.get(0).getLockVersion());
@@ -97,7 +98,7 @@ final class LockResolver {
 
   private boolean resolve(LockInfo lock, long callerStartTs, List<Long> passable, Scope scope) {
     CheckTxnStatusResponse status = check(lock, callerStartTs, false);
-    if (status.getLockTtl() > 0 && status.getLockInfo().getUseAsyncCommit()) {
+    if (isLocked(status) && status.getLockInfo().getUseAsyncCommit()) {
       if (!expired(status.getLockInfo(), status.getLockTtl())) {
         return pushed(status, lock, callerStartTs, passable);
       }
@@ -110,11 +111,16 @@ final class LockResolver {
       }
       status = check(lock, callerStartTs, true); // a prewrite fell back to two phases
     }
-    if (status.getLockTtl() > 0) {
+    if (isLocked(status)) {
       return pushed(status, lock, callerStartTs, passable);
     }
     finish(lock, status.getCommitVersion(), scope);
     return true;
+  }
+
+  /** A TTL of 0 in the response is ambiguous, because a lock can have that TTL. */
+  private static boolean isLocked(CheckTxnStatusResponse status) {
+    return status.hasLockInfo() || status.getLockTtl() > 0;
   }
 
   /**
@@ -159,12 +165,17 @@ final class LockResolver {
                           .setCurrentTs(now)
                           .setRollbackIfNotExist(mayRollBack)
                           .setForceSyncCommit(forceSync)
+                          .setVerifyIsPrimary(true)
                           .setResolvingPessimisticLock(lock.getLockType() == Op.PessimisticLock)
                           .build(),
                   backoff)
               .value();
       if (!response.hasError()) {
         return response;
+      }
+      if (response.getError().hasPrimaryMismatch() && lock.getLockType() == Op.PessimisticLock) {
+        // The transaction gave up on this lock and chose another primary: the lock can go.
+        return CheckTxnStatusResponse.getDefaultInstance();
       }
       if (!response.getError().hasTxnNotFound()) {
         throw KeyErrors.toException(response.getError());
@@ -189,7 +200,10 @@ final class LockResolver {
                         .build(),
                 backoff)
             .value();
-    return status.hasError() || status.getCommitVersion() == 0
+    if (status.hasError() && !status.getError().hasTxnNotFound()) {
+      throw KeyErrors.toException(status.getError());
+    }
+    return status.getCommitVersion() == 0
         ? OptionalLong.empty()
         : OptionalLong.of(status.getCommitVersion());
   }
@@ -199,78 +213,81 @@ final class LockResolver {
    * empty when it is no async-commit transaction after all.
    */
   private Optional<OptionalLong> checkSecondaries(LockInfo primary) {
-    long commitTs = primary.getMinCommitTs();
-    Backoff backoff = requests.backoff(LIMIT_MILLIS);
-    List<ByteString> left = primary.getSecondariesList();
-    while (!left.isEmpty()) {
-      List<ByteString> missed = new ArrayList<>();
-      for (var group : requests.byRegion(left, ByteString::toByteArray, backoff).entrySet()) {
-        Optional<CheckSecondaryLocksResponse> answered =
-            requests.attempt(
-                group.getKey(),
-                Rpc.CHECK_SECONDARY_LOCKS,
-                (region, context) ->
-                    CheckSecondaryLocksRequest.newBuilder()
-                        .setContext(context)
-                        .addAllKeys(group.getValue())
-                        .setStartVersion(primary.getLockVersion())
-                        .build(),
-                backoff);
-        if (answered.isEmpty()) {
-          missed.addAll(group.getValue());
-          continue;
-        }
-        CheckSecondaryLocksResponse response = answered.get();
-        if (response.hasError()) {
-          throw KeyErrors.toException(response.getError());
-        }
-        if (response.getLocksCount() < group.getValue().size()) {
-          return Optional.of(
-              response.getCommitTs() == 0
-                  ? OptionalLong.empty()
-                  : OptionalLong.of(response.getCommitTs()));
-        }
-        for (LockInfo secondary : response.getLocksList()) {
-          if (!secondary.getUseAsyncCommit()) {
-            return Optional.empty();
+    List<LockInfo> locks = new ArrayList<>(List.of(primary));
+    List<Long> outcomes = new ArrayList<>();
+    requests.sendToEach(
+        primary.getSecondariesList(),
+        Rpc.CHECK_SECONDARY_LOCKS,
+        (context, keys) ->
+            CheckSecondaryLocksRequest.newBuilder()
+                .setContext(context)
+                .addAllKeys(keys)
+                .setStartVersion(primary.getLockVersion())
+                .build(),
+        (keys, response) -> {
+          KeyErrors.check(response.getError());
+          locks.addAll(response.getLocksList());
+          if (response.getLocksCount() < keys.size()) {
+            outcomes.add(response.getCommitTs());
           }
-          commitTs = maxUnsigned(commitTs, secondary.getMinCommitTs());
-        }
-      }
-      left = missed;
+          return true;
+        },
+        requests.backoff(LIMIT_MILLIS));
+    if (!outcomes.isEmpty()) {
+      long commitTs = outcomes.stream().reduce(0L, LockResolver::maxUnsigned);
+      return Optional.of(commitTs == 0 ? OptionalLong.empty() : OptionalLong.of(commitTs));
     }
-    return Optional.of(OptionalLong.of(commitTs));
+    if (!locks.stream().allMatch(LockInfo::getUseAsyncCommit)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        OptionalLong.of(
+            locks.stream()
+                .mapToLong(LockInfo::getMinCommitTs)
+                .reduce(0, LockResolver::maxUnsigned)));
   }
 
   /** Commits the lock at {@code commitTs}, or rolls it back for 0. */
   private void finish(LockInfo lock, long commitTs, Scope scope) {
-    byte[] key = lock.getKey().toByteArray();
     Backoff backoff = requests.backoff(LIMIT_MILLIS);
     if (lock.getLockType() == Op.PessimisticLock) {
-      requests.send(
-          key,
-          Rpc.PESSIMISTIC_ROLLBACK,
-          context ->
-              PessimisticRollbackRequest.newBuilder()
-                  .setContext(context)
-                  .setStartVersion(lock.getLockVersion())
-                  .setForUpdateTs(
-                      lock.getLockForUpdateTs() == 0 ? TimeStamp.MAX : lock.getLockForUpdateTs())
-                  .addKeys(lock.getKey())
-                  .build(),
-          backoff);
+      long forUpdateTs = lock.getLockForUpdateTs() == 0 ? TimeStamp.MAX : lock.getLockForUpdateTs();
+      releasePessimistic(List.of(lock.getKey()), lock.getLockVersion(), forUpdateTs, backoff);
       return;
     }
-    requests.send(
-        key,
-        Rpc.RESOLVE_LOCK,
-        context ->
-            ResolveLockRequest.newBuilder()
+    KeyErrors.check(
+        requests
+            .send(
+                lock.getKey().toByteArray(),
+                Rpc.RESOLVE_LOCK,
+                context ->
+                    ResolveLockRequest.newBuilder()
+                        .setContext(context)
+                        .setStartVersion(lock.getLockVersion())
+                        .setCommitVersion(commitTs)
+                        .addAllKeys(scope == Scope.KEY ? List.of(lock.getKey()) : List.of())
+                        .build(),
+                backoff)
+            .value()
+            .getError());
+  }
+
+  /** Removes a transaction's pessimistic locks from these keys, where it holds any. */
+  void releasePessimistic(List<ByteString> keys, long startTs, long forUpdateTs, Backoff backoff) {
+    requests.sendToEach(
+        keys,
+        Rpc.PESSIMISTIC_ROLLBACK,
+        (context, some) ->
+            PessimisticRollbackRequest.newBuilder()
                 .setContext(context)
-                .setStartVersion(lock.getLockVersion())
-                .setCommitVersion(commitTs)
-                .addAllKeys(scope == Scope.KEY ? List.of(lock.getKey()) : List.of())
+                .setStartVersion(startTs)
+                .setForUpdateTs(forUpdateTs)
+                .addAllKeys(some)
                 .build(),
+        (_, response) -> {
+          response.getErrorsList().forEach(KeyErrors::check);
+          return true;
+        },
         backoff);
   }
 

@@ -8,7 +8,6 @@ import io.rutile.client.pd.PdClient;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
-import io.rutile.proto.kvrpcpb.RawBatchGetResponse;
 import io.rutile.proto.kvrpcpb.RawBatchPutRequest;
 import io.rutile.proto.kvrpcpb.RawBatchPutResponse;
 import io.rutile.proto.kvrpcpb.RawCASRequest;
@@ -32,7 +31,8 @@ import java.util.function.Function;
  * Raw keys: each operation on one key is atomic. A write whose answer was cut off is repeated, and
  * may so take effect twice, with another client's write in between. Swaps, and puts and deletes
  * {@code forCas}, are never repeated then: they are linearizable, and end UNDETERMINED. Methods
- * block and throw {@link KvException}. Safe for use by any thread.
+ * block and throw {@link KvException}. Arguments are copied, since the transport can still hold a
+ * request after its call has timed out. Safe for use by any thread.
  */
 public final class RawClient {
   private static final long LIMIT_MILLIS = 20_000;
@@ -85,7 +85,7 @@ public final class RawClient {
                 RawPutRequest.newBuilder()
                     .setContext(context)
                     .setKey(wrap(target))
-                    .setValue(wrap(value))
+                    .setValue(ByteString.copyFrom(value))
                     .setTtl(ttlSeconds)
                     .setForCas(forCas)
                     .build(),
@@ -135,9 +135,9 @@ public final class RawClient {
                 RawCASRequest.newBuilder()
                     .setContext(context)
                     .setKey(wrap(target))
-                    .setValue(wrap(value))
+                    .setValue(ByteString.copyFrom(value))
                     .setPreviousNotExist(expected.isEmpty())
-                    .setPreviousValue(expected.map(RawClient::wrap).orElse(ByteString.EMPTY))
+                    .setPreviousValue(expected.map(ByteString::copyFrom).orElse(ByteString.EMPTY))
                     .build(),
             backoff);
     check(answer.getError(), backoff);
@@ -152,34 +152,20 @@ public final class RawClient {
   public List<Pair> batchGet(List<byte[]> keys) {
     List<Pair> found = new ArrayList<>();
     Backoff backoff = requests.backoff(LIMIT_MILLIS);
-    List<byte[]> left = keys.stream().map(mode::toRequest).toList();
-    while (!left.isEmpty()) {
-      List<byte[]> missed = new ArrayList<>();
-      requests
-          .byRegion(left, key -> key, backoff)
-          .forEach((region, some) -> {
-            Optional<RawBatchGetResponse> response =
-                attempt(
-                    region,
-                    Rpc.RAW_BATCH_GET,
-                    context ->
-                        RawBatchGetRequest.newBuilder()
-                            .setContext(context)
-                            .addAllKeys(some.stream().map(RawClient::wrap).toList())
-                            .build(),
-                    backoff);
-            if (response.isEmpty()) {
-              missed.addAll(some);
-            } else {
-              response.get().getPairsList().forEach(pair -> found.add(toPair(pair)));
-            }
-          });
-      left = missed;
-    }
+    requests.sendToEach(
+        keys.stream().map(key -> wrap(mode.toRequest(key))).toList(),
+        Rpc.RAW_BATCH_GET,
+        (context, some) ->
+            RawBatchGetRequest.newBuilder().setContext(context).addAllKeys(some).build(),
+        (_, response) -> {
+          response.getPairsList().forEach(pair -> found.add(toPair(pair)));
+          return true;
+        },
+        backoff);
     return found;
   }
 
-  /** Writes all pairs; atomic only within a region. */
+  /** Writes all pairs. Atomic only within a region: after any failure, some may be written. */
   public void batchPut(List<Pair> pairs) {
     Backoff backoff = requests.backoff(LIMIT_MILLIS);
     List<Pair> left =
@@ -190,7 +176,7 @@ public final class RawClient {
           .byRegion(left, Pair::key, backoff)
           .forEach((region, some) -> {
             Optional<RawBatchPutResponse> response =
-                attempt(
+                requests.attemptRepeatable(
                     region,
                     Rpc.RAW_BATCH_PUT,
                     context -> {
@@ -200,7 +186,7 @@ public final class RawClient {
                         request.addPairs(
                             KvPair.newBuilder()
                                 .setKey(wrap(pair.key()))
-                                .setValue(wrap(pair.value())));
+                                .setValue(ByteString.copyFrom(pair.value())));
                       }
                       return request.build();
                     },
@@ -215,12 +201,12 @@ public final class RawClient {
   /** At most {@code limit} pairs of [start, end) in order; an empty end for no bound. */
   public List<Pair> scan(byte[] start, byte[] end, int limit) {
     List<Pair> pairs = new ArrayList<>();
-    Backoff backoff = requests.backoff(LIMIT_MILLIS);
     byte[] from = mode.toRequest(start);
     byte[] to = mode.endToRequest(end);
     while (pairs.size() < limit) {
       byte[] at = from;
       int left = limit - pairs.size();
+      Backoff backoff = requests.backoff(LIMIT_MILLIS);
       RegionRequests.Answer<RawScanResponse> answer =
           requests.send(
               at,
@@ -243,13 +229,13 @@ public final class RawClient {
     return pairs;
   }
 
-  /** Deletes [start, end), region by region. */
+  /** Deletes [start, end), region by region: after any failure, a part of it may be deleted. */
   public void deleteRange(byte[] start, byte[] end) {
-    Backoff backoff = requests.backoff(LIMIT_MILLIS);
     byte[] from = mode.toRequest(start);
     byte[] to = mode.endToRequest(end);
     while (true) {
       byte[] at = from;
+      Backoff backoff = requests.backoff(LIMIT_MILLIS);
       RegionRequests.Answer<io.rutile.proto.kvrpcpb.RawDeleteRangeResponse> answer =
           requests.send(
               at,
@@ -267,16 +253,6 @@ public final class RawClient {
         return;
       }
       from = next.get();
-    }
-  }
-
-  private <Q, A> Optional<A> attempt(
-      CachedRegion region, Rpc<Q, A> rpc, Function<Context, Q> request, Backoff backoff) {
-    try {
-      return requests.attempt(region, rpc, (ignored, context) -> request.apply(context), backoff);
-    } catch (RegionRequests.Interrupted interrupted) {
-      backoff.pauseForLeader(interrupted.reason);
-      return Optional.empty();
     }
   }
 

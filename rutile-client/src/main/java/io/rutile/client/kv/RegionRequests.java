@@ -1,5 +1,6 @@
 package io.rutile.client.kv;
 
+import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
@@ -128,12 +130,50 @@ final class RegionRequests {
   }
 
   /**
+   * Sends one repeatable request to each region that holds some of the keys, regrouping and
+   * retrying until {@code handler} has accepted a response for every key.
+   *
+   * @param handler gets the keys of a request and its response; returns false to send them again
+   */
+  <Q, A> void sendToEach(
+      List<ByteString> keys,
+      Rpc<Q, A> rpc,
+      BiFunction<Context, List<ByteString>, Q> request,
+      BiPredicate<List<ByteString>, A> handler,
+      Backoff backoff) {
+    List<ByteString> left = keys;
+    while (!left.isEmpty()) {
+      List<ByteString> again = new ArrayList<>();
+      byRegion(left, ByteString::toByteArray, backoff)
+          .forEach((region, some) -> {
+            Optional<A> response =
+                attemptRepeatable(region, rpc, context -> request.apply(context, some), backoff);
+            if (response.isEmpty() || !handler.test(some, response.get())) {
+              again.addAll(some);
+            }
+          });
+      left = again;
+    }
+  }
+
+  /** Like {@link #attempt}, but a request that was cut off also yields nothing, after a pause. */
+  <Q, A> Optional<A> attemptRepeatable(
+      CachedRegion region, Rpc<Q, A> rpc, Function<Context, Q> request, Backoff backoff) {
+    try {
+      return attempt(region, rpc, (_, context) -> request.apply(context), backoff);
+    } catch (Interrupted interrupted) {
+      backoff.pauseForLeader(interrupted.reason);
+      return Optional.empty();
+    }
+  }
+
+  /**
    * Sends one request to exactly {@code region}; nothing when a region error came, after which the
    * caller splits its keys anew.
    *
    * @throws Interrupted when the request was cut off and may have taken effect
    */
-  <Q, A> Optional<A> attempt(
+  private <Q, A> Optional<A> attempt(
       CachedRegion region,
       Rpc<Q, A> rpc,
       BiFunction<CachedRegion, Context, Q> request,
@@ -290,8 +330,8 @@ final class RegionRequests {
   }
 
   /** A request whose answer did not come: if it was sent, it may have taken effect. */
-  static final class Interrupted extends RuntimeException {
-    final String reason;
+  private static final class Interrupted extends RuntimeException {
+    private final String reason;
     private final boolean sent;
 
     Interrupted(String reason, boolean sent) {

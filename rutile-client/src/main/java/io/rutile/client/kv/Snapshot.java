@@ -1,6 +1,5 @@
 package io.rutile.client.kv;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.BatchGetResponse;
@@ -70,35 +69,19 @@ public final class Snapshot {
   public List<RawClient.Pair> batchGet(List<byte[]> keys) {
     List<RawClient.Pair> found = new ArrayList<>();
     Backoff backoff = requests.backoff(LIMIT_MILLIS);
-    List<ByteString> left =
+    requests.sendToEach(
         keys.stream()
             .map(key -> UnsafeByteOperations.unsafeWrap(requests.mode().toRequest(key)))
-            .toList();
-    while (!left.isEmpty()) {
-      List<ByteString> again = new ArrayList<>();
-      for (var group : requests.byRegion(left, ByteString::toByteArray, backoff).entrySet()) {
-        try {
-          Optional<BatchGetResponse> answered =
-              requests.attempt(
-                  group.getKey(),
-                  Rpc.BATCH_GET,
-                  (region, context) ->
-                      BatchGetRequest.newBuilder()
-                          .setContext(passing(context))
-                          .addAllKeys(group.getValue())
-                          .setVersion(timestamp)
-                          .build(),
-                  backoff);
-          if (answered.isEmpty() || !take(answered.get(), found, backoff)) {
-            again.addAll(group.getValue());
-          }
-        } catch (RegionRequests.Interrupted interrupted) {
-          backoff.pause(interrupted.reason);
-          again.addAll(group.getValue());
-        }
-      }
-      left = again;
-    }
+            .toList(),
+        Rpc.BATCH_GET,
+        (context, some) ->
+            BatchGetRequest.newBuilder()
+                .setContext(passing(context))
+                .addAllKeys(some)
+                .setVersion(timestamp)
+                .build(),
+        (_, response) -> take(response, found, backoff),
+        backoff);
     return found;
   }
 
@@ -151,6 +134,7 @@ public final class Snapshot {
         break;
       }
       from = next.get();
+      backoff = requests.backoff(LIMIT_MILLIS);
     }
     return pairs;
   }

@@ -1,7 +1,6 @@
 package io.rutile.client.pd;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.MethodDescriptor;
 import io.rutile.base.clock.Clock;
 import io.rutile.proto.etcdserverpb.KVGrpc;
@@ -306,13 +305,15 @@ public final class GrpcPdClient implements PdClient {
   @Override
   public CompletableFuture<List<RegionInfo>> scanRegions(
       byte[] startKey, byte[] endKey, int limit) {
+    ByteString start = ByteString.copyFrom(startKey);
+    ByteString end = ByteString.copyFrom(endKey);
     return call(
             PDGrpc.getScanRegionsMethod(),
             header ->
                 ScanRegionsRequest.newBuilder()
                     .setHeader(header)
-                    .setStartKey(UnsafeByteOperations.unsafeWrap(startKey))
-                    .setEndKey(UnsafeByteOperations.unsafeWrap(endKey))
+                    .setStartKey(start)
+                    .setEndKey(end)
                     .setLimit(Math.max(limit, 0))
                     .build(),
             ScanRegionsResponse::getHeader)
@@ -382,14 +383,12 @@ public final class GrpcPdClient implements PdClient {
 
   @Override
   public CompletableFuture<List<KeyValue>> metaGet(byte[] key, byte[] end) {
-    return call(
-            MetaStorageGrpc.getGetMethod(),
-            header ->
-                GetRequest.newBuilder()
-                    .setKey(ByteString.copyFrom(key))
-                    .setRangeEnd(ByteString.copyFrom(end))
-                    .build(),
-            answer -> null)
+    GetRequest request =
+        GetRequest.newBuilder()
+            .setKey(ByteString.copyFrom(key))
+            .setRangeEnd(ByteString.copyFrom(end))
+            .build();
+    return call(MetaStorageGrpc.getGetMethod(), header -> request, answer -> null)
         .thenApply(GetResponse::getKvsList);
   }
 
@@ -400,27 +399,23 @@ public final class GrpcPdClient implements PdClient {
 
   @Override
   public CompletableFuture<Void> metaPut(byte[] key, byte[] value) {
-    return call(
-            MetaStorageGrpc.getPutMethod(),
-            header ->
-                PutRequest.newBuilder()
-                    .setKey(ByteString.copyFrom(key))
-                    .setValue(ByteString.copyFrom(value))
-                    .build(),
-            answer -> null)
+    PutRequest request =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFrom(key))
+            .setValue(ByteString.copyFrom(value))
+            .build();
+    return call(MetaStorageGrpc.getPutMethod(), header -> request, answer -> null)
         .thenApply(answer -> null);
   }
 
   @Override
   public CompletableFuture<Void> metaDelete(byte[] key, byte[] end) {
-    return call(
-            MetaStorageGrpc.getDeleteMethod(),
-            header ->
-                DeleteRequest.newBuilder()
-                    .setKey(ByteString.copyFrom(key))
-                    .setRangeEnd(ByteString.copyFrom(end))
-                    .build(),
-            answer -> null)
+    DeleteRequest request =
+        DeleteRequest.newBuilder()
+            .setKey(ByteString.copyFrom(key))
+            .setRangeEnd(ByteString.copyFrom(end))
+            .build();
+    return call(MetaStorageGrpc.getDeleteMethod(), header -> request, answer -> null)
         .thenApply(answer -> null);
   }
 
@@ -497,13 +492,11 @@ public final class GrpcPdClient implements PdClient {
 
   private CompletableFuture<Optional<RegionInfo>> regionByKey(
       MethodDescriptor<GetRegionRequest, GetRegionResponse> method, byte[] key) {
+    ByteString regionKey = ByteString.copyFrom(key);
     return call(
             method,
             header ->
-                GetRegionRequest.newBuilder()
-                    .setHeader(header)
-                    .setRegionKey(UnsafeByteOperations.unsafeWrap(key))
-                    .build(),
+                GetRegionRequest.newBuilder().setHeader(header).setRegionKey(regionKey).build(),
             GetRegionResponse::getHeader)
         .thenApply(GrpcPdClient::infoOf);
   }

@@ -203,7 +203,6 @@ class ChangeFeedTest {
     TxnOptions[] kinds = {TxnOptions.DEFAULT, TxnOptions.ASYNC_COMMIT, TxnOptions.ONE_PC};
     Transaction transaction = client.begin(kinds[random.nextInt(kinds.length)]);
     boolean pessimistic = random.nextInt(4) == 0;
-    boolean committing = false;
     try {
       for (int i = 0; i < 2; i++) {
         byte[] key = bytes("c" + random.nextInt(20));
@@ -216,15 +215,12 @@ class ChangeFeedTest {
           transaction.put(key, bytes("v".repeat(random.nextInt(400)) + random.nextInt()));
         }
       }
-      committing = true;
       transaction.commit();
     } catch (KvException e) {
       if (e.kind() == KvException.Kind.UNDETERMINED || e.kind() == KvException.Kind.TIMEOUT) {
         throw e;
       }
-      if (!committing) {
-        transaction.rollback();
-      }
+      transaction.rollback();
     }
   }
 
