@@ -51,12 +51,13 @@ final class LockSweeper {
     String stall = null;
     boolean failed = false;
     for (RegionLog log : context.regions.all()) {
-      if (log.resolvedTs() == 0 || TimeStamp.physicalMillis(log.resolvedTs()) >= staleMillis) {
+      long resolvedTs = log.resolvedTs();
+      if (TimeStamp.physicalMillis(resolvedTs) >= staleMillis) {
         continue;
       }
       try {
         LockInfo alive = sweep(log, now);
-        if (stall == null && alive != null && context.isLagging(log.resolvedTs(), now)) {
+        if (stall == null && alive != null && context.isLagging(resolvedTs, now)) {
           stall =
               Texts.format(
                   "transaction %d is still open and holds locks in region %d",

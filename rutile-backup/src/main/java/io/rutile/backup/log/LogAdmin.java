@@ -8,11 +8,15 @@ import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 
 /** Starts, inspects and stops log backup tasks on behalf of a tool. Blocks. Stateless. */
 public final class LogAdmin {
   private static final String TASK_NAME = "rutile";
+
+  /** How long a tool that is killed before it has created its task holds GC. */
+  private static final Duration STARTUP_TTL = Duration.ofMinutes(10);
 
   private final LogTasks tasks;
   private final LogCluster cluster;
@@ -39,7 +43,7 @@ public final class LogAdmin {
     StreamBackupTaskInfo info = taskInfo(backend, cluster.timestamp(), cipher);
     try (ObjectStorage storage = storages.create(backend)) {
       requireUnused(storage);
-      if (!SafePointKeeper.hold(cluster, info, info.getStartTs())) {
+      if (!SafePointKeeper.hold(cluster, info, info.getStartTs(), STARTUP_TTL)) {
         throw new LogBackupException(
             LogBackupException.Kind.GC_PASSED_CHECKPOINT,
             "cannot start log backup: the GC safe point is ahead of the current timestamp");
@@ -56,6 +60,7 @@ public final class LogAdmin {
       SafePointKeeper.release(cluster, info);
       throw alreadyExists(TASK_NAME);
     }
+    SafePointKeeper.hold(cluster, info, info.getStartTs(), SafePointKeeper.TTL);
     return info.getStartTs();
   }
 

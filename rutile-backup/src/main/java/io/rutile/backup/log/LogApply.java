@@ -75,10 +75,13 @@ public final class LogApply {
         RewriteRule rule = i < rules.size() ? rules.get(i) : RewriteRule.getDefaultInstance();
         new LogFrame(storage, meta, request).forEach(event -> take(event, meta, rule));
       }
-    }
-    flush();
-    while (!inFlight.isEmpty()) {
-      await();
+      flush();
+      while (!inFlight.isEmpty()) {
+        await();
+      }
+    } finally {
+      // After a failure, too, nothing may be applied once the caller has its answer.
+      inFlight.forEach(entry -> clock.join(entry.handle((_, _) -> true)));
     }
   }
 

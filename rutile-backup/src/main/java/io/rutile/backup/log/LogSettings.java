@@ -5,21 +5,22 @@ import io.rutile.base.config.Setting;
 import java.time.Duration;
 import java.util.Map;
 
-/** Section {@code [log-backup]}: logs of changes, by which a cluster is restored to any moment. */
+/** Section {@code [log-backup]}: log backup for point-in-time recovery. */
 @Section("log-backup")
 public record LogSettings(
-    @Setting(about = "Whether changes are logged when a task asks for it.", byDefault = "true")
+    @Setting(about = "Whether this store takes part in log backup tasks.", byDefault = "true")
         boolean enable,
     @Setting(
             key = "max-flush-interval",
-            about = "How often changes are written to the task's storage.",
+            about = "How often buffered changes are flushed to the task's storage.",
             byDefault = "3m",
             min = "1s",
             online = true)
         Duration flushInterval,
     @Setting(
             key = "file-size-limit",
-            about = "Memory for changes at which they are written before that.",
+            about =
+                "Size of buffered changes that triggers an early flush. Up to twice as much is held in memory.",
             byDefault = "256MB",
             derived = true,
             min = "1MB",
@@ -28,7 +29,7 @@ public record LogSettings(
         long bytesMax,
     @Setting(
             key = "min-ts-interval",
-            about = "How often it is found out up to when they are complete.",
+            about = "How often the resolved ts of logged regions is advanced.",
             byDefault = "10s",
             min = "100ms",
             online = true)

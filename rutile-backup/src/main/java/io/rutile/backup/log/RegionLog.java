@@ -114,9 +114,9 @@ final class RegionLog {
     return checkpoint;
   }
 
-  /** 0 until the first one arrives. */
+  /** The checkpoint stands in until the first one arrives. */
   synchronized long resolvedTs() {
-    return resolvedTs;
+    return Math.max(resolvedTs, checkpoint);
   }
 
   /** When the next scan may start; the region that has been due longest goes first. */

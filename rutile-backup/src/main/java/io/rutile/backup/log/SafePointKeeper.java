@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * task watcher.
  */
 final class SafePointKeeper {
-  private static final Duration TTL = Duration.ofHours(24);
+  static final Duration TTL = Duration.ofHours(24);
   private static final Duration RENEWAL = Duration.ofMinutes(1);
 
   private final LogCluster cluster;
@@ -39,15 +39,15 @@ final class SafePointKeeper {
     }
     long now = clock.monotonicNanos();
     if ((task.resumeTs() != heldTs || now - renewedNanos >= RENEWAL.toNanos())
-        && hold(cluster, task.info(), task.resumeTs())) {
+        && hold(cluster, task.info(), task.resumeTs(), TTL)) {
       heldTs = task.resumeTs();
       renewedNanos = now;
     }
   }
 
   /** Returns false when GC has already passed the timestamp. */
-  static boolean hold(LogCluster cluster, StreamBackupTaskInfo task, long timestamp) {
-    return cluster.setServiceSafePoint(serviceId(task), TTL.toSeconds(), timestamp);
+  static boolean hold(LogCluster cluster, StreamBackupTaskInfo task, long timestamp, Duration ttl) {
+    return cluster.setServiceSafePoint(serviceId(task), ttl.toSeconds(), timestamp);
   }
 
   static void release(LogCluster cluster, StreamBackupTaskInfo task) {

@@ -4,6 +4,11 @@ import static io.rutile.cli.backup.SmallCluster.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import io.rutile.backup.log.LogArchive;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageUrl;
+import io.rutile.backup.storage.Storages;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.cli.CommandRun;
@@ -15,6 +20,8 @@ import io.rutile.proto.backup.DataFileGroup;
 import io.rutile.proto.backup.DataFileInfo;
 import io.rutile.proto.backup.Metadata;
 import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
 import io.rutile.proto.logbackuppb.FlushEvent;
 import io.rutile.proto.logbackuppb.FlushNowRequest;
 import io.rutile.proto.logbackuppb.FlushResult;
@@ -23,6 +30,7 @@ import io.rutile.proto.logbackuppb.LogBackupGrpc;
 import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.logbackuppb.SubscribeFlushEventRequest;
 import io.rutile.proto.logbackuppb.SubscribeFlushEventResponse;
+import io.rutile.proto.tikvpb.TikvGrpc;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -33,9 +41,12 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -172,12 +183,65 @@ class LogBackupTest {
     assertThat(refused.getSuccess()).isFalse();
     assertThat(refused.getErrorMessage()).contains("NotFound");
     assertThat(globalCheckpoint()).isLessThan(meanwhile);
-    await().atMost(PATIENCE).until(() -> !kept(ROOT + "/last-error/rutile/").isEmpty());
-    assertThat(run("status").out()).contains("has failed since: ").contains("NotFound");
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> assertThat(run("status").out()).contains("has failed since: ", "NotFound"));
     Files.move(away, log);
     await().atMost(PATIENCE).until(() -> globalCheckpoint() >= meanwhile);
     assertThat(isDescribed("a", before)).isTrue();
     assertThat(isDescribed("b", meanwhile)).isTrue();
+  }
+
+  @Test
+  @Tag("night")
+  void abandonedLockIsResolved() {
+    cluster.lock("abandoned".getBytes(StandardCharsets.UTF_8), Duration.ofSeconds(1));
+    long later = put("b");
+    await().atMost(PATIENCE).until(() -> globalCheckpoint() >= later);
+  }
+
+  @Test
+  @Tag("night")
+  void statusFailsOnceGcHasPassedTheCheckpoint() throws IOException {
+    Files.move(log, directory.resolve("away"));
+    long lost = put("a");
+    Matcher hold = Pattern.compile("backup-stream-rutile-\\d+").matcher(safePoints());
+    assertThat(hold.find()).isTrue();
+    assertThat(PdClient.await(cluster.pd().updateGcSafePoint(lost))).isLessThan(lost);
+    await()
+        .atMost(PATIENCE)
+        .until(() -> {
+          PdClient.await(cluster.pd().updateServiceGcSafePoint(hold.group(), 0, 0));
+          return PdClient.await(cluster.pd().updateGcSafePoint(lost)) == lost;
+        });
+    cluster.splitAt("m");
+
+    await().atMost(PATIENCE).until(() -> run("status").exitCode() == 1);
+    assertThat(run("status").out()).contains("paused because of an error", "GC safe point " + lost);
+  }
+
+  @Test
+  void rangeDeletionsAreGapsUnlessTidbDropsATable() {
+    TikvGrpc.TikvBlockingStub tikv = TikvGrpc.newBlockingStub(cluster.channel());
+    for (String prefix : List.of("t\u0080", "user")) {
+      UnsafeDestroyRangeRequest.Builder request =
+          UnsafeDestroyRangeRequest.newBuilder()
+              .setStartKey(ByteString.copyFrom(prefix + 1, StandardCharsets.ISO_8859_1))
+              .setEndKey(ByteString.copyFrom(prefix + 2, StandardCharsets.ISO_8859_1));
+      assertThat(tikv.unsafeDestroyRange(request.build()))
+          .isEqualTo(UnsafeDestroyRangeResponse.getDefaultInstance());
+    }
+    long after = put("a");
+    await().atMost(PATIENCE).until(() -> globalCheckpoint() >= after);
+
+    assertThat(run("truncate", "--until", Long.toString(after)).out())
+        .contains("truncated until", Long.toString(after));
+    try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
+      assertThat(LogArchive.open(storage).gaps(0, after))
+          .extracting(gap -> KeyCodec.decode(gap.range().start()))
+          .containsExactly("user1".getBytes(StandardCharsets.UTF_8));
+    }
   }
 
   /** Whether a file of records is described that has this version, and its object is there. */

@@ -172,6 +172,10 @@ final class SmallCluster implements AutoCloseable {
 
   /** Leaves a lock that no reader can push: it hides the key's value until its end is known. */
   long lock(byte[] key) {
+    return lock(key, Duration.ofHours(1));
+  }
+
+  long lock(byte[] key, Duration ttl) {
     long start = patiently(() -> PdClient.await(client.tso()));
     PrewriteResponse response =
         tikv()
@@ -185,7 +189,7 @@ final class SmallCluster implements AutoCloseable {
                             .setValue(ByteString.copyFromUtf8("locked")))
                     .setPrimaryLock(ByteString.copyFrom(key))
                     .setStartVersion(start)
-                    .setLockTtl(Duration.ofHours(1).toMillis())
+                    .setLockTtl(ttl.toMillis())
                     .setUseAsyncCommit(true)
                     .build());
     assertThat(response.getErrorsList()).isEmpty();

@@ -32,9 +32,7 @@ final class LogBackupPage {
   }
 
   private static Map<String, Object> task(MetaKv meta, String name) {
-    byte[] checkpoint = meta.get(ROOT + "checkpoint/" + name + "/central_global");
-    long checkpointMillis =
-        checkpoint == null ? 0 : TimeStamp.physicalMillis(MetaKv.number(checkpoint));
+    long checkpointMillis = TimeStamp.physicalMillis(checkpoint(meta, name));
     boolean paused = meta.get(ROOT + "pause/" + name) != null;
     List<Map<String, Object>> errors = new ArrayList<>();
     for (KeyValue pair : meta.prefix(ROOT + "last-error/" + name + "/")) {
@@ -53,6 +51,17 @@ final class LogBackupPage {
     json.put("checkpoint_millis", checkpointMillis);
     json.put("errors", errors);
     return json;
+  }
+
+  /** How far a restore can go: the global checkpoint as it was last written to external storage. */
+  private static long checkpoint(MetaKv meta, String name) {
+    byte[] global = meta.get(ROOT + "checkpoint/" + name + "/central_global");
+    long stored =
+        meta.prefix(ROOT + "storage-checkpoint/" + name + "/").stream()
+            .mapToLong(pair -> MetaKv.number(pair.getValue().toByteArray()))
+            .max()
+            .orElse(0);
+    return global == null ? 0 : Math.min(stored, MetaKv.number(global));
   }
 
   private static StreamBackupError parse(KeyValue pair) {
