@@ -16,6 +16,7 @@ import java.security.interfaces.RSAKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,13 +68,19 @@ final class PrivateKeyFile {
           return key;
         }
         throw file.error(
-            "matches certificate %d in %s; it must be the first one, followed by its issuers"
-                .formatted(i + 1, certificatePath));
+            String.format(
+                Locale.ROOT,
+                "matches certificate %d in %s; it must be the first one, followed by its issuers",
+                i + 1,
+                certificatePath));
       }
     }
     throw file.error(
-        "does not match the certificate in %s (%s)"
-            .formatted(certificatePath, chain[0].getSubjectX500Principal()));
+        String.format(
+            Locale.ROOT,
+            "does not match the certificate in %s (%s)",
+            certificatePath,
+            chain[0].getSubjectX500Principal()));
   }
 
   private PemFile.Block keyBlock() {
@@ -150,8 +157,10 @@ final class PrivateKeyFile {
 
   private TlsException unusableCurve() {
     return file.error(
-        "does not match the curve of the certificate in %s, or it is not P-256, P-384, P-521 or EdDSA"
-            .formatted(certificatePath));
+        String.format(
+            Locale.ROOT,
+            "does not match the curve of the certificate in %s, or it is not P-256, P-384, P-521 or EdDSA",
+            certificatePath));
   }
 
   private static byte[] wrap(byte[] algorithm, byte[] key) {
