@@ -19,6 +19,14 @@
 
   <dependencies>
     <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-backup</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-base</artifactId>
     </dependency>
@@ -30,11 +38,19 @@
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
+      <artifactId>rutile-cdc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
       <artifactId>rutile-client</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-engine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-import</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>

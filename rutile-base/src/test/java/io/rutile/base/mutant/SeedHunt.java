@@ -27,7 +27,7 @@ public record SeedHunt(
     List<Double> seconds = new ArrayList<>();
     for (Mutant mutant : mutants) {
       long start = System.nanoTime();
-      String caught = hunt(mutant);
+      String caught = hunt(mutant, 1);
       seconds.add((System.nanoTime() - start) / 1e9);
       System.out.printf("mutant %-60s %s%n", mutant, caught == null ? "SURVIVED" : caught);
       if (caught == null) {
@@ -42,11 +42,11 @@ public record SeedHunt(
     assertThat(survivors).as("planted faults that nothing noticed").isEmpty();
   }
 
-  /** Which seed broke which promise; null when none did. */
-  private @Nullable String hunt(Mutant mutant) throws ReflectiveOperationException {
+  /** Which seed, from {@code firstSeed} on, broke which promise; null when none did. */
+  public @Nullable String hunt(Mutant mutant, long firstSeed) throws ReflectiveOperationException {
     MutantLoader loader = new MutantLoader(mutant, underTest);
     Method run = loader.loadClass(sim.getName()).getMethod("run", long.class, int.class);
-    for (long seed = 1; seed <= seedsMax; seed++) {
+    for (long seed = firstSeed; seed < firstSeed + seedsMax; seed++) {
       try {
         run.invoke(null, seed, trouble);
       } catch (InvocationTargetException failed) {

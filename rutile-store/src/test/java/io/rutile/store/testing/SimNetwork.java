@@ -120,7 +120,8 @@ public final class SimNetwork {
     return delivered;
   }
 
-  private void fly(long from, long to, Runnable delivery, Runnable loss) {
+  /** Sends anything over a link: it is delivered after a delay, or lost if the link is cut then. */
+  public void fly(long from, long to, Runnable delivery, Runnable loss) {
     long delay = MIN_DELAY_NANOS + random.nextLong(MAX_DELAY_NANOS - MIN_DELAY_NANOS);
     flights.add(new Flight(clock.monotonicNanos() + delay, sent++, from, to, delivery, loss));
   }

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * it up in one snapshot, of now or of some time ago. An account without money has no row; some rows
  * are long. Every transaction is written down for the replay.
  */
-final class BankClients {
+final class BankClients implements SimGarbage.Clients {
   private static final int ACCOUNTS = 6;
   private static final long START_BALANCE = 50;
   private static final long TXN_NANOS = 40 * SimWorld.SECOND;
@@ -61,8 +61,8 @@ final class BankClients {
     return (char) ('c' + 4 * number) + "-account";
   }
 
-  /** The keys of all accounts. */
-  static List<String> accounts() {
+  @Override
+  public List<String> keys() {
     return IntStream.range(0, ACCOUNTS).mapToObj(BankClients::account).toList();
   }
 
@@ -85,7 +85,7 @@ final class BankClients {
         "bank-open",
         self -> {
           Map<String, Optional<String>> writes = new LinkedHashMap<>();
-          for (String account : accounts()) {
+          for (String account : keys()) {
             writes.put(account, Optional.of(Long.toString(START_BALANCE)));
           }
           long begun = world.now();
@@ -178,12 +178,8 @@ final class BankClients {
         });
   }
 
-  /**
-   * Brings every transaction to an end of which nobody knows whether it has committed.
-   *
-   * @throws TxnCalls.GivenUp when a region does not answer
-   */
-  void settle(Fiber self) {
+  @Override
+  public void settle(Fiber self) {
     TxnCalls calls = new TxnCalls(world, self);
     for (Unsettled next = unsettled.peek(); next != null; next = unsettled.peek()) {
       long commitTs = calls.settle(next.primary(), next.startTs(), world.now() + 10 * TXN_NANOS);
@@ -303,7 +299,7 @@ final class BankClients {
   }
 
   private void sumAt(Fiber self, long timestamp, long begun) {
-    Map<String, Optional<String>> reads = read(self, accounts(), timestamp, begun);
+    Map<String, Optional<String>> reads = read(self, keys(), timestamp, begun);
     long total = reads.values().stream().mapToLong(BankClients::balance).sum();
     sums++;
     if (total != ACCOUNTS * START_BALANCE) {

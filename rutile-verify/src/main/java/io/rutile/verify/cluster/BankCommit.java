@@ -120,10 +120,7 @@ final class BankCommit {
       }
     }
     boolean async = kind == Kind.ASYNC;
-    for (String key : order()) {
-      pauseOrDie();
-      prewrite(key);
-    }
+    prewriteAll();
     if (kind == Kind.ASYNC) {
       world.probes.hit("async commit");
       return minCommitTs;
@@ -132,6 +129,14 @@ final class BankCommit {
       world.probes.hit("commit fell back to two phases");
     }
     return commitPrimary();
+  }
+
+  /** The first phase alone; fails as {@link #decide} does. */
+  void prewriteAll() {
+    for (String key : order()) {
+      pauseOrDie();
+      prewrite(key);
+    }
   }
 
   /** The primary first where its commit decides. */

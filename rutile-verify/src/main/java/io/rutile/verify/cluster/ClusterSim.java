@@ -1,5 +1,7 @@
 package io.rutile.verify.cluster;
 
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
 import io.rutile.base.file.Directories;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.store.settings.RaftstoreConfig;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,7 +91,14 @@ public final class ClusterSim {
     RaftstoreConfig config = config(random.nextBoolean(), (int) (seed & 1), (seed & 6) == 6);
     PdConfig placementConfig = placementConfig(random.nextBoolean());
     SimLayers layers =
-        new SimLayers(STORES, placementConfig, directory, garbage, random.split(), probes, steps);
+        new SimLayers(
+            STORES,
+            placementConfig,
+            directory,
+            garbage,
+            random.split(),
+            probes,
+            index -> steps == null ? SimUpper.Extension.NONE : steps.new Life(index));
     cluster = new SimCluster(storesSeed, STORES, drift, config, directory, layers, layers);
     if (steps != null) {
       steps.watch(cluster);
@@ -98,7 +108,7 @@ public final class ClusterSim {
         new SimWorld(
             cluster, placement, layers.uppers(), random.split(), random.nextInt(3) * 0.01, probes);
     checker = new ClusterChecker(cluster, placement, garbage);
-    trouble = new ClusterTrouble(world, random.split());
+    trouble = new ClusterTrouble(world, random.split(), UnaryOperator.identity());
     registers = new RegisterClients(world);
     bank = new BankClients(world, garbage);
     world.onStep(checker::everyStep);
@@ -111,7 +121,7 @@ public final class ClusterSim {
    * writes gather. Regions report often, so that the placement driver learns within the time of the
    * trouble what is wrong.
    */
-  private static RaftstoreConfig config(boolean shortLogs, int logWriters, boolean crowded) {
+  static RaftstoreConfig config(boolean shortLogs, int logWriters, boolean crowded) {
     RaftstoreConfig config =
         RaftstoreConfig.defaults()
             .with("raftstore.store-io-pool-size", logWriters)
@@ -132,7 +142,7 @@ public final class ClusterSim {
    * The placement driver replaces peers of stores that are away for longer, and, in some lives,
    * merges regions by itself.
    */
-  private static PdConfig placementConfig(boolean merges) {
+  static PdConfig placementConfig(boolean merges) {
     Map<String, String> schedule = new HashMap<>();
     schedule.put("max-store-down-time", STORE_DOWN_SECONDS + "s");
     if (merges) {
@@ -238,11 +248,5 @@ public final class ClusterSim {
     require(
         result.verdict() == Verdict.LINEARIZABLE,
         "raw keys are " + result.verdict() + ": " + result.culprit());
-  }
-
-  private static void require(boolean kept, String otherwise) {
-    if (!kept) {
-      throw new ClusterViolation(otherwise);
-    }
   }
 }

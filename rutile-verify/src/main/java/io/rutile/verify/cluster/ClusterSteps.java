@@ -1,6 +1,5 @@
 package io.rutile.verify.cluster;
 
-import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.KvEngine;
@@ -14,8 +13,6 @@ import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.server.resolvedts.ResolvedTsSettings;
 import io.rutile.store.Store;
 import io.rutile.store.testing.SimCluster;
-import io.rutile.txn.pool.TaskPool;
-import io.rutile.txn.storage.TxnStorage;
 import io.rutile.verify.trace.Trace;
 import java.time.Duration;
 import java.util.HashMap;
@@ -23,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,7 +55,7 @@ public final class ClusterSteps {
   }
 
   /** One life of a store. */
-  final class Life {
+  final class Life implements SimUpper.Extension {
     private final int index;
     private final ResolvedTs resolved = new ResolvedTs(SETTINGS);
     private @Nullable Store store;
@@ -69,36 +65,31 @@ public final class ClusterSteps {
       this.index = index;
     }
 
-    List<RegionObserver> observers() {
+    @Override
+    public List<RegionObserver> observers() {
       return List.of(
           resolved,
           safe.observer(),
           regions.observer(() -> engine, () -> store == null ? 0 : store.storeId()));
     }
 
-    void opened(
-        Store opened,
-        KvEngine data,
-        TxnStorage storage,
-        Supplier<Long> oracle,
-        TaskPool worker,
-        Clock clock,
-        Timers timers) {
-      store = opened;
-      engine = data;
+    @Override
+    public void onOpened(SimUpper.Parts parts) {
+      store = parts.store();
+      engine = parts.engine();
       running.values().removeIf(life -> life.index == index);
-      running.put(opened.storeId(), this);
+      running.put(parts.store().storeId(), this);
       resolved.start(
           new ResolvedTs.Parts(
-              opened,
-              storage,
-              () -> CompletableFuture.completedFuture(oracle.get()),
-              (to, question) -> ask(to, question, timers),
+              parts.store(),
+              parts.storage(),
+              () -> CompletableFuture.completedFuture(parts.placement().timestamp()),
+              (to, question) -> ask(to, question, parts.timers()),
               least -> {},
               new Listener(),
-              worker,
-              clock,
-              timers,
+              parts.pool(),
+              parts.fibers(),
+              parts.timers(),
               new MetricRegistry()));
     }
 
@@ -144,12 +135,17 @@ public final class ClusterSteps {
       answer.completeExceptionally(new IllegalStateException("store " + to + " is down"));
       return;
     }
+    answer.complete(checkLeader(asked.store(), question));
+  }
+
+  /** A store's side of the CheckLeader call. */
+  static CheckLeaderResponse checkLeader(Store store, CheckLeaderRequest request) {
     CheckLeaderResponse.Builder response = CheckLeaderResponse.newBuilder();
-    for (LeaderInfo leader : question.getRegionsList()) {
-      if (asked.store().readProgress().confirm(leader)) {
+    for (LeaderInfo leader : request.getRegionsList()) {
+      if (store.readProgress().confirm(leader)) {
         response.addRegions(leader.getRegionId());
       }
     }
-    answer.complete(response.build());
+    return response.build();
   }
 }

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,9 +41,14 @@ final class ClusterTrouble {
   private final SimCluster cluster;
   private final SimPlacement placement;
   private final SplittableRandom random;
+  private final UnaryOperator<byte[]> boundary;
   private final Set<Long> seenRegions = new HashSet<>();
 
-  ClusterTrouble(SimWorld world, SplittableRandom random) {
+  /**
+   * @param boundary turns a user key into the region boundary at which to split
+   */
+  ClusterTrouble(SimWorld world, SplittableRandom random, UnaryOperator<byte[]> boundary) {
+    this.boundary = boundary;
     this.world = world;
     this.cluster = world.cluster;
     this.placement = world.placement;
@@ -286,7 +292,8 @@ final class ClusterTrouble {
     if (placement.regions().size() >= MAX_REGIONS) {
       return;
     }
-    byte[] key = {(byte) ('a' + random.nextInt(26)), (byte) random.nextInt(128)};
+    byte[] key =
+        boundary.apply(new byte[] {(byte) ('a' + random.nextInt(26)), (byte) random.nextInt(128)});
     RegionInfo where = placement.locate(key);
     if (where == null) {
       return;

@@ -6,6 +6,13 @@ public final class ClusterViolation extends RuntimeException {
     super(message);
   }
 
+  /** Throws unless a promise was kept. */
+  static void require(boolean kept, String otherwise) {
+    if (!kept) {
+      throw new ClusterViolation(otherwise);
+    }
+  }
+
   /** With the seed that shows it. */
   public ClusterViolation(long seed, Throwable cause) {
     super("seed " + seed + ": " + cause.getMessage(), cause);

@@ -1,71 +1,106 @@
 package io.rutile.verify.cluster;
 
+import io.rutile.base.clock.Clock;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that is written as if it blocked, in a simulation of one thread: it has a thread of its
- * own, but runs only while the simulation waits for it, until it waits for something itself. So
- * there is never more than one of them at work, and a seed repeats exactly.
+ * Blocking code in a single-threaded simulation. A fiber has a thread of its own, but runs only
+ * while the simulation waits for it, and hands control back when it waits for something itself. So
+ * at most one thread runs at any time, and a seed repeats exactly.
  */
 final class Fiber {
-  /** What a client does. */
+  /** What a fiber runs. */
   interface Body {
     void run(Fiber self);
   }
 
-  /** Ends a client whose simulation is over. */
-  private static final class Ended extends RuntimeException {
-    Ended() {
-      super("the simulation is over", null, false, false);
+  /** Unwinds an abandoned fiber. An error, so that retry loops do not swallow it. */
+  private static final class Abandoned extends Error {
+    Abandoned() {
+      super("the fiber was abandoned", null, false, false);
     }
   }
 
+  /** Real seconds for which a fiber may be blocked on something that is not simulated. */
+  private static final int BLOCKED_SECONDS_MAX = 5;
+
+  private static final ScopedValue<Fiber> CURRENT = ScopedValue.newInstance();
+
   private final Semaphore go = new Semaphore(0);
   private final Semaphore back = new Semaphore(0);
+  private final Clock clock;
+  private final Thread thread;
   private BooleanSupplier awaited = () -> true;
   private long wakeNanos = Long.MAX_VALUE;
   private boolean over;
   private boolean abandoned;
   private @Nullable Throwable failure;
 
-  Fiber(String name, Body body) {
-    Thread.ofVirtual()
-        .name(name)
-        .start(() -> {
-          go.acquireUninterruptibly();
-          try {
-            if (!abandoned) {
-              body.run(this);
-            }
-          } catch (Ended e) {
-            // As the simulation wants it.
-          } catch (Throwable e) {
-            failure = e;
-          } finally {
-            over = true;
-            back.release();
-          }
-        });
+  /**
+   * @param clock the time base of this fiber's deadlines
+   */
+  Fiber(String name, Clock clock, Body body) {
+    this.clock = clock;
+    this.thread =
+        Thread.ofVirtual()
+            .name(name)
+            .start(() -> ScopedValue.where(CURRENT, this).run(() -> live(body)));
+  }
+
+  private void live(Body body) {
+    go.acquireUninterruptibly();
+    try {
+      requireAlive();
+      body.run(this);
+    } catch (Throwable e) {
+      failure = e;
+    } finally {
+      over = true;
+      back.release();
+    }
   }
 
   // The simulation's side.
 
-  /** Lets the client run when what it waits for is there; returns whether it ran. */
-  boolean run(long nowNanos) {
-    if (over || (nowNanos < wakeNanos && !awaited.getAsBoolean())) {
+  /** Lets the fiber run if what it waits for has happened; returns whether it ran. */
+  boolean run() {
+    if (over || (clock.monotonicNanos() < wakeNanos && !awaited.getAsBoolean())) {
       return false;
     }
-    go.release();
-    back.acquireUninterruptibly();
+    resume();
+    if (failure instanceof ClusterViolation violation) {
+      throw violation;
+    }
     if (failure != null) {
-      throw new IllegalStateException("a client broke", failure);
+      throw new IllegalStateException(thread.getName() + " failed: " + failure, failure);
     }
     return true;
   }
 
-  /** When the client has to run though nothing has happened. */
+  private void resume() {
+    go.release();
+    try {
+      int blocked = 0;
+      while (!back.tryAcquire(1, TimeUnit.SECONDS)) {
+        blocked = thread.getState() == Thread.State.RUNNABLE ? 0 : blocked + 1;
+        if (blocked > BLOCKED_SECONDS_MAX) {
+          over = true;
+          IllegalStateException stuck =
+              new IllegalStateException(thread.getName() + " blocks outside the simulation");
+          stuck.setStackTrace(thread.getStackTrace());
+          throw stuck;
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("the simulation was interrupted", e);
+    }
+  }
+
+  /** When the fiber has to run even if nothing happens, by its own clock. */
   long wakeNanos() {
     return over ? Long.MAX_VALUE : wakeNanos;
   }
@@ -74,28 +109,54 @@ final class Fiber {
     return over;
   }
 
-  /** Ends the client wherever it is. */
+  /** Unwinds the fiber wherever it is. From now on each of its waits fails. */
   void abandon() {
     if (!over) {
       abandoned = true;
-      go.release();
-      back.acquireUninterruptibly();
+      resume();
     }
   }
 
-  // The client's side.
+  // The fiber's side.
 
-  /** Waits until the condition holds or the time has come. */
+  /** The fiber of the calling thread. */
+  static Fiber current() {
+    return CURRENT.orElseThrow(
+        () -> new IllegalStateException("a blocking call on a thread that must not block"));
+  }
+
+  /** Waits until the condition holds or the fiber's clock shows {@code untilNanos}. */
   void await(BooleanSupplier condition, long untilNanos) {
-    if (abandoned) {
-      throw new Ended();
-    }
+    requireAlive();
     awaited = condition;
     wakeNanos = untilNanos;
     back.release();
     go.acquireUninterruptibly();
+    requireAlive();
+  }
+
+  void await(BooleanSupplier condition) {
+    await(condition, Long.MAX_VALUE);
+  }
+
+  /** Waits until the condition holds, but no longer than {@code nanos}. */
+  void awaitAtMost(BooleanSupplier condition, long nanos) {
+    await(condition, clock.monotonicNanos() + nanos);
+  }
+
+  void sleep(long nanos) {
+    awaitAtMost(() -> false, nanos);
+  }
+
+  /** Sleeps, but not past the deadline; returns whether the deadline is still ahead. */
+  boolean sleepBefore(long nanos, long deadlineNanos) {
+    sleep(Math.min(nanos, deadlineNanos - clock.monotonicNanos()));
+    return clock.monotonicNanos() < deadlineNanos;
+  }
+
+  private void requireAlive() {
     if (abandoned) {
-      throw new Ended();
+      throw new Abandoned();
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.verify.cluster;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -63,6 +64,12 @@ public final class Probes {
     Arrays.stream(DECLARED).forEach(name -> hits.put(name, 0L));
   }
 
+  /** Declares further places, of a simulation that has more than stores and transactions. */
+  Probes declare(List<String> names) {
+    names.forEach(name -> hits.put(name, 0L));
+    return this;
+  }
+
   void hit(String name) {
     if (hits.computeIfPresent(name, (any, count) -> count + 1) == null) {
       throw new IllegalArgumentException("undeclared probe: " + name);
@@ -72,6 +79,10 @@ public final class Probes {
   /** Adds the hits of another run. */
   public void add(Probes other) {
     other.hits.forEach((name, count) -> hits.merge(name, count, Long::sum));
+  }
+
+  public long count(String name) {
+    return hits.getOrDefault(name, 0L);
   }
 
   public int declared() {

@@ -3,6 +3,7 @@ package io.rutile.verify.cluster;
 import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.gc.SafePoints;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
@@ -20,6 +21,34 @@ final class SimGarbage {
 
   private static final int BATCH_KEYS = 2;
 
+  /** The transactions whose versions are collected. */
+  interface Clients {
+    /** Every key that they may lock. */
+    List<String> keys();
+
+    /**
+     * Finds out the outcome of each transaction whose client did not learn it.
+     *
+     * @throws TxnCalls.GivenUp when a region does not answer
+     */
+    void settle(Fiber self);
+  }
+
+  /** Where safe points are kept, and where services hold them back. */
+  interface Registry {
+    Registry NONE = new Registry() {};
+
+    /** How far GC may go now, if it wants to go so far. */
+    default long limit(long wanted) {
+      return wanted;
+    }
+
+    /** Makes a safe point known; returns whether that succeeded. */
+    default boolean publish(long safePoint) {
+      return true;
+    }
+  }
+
   private enum Way {
     NOT_AT_ALL,
     COMPACTIONS,
@@ -31,12 +60,17 @@ final class SimGarbage {
   private final Way way;
   private final Duration pollInterval;
   private final Probes probes;
+  private Registry registry = Registry.NONE;
   private long safePoint;
 
   SimGarbage(SplittableRandom random, Probes probes) {
     this.way = Way.values()[random.nextInt(Way.values().length)];
     this.pollInterval = Duration.ofMillis(500 + random.nextInt(5_000));
     this.probes = probes;
+  }
+
+  void use(Registry given) {
+    registry = given;
   }
 
   boolean isCollected() {
@@ -75,7 +109,7 @@ final class SimGarbage {
   }
 
   /** Moves the safe point now and then. */
-  void startKeeper(SimWorld world, BankClients bank, SplittableRandom random, long untilNanos) {
+  void startKeeper(SimWorld world, Clients clients, SplittableRandom random, long untilNanos) {
     if (!isCollected()) {
       return;
     }
@@ -85,7 +119,7 @@ final class SimGarbage {
           while (world.now() < untilNanos) {
             world.sleep(self, random.nextLong(6 * SimWorld.SECOND));
             try {
-              advance(world, self, bank);
+              advance(world, self, clients);
             } catch (TxnCalls.GivenUp e) {
               // It stays where it is for now.
             }
@@ -99,17 +133,17 @@ final class SimGarbage {
    *
    * @throws TxnCalls.GivenUp when a region does not answer
    */
-  void advance(SimWorld world, Fiber self, BankClients bank) {
-    bank.settle(self);
-    long point = Math.min(oldestOpen(), world.placement.timestamp()) - 1;
+  void advance(SimWorld world, Fiber self, Clients clients) {
+    clients.settle(self);
+    long point = registry.limit(Math.min(oldestOpen(), world.placement.timestamp()) - 1);
     if (!isCollected() || point <= safePoint) {
       return;
     }
     TxnCalls calls = new TxnCalls(world, self);
-    for (String key : BankClients.accounts()) {
+    for (String key : clients.keys()) {
       calls.resolveAll(key, point, world.now() + CALLS_NANOS);
     }
-    if (oldestOpen() > point) {
+    if (oldestOpen() > point && registry.publish(point)) {
       safePoint = point;
       probes.hit("safe point moved");
     }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** What is made while a cluster itself is still being made: its driver and its upper layers. */
@@ -18,7 +19,7 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
   private final SplittableRandom random;
   private final Probes probes;
   private final SimUpper[] uppers;
-  private final @Nullable ClusterSteps steps;
+  private final IntFunction<SimUpper.Extension> extensions;
   private @Nullable SimPlacement placement;
 
   SimLayers(
@@ -28,14 +29,14 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
       SimGarbage garbage,
       SplittableRandom random,
       Probes probes,
-      @Nullable ClusterSteps steps) {
+      IntFunction<SimUpper.Extension> extensions) {
     this.config = config;
     this.directory = directory;
     this.garbage = garbage;
     this.random = random;
     this.probes = probes;
     this.uppers = new SimUpper[stores];
-    this.steps = steps;
+    this.extensions = extensions;
   }
 
   @Override
@@ -57,14 +58,11 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
 
   @Override
   public SimCluster.Upper create(int index, Clock clock) {
+    if (uppers[index] != null) {
+      uppers[index].abandon();
+    }
     SimUpper upper =
-        new SimUpper(
-            index,
-            placement(),
-            clock,
-            garbage,
-            random.split(),
-            steps == null ? null : steps.new Life(index));
+        new SimUpper(index, placement(), clock, garbage, random.split(), extensions.apply(index));
     uppers[index] = upper;
     return upper;
   }

@@ -158,6 +158,10 @@ final class SimPlacement implements SimDriver {
     return now;
   }
 
+  boolean hasLeader() {
+    return session != null;
+  }
+
   /** The leader, for calls that a store repeats later. */
   LeaderSession leading() {
     LeaderSession now = session;
@@ -176,6 +180,13 @@ final class SimPlacement implements SimDriver {
             .schedule(scheduling ->
                 Optional.ofNullable(AdminOperators.start(scheduling, now.cluster().image(), order)))
             .isEmpty();
+  }
+
+  /** Moves timestamps past those of another cluster, as an operator does before a restore. */
+  void raiseTimestamps(long past) {
+    if (timestamp() <= past) {
+      oracle.reset(past + 1, Long.MAX_VALUE);
+    }
   }
 
   // What the simulation asks it.

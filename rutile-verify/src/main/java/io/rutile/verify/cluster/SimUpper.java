@@ -6,6 +6,7 @@ import io.rutile.base.clock.Timers;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.region.observe.ImportedFiles;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.region.observe.TxnHooks;
 import io.rutile.server.node.LeadershipObserver;
@@ -37,6 +38,42 @@ import org.jspecify.annotations.Nullable;
  * turned by the simulation.
  */
 final class SimUpper implements SimCluster.Upper {
+  /** Further components of a store, for one life of it. */
+  interface Extension {
+    Extension NONE = new Extension() {};
+
+    default List<RegionObserver> observers() {
+      return List.of();
+    }
+
+    default ImportedFiles imports() {
+      return ImportedFiles.NONE;
+    }
+
+    default void onOpened(Parts parts) {}
+
+    /** Whether a restore has paused GC. */
+    default boolean isRestoring() {
+      return false;
+    }
+  }
+
+  /**
+   * What an {@link Extension} is built on.
+   *
+   * @param pool for tasks that do not block
+   * @param fibers for tasks that do; also the store's clock
+   */
+  record Parts(
+      Store store,
+      KvEngine engine,
+      TxnStorage storage,
+      ReplicationHooks hooks,
+      SimPlacement placement,
+      TaskPool pool,
+      Fibers fibers,
+      Timers timers) {}
+
   private record Timer(long atNanos, long number, Runnable task) {}
 
   private static final long COMPACTION_NANOS_MAX = 3 * SimWorld.SECOND;
@@ -52,7 +89,8 @@ final class SimUpper implements SimCluster.Upper {
   private final PriorityQueue<Timer> timers =
       new PriorityQueue<>(
           Comparator.comparingLong(Timer::atNanos).thenComparingLong(Timer::number));
-  private final ClusterSteps.@Nullable Life steps;
+  private final Extension extension;
+  private final Fibers fibers;
   private long timerCount;
   private @Nullable TxnStorage storage;
 
@@ -62,13 +100,14 @@ final class SimUpper implements SimCluster.Upper {
       Clock clock,
       SimGarbage garbage,
       SplittableRandom random,
-      ClusterSteps.@Nullable Life steps) {
+      Extension extension) {
     this.index = index;
     this.placement = placement;
     this.clock = clock;
     this.garbage = garbage;
     this.random = random;
-    this.steps = steps;
+    this.extension = extension;
+    this.fibers = new Fibers("store-" + index, clock);
   }
 
   @Override
@@ -79,10 +118,13 @@ final class SimUpper implements SimCluster.Upper {
   @Override
   public List<RegionObserver> observers() {
     List<RegionObserver> observers = new ArrayList<>(List.of(leadership));
-    if (steps != null) {
-      observers.addAll(steps.observers());
-    }
+    observers.addAll(extension.observers());
     return observers;
+  }
+
+  @Override
+  public ImportedFiles imports() {
+    return extension.imports();
   }
 
   @Override
@@ -104,9 +146,8 @@ final class SimUpper implements SimCluster.Upper {
     storage = opened;
     hooks.bind(opened.concurrency());
     leadership.bind(opened);
-    if (steps != null) {
-      steps.opened(store, engine, opened, placement::timestamp, new Pool(), clock, this::after);
-    }
+    extension.onOpened(
+        new Parts(store, engine, opened, hooks, placement, new Pool(), fibers, this::after));
     if (garbage.isCollected()) {
       GcWorker worker =
           opened.startGc(
@@ -115,6 +156,7 @@ final class SimUpper implements SimCluster.Upper {
               () -> CompletableFuture.completedFuture(garbage.inForce()),
               filter,
               garbage.settings(index));
+      worker.pauseWhile(extension::isRestoring);
       hooks.bindCollection(worker);
       compactLater(compacting);
     } else {
@@ -185,13 +227,18 @@ final class SimUpper implements SimCluster.Upper {
       task.run();
       worked = true;
     }
-    return worked;
+    return fibers.turn() || worked;
   }
 
   @Override
   public long nextTurnNanos() {
     Timer next = timers.peek();
-    return next == null ? Long.MAX_VALUE : next.atNanos();
+    return Math.min(next == null ? Long.MAX_VALUE : next.atNanos(), fibers.nextTurnNanos());
+  }
+
+  /** Unwinds the fibers of a store that has stopped. */
+  void abandon() {
+    fibers.abandon();
   }
 
   /** All pools of a store are one queue here. */

@@ -7,7 +7,7 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.txn.storage.TxnStorage;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -58,10 +58,16 @@ final class SimWorld {
   final SimCluster cluster;
   final SimPlacement placement;
   final Probes probes;
+
+  /** The threads of all clients, on true time. */
+  final Fibers clients;
+
+  /** Clients that {@link #runToEnd} does not wait for. */
+  private final Fibers daemons;
+
   private final SimUpper[] uppers;
   private final SplittableRandom random;
   private final double lostCalls;
-  private final List<Fiber> fibers = new ArrayList<>();
   private final ArrayDeque<RegionInfo> remembered = new ArrayDeque<>();
   private Runnable onStep = () -> {};
 
@@ -78,6 +84,8 @@ final class SimWorld {
     this.random = random;
     this.lostCalls = lostCalls;
     this.probes = probes;
+    this.clients = new Fibers("client", cluster.clock());
+    this.daemons = new Fibers("daemon", cluster.clock());
   }
 
   long now() {
@@ -90,7 +98,11 @@ final class SimWorld {
   }
 
   void start(String name, Fiber.Body body) {
-    fibers.add(new Fiber(name, body));
+    clients.start(name, body);
+  }
+
+  void startDaemon(String name, Fiber.Body body) {
+    daemons.start(name, body);
   }
 
   /** Runs until {@code untilNanos}. */
@@ -102,33 +114,25 @@ final class SimWorld {
 
   /** Runs until every client has come to its end; false when they do not in time. */
   boolean runToEnd(long untilNanos) {
-    while (now() < untilNanos) {
-      fibers.removeIf(Fiber::over);
-      if (fibers.isEmpty()) {
-        return true;
-      }
+    while (now() < untilNanos && !clients.isEmpty()) {
       stepOnce(untilNanos);
     }
-    return fibers.isEmpty();
+    return clients.isEmpty();
   }
 
   private void stepOnce(long latestNanos) {
-    boolean ran = false;
-    for (Fiber fiber : fibers) {
-      ran |= fiber.run(now());
-    }
-    long latest = ran ? now() : latestNanos;
-    for (Fiber fiber : fibers) {
-      latest = Math.min(latest, Math.max(now(), fiber.wakeNanos()));
-    }
-    cluster.step(latest);
+    boolean ran = clients.turn();
+    ran |= daemons.turn();
+    long wake = Math.min(clients.nextTurnNanos(), daemons.nextTurnNanos());
+    cluster.step(ran ? now() : Math.min(latestNanos, wake));
     onStep.run();
   }
 
-  /** Ends all clients wherever they are. */
+  /** Unwinds every fiber, of clients and of stores. */
   void abandon() {
-    fibers.forEach(Fiber::abandon);
-    fibers.clear();
+    clients.abandon();
+    daemons.abandon();
+    Arrays.stream(uppers).forEach(SimUpper::abandon);
   }
 
   /** Whether that happens which happens once in so many times. */
@@ -137,7 +141,7 @@ final class SimWorld {
   }
 
   void sleep(Fiber self, long nanos) {
-    self.await(() -> false, now() + nanos);
+    self.sleep(nanos);
   }
 
   /**
@@ -207,9 +211,9 @@ final class SimWorld {
             .build();
     CompletableFuture<A> answer =
         request.apply(uppers[store].storage(), context).toCompletableFuture();
-    self.await(
+    self.awaitAtMost(
         () -> answer.isDone() || !cluster.isUp(store) || cluster.starts(store) != life,
-        now() + (random.nextInt(PATIENT_ONE_IN) == 0 ? PATIENT_ATTEMPT_NANOS : ATTEMPT_NANOS));
+        random.nextInt(PATIENT_ONE_IN) == 0 ? PATIENT_ATTEMPT_NANOS : ATTEMPT_NANOS);
     if (!answer.isDone() || random.nextDouble() < lostCalls) {
       return new Outcome<>(null, true);
     }

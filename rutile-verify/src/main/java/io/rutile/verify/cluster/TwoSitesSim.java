@@ -1,5 +1,7 @@
 package io.rutile.verify.cluster;
 
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.config.PdConfig;
@@ -80,7 +82,13 @@ public final class TwoSitesSim {
     SimGarbage garbage = new SimGarbage(random.split(), probes);
     SimLayers layers =
         new SimLayers(
-            east + west, config(east, west), directory, garbage, random.split(), probes, null);
+            east + west,
+            config(east, west),
+            directory,
+            garbage,
+            random.split(),
+            probes,
+            index -> SimUpper.Extension.NONE);
     cluster =
         new SimCluster(
             random.nextLong(),
@@ -372,11 +380,5 @@ public final class TwoSitesSim {
     require(answer != null, "no answer for " + key);
     return answer != null
         && Bytes.compare(answer.getValue().toByteArray(), bytes.toByteArray()) == 0;
-  }
-
-  private static void require(boolean kept, String otherwise) {
-    if (!kept) {
-      throw new ClusterViolation(otherwise);
-    }
   }
 }

@@ -5,6 +5,8 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
+import io.rutile.proto.kvrpcpb.BatchRollbackResponse;
 import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
 import io.rutile.proto.kvrpcpb.CheckSecondaryLocksResponse;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
@@ -155,6 +157,25 @@ final class TxnCalls {
     return response.hasError() ? response.getError() : null;
   }
 
+  /** Rolls back one key of a transaction that never tried to commit. */
+  void rollBack(String key, long startTs, long untilNanos) {
+    BatchRollbackResponse response =
+        ask(
+            regionKey(key),
+            untilNanos,
+            (txn, context) ->
+                txn.batchRollback(
+                    BatchRollbackRequest.newBuilder()
+                        .setContext(context)
+                        .addKeys(ByteString.copyFromUtf8(key))
+                        .setStartVersion(startTs)
+                        .build()),
+            a -> a.hasRegionError() ? a.getRegionError() : null);
+    if (response.hasError()) {
+      throw new IllegalStateException("a rollback failed: " + response);
+    }
+  }
+
   /** When a transaction was committed, by its primary; 0 while it is not. Changes nothing. */
   long commitOf(String primary, long startTs, long untilNanos) {
     CheckTxnStatusResponse status = check(checkOf(primary, startTs), untilNanos);
@@ -227,8 +248,8 @@ final class TxnCalls {
     return response;
   }
 
-  /** Waits for a lock, or clears it away once its transaction has ended or is too old. */
-  void resolve(LockInfo lock, long untilNanos) {
+  /** Waits for a lock, or resolves it if its transaction has ended or expired; true then. */
+  boolean resolve(LockInfo lock, long untilNanos) {
     if (world.now() >= untilNanos) {
       throw new GivenUp();
     }
@@ -238,16 +259,17 @@ final class TxnCalls {
         status(primary, lock.getLockVersion(), current, false, untilNanos);
     if (status.getLockTtl() == 0) {
       finish(lock, status.getCommitVersion(), untilNanos);
-      return;
+      return true;
     }
     boolean expired =
         TimeStamp.physicalMillis(lock.getLockVersion()) + status.getLockTtl()
             < TimeStamp.physicalMillis(current);
     if (expired && status.getLockInfo().getUseAsyncCommit()) {
       decideBySecondaries(status.getLockInfo(), untilNanos);
-    } else {
-      world.sleep(self, LOCK_WAIT_NANOS);
+      return true;
     }
+    world.sleep(self, LOCK_WAIT_NANOS);
+    return false;
   }
 
   /**

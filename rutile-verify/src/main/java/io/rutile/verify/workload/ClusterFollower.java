@@ -14,6 +14,7 @@ import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.verify.check.FeedMatcher;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -26,8 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Follows all transactional keys of a cluster by its change feeds, as TiCDC does, over everything
- * that happens to regions. Notes what would end TiCDC: a commit without its beginning, or one at or
- * below a timestamp that was called resolved.
+ * that happens to regions. Notes each violation of the rules in {@link FeedMatcher}.
  *
  * <p>The threads of the streams bring changes; one thread of its own looks for regions that nobody
  * follows. This object's monitor guards all state.
@@ -36,21 +36,15 @@ public final class ClusterFollower implements AutoCloseable {
   private static final long PAUSE_MILLIS = 100;
 
   /** A range of keys that one region had when it was asked for. */
-  private static final class Span {
+  private final class Span {
     final byte[] start;
     final byte[] end;
-    final Map<String, Row> begun = new HashMap<>();
-    final List<Row> early = new ArrayList<>();
-    long resolved;
-    boolean initialized;
-
-    /** The last timestamp of this subscription: it may begin below what an earlier one had. */
-    long told;
+    final FeedMatcher matcher;
 
     Span(byte[] start, byte[] end, long resolved) {
       this.start = start;
       this.end = end;
-      this.resolved = resolved;
+      this.matcher = new FeedMatcher(resolved, ClusterFollower.this::committed, wrong::add);
     }
   }
 
@@ -71,11 +65,7 @@ public final class ClusterFollower implements AutoCloseable {
         if (message.hasResolvedTs()) {
           Span span = spans.get(message.getResolvedTs().getRequestId());
           if (span != null) {
-            check(span.initialized, "resolved before it is initialized");
-            long timestamp = message.getResolvedTs().getTs();
-            check(timestamp > span.told, "a resolved timestamp falls");
-            span.told = timestamp;
-            span.resolved = Math.max(span.resolved, timestamp);
+            span.matcher.onResolved(message.getResolvedTs().getTs());
           }
         }
       }
@@ -155,13 +145,17 @@ public final class ClusterFollower implements AutoCloseable {
         if (address == null) {
           break;
         }
-        register(region.region(), leader.getStoreId(), address, new Span(from, to, span.resolved));
+        register(
+            region.region(),
+            leader.getStoreId(),
+            address,
+            new Span(from, to, span.matcher.resolvedTs()));
         from = to;
         if (to.length == 0 || (span.end.length > 0 && Bytes.compare(to, span.end) >= 0)) {
           return;
         }
       }
-      lost.add(new Span(from, span.end, span.resolved));
+      lost.add(new Span(from, span.end, span.matcher.resolvedTs()));
     }
   }
 
@@ -188,7 +182,7 @@ public final class ClusterFollower implements AutoCloseable {
                 .setRequestId(request)
                 .setRegionId(region.getId())
                 .setRegionEpoch(region.getRegionEpoch())
-                .setCheckpointTs(span.resolved)
+                .setCheckpointTs(span.matcher.resolvedTs())
                 .setStartKey(ByteString.copyFrom(span.start))
                 .setEndKey(ByteString.copyFrom(span.end))
                 .build());
@@ -211,53 +205,22 @@ public final class ClusterFollower implements AutoCloseable {
       lost.add(span);
       return;
     }
-    event.getEntries().getEntriesList().forEach(row -> take(span, row));
+    event.getEntries().getEntriesList().forEach(span.matcher::onRow);
   }
 
-  private void take(Span span, Row row) {
-    String transaction = row.getKey().toStringUtf8() + "@" + row.getStartTs();
-    switch (row.getType()) {
-      case PREWRITE -> span.begun.put(transaction, row);
-      case ROLLBACK -> span.begun.remove(transaction);
-      case COMMITTED -> committed(span, row, row.getCommitTs());
-      case COMMIT -> {
-        if (span.initialized) {
-          Row begun = span.begun.remove(transaction);
-          check(begun != null, "a commit without its beginning: " + transaction);
-          if (begun != null) {
-            committed(span, begun, row.getCommitTs());
-          }
-        } else {
-          span.early.add(row);
-        }
-      }
-      case INITIALIZED -> {
-        span.initialized = true;
-        for (Row early : span.early) {
-          Row begun = span.begun.remove(early.getKey().toStringUtf8() + "@" + early.getStartTs());
-          if (begun != null) {
-            committed(span, begun, early.getCommitTs());
-          }
-        }
-      }
-      case UNKNOWN, UNRECOGNIZED -> check(false, "an unknown row: " + row);
-    }
-  }
-
-  private void committed(Span span, Row row, long commitTs) {
-    check(commitTs > span.resolved, "a commit at " + commitTs + " is late");
-    commits.computeIfAbsent(commitTs, timestamp -> new HashMap<>()).put(row.getKey(), row);
+  private void committed(Row row) {
+    commits.computeIfAbsent(row.getCommitTs(), timestamp -> new HashMap<>()).put(row.getKey(), row);
   }
 
   /** Up to when every change was brought. */
   public synchronized long resolved() {
     long least = Long.MAX_VALUE;
     for (Span span : lost) {
-      least = Math.min(least, span.resolved);
+      least = Math.min(least, span.matcher.resolvedTs());
     }
     for (Feed feed : feeds.values()) {
       for (Span span : feed.spans.values()) {
-        least = Math.min(least, span.resolved);
+        least = Math.min(least, span.matcher.resolvedTs());
       }
     }
     return least;

@@ -1,0 +1,134 @@
+package io.rutile.verify.check;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.text.Texts;
+import io.rutile.proto.cdcpb.Event.LogType;
+import io.rutile.proto.cdcpb.Event.Row;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Turns the rows of one change feed subscription into committed changes by TiCDC's rules, and
+ * reports what TiCDC would treat as fatal or would leak.
+ *
+ * <p>A COMMIT takes its value and old value from its PREWRITE. Until INITIALIZED the incremental
+ * scan and live events may interleave, so a COMMIT or ROLLBACK may precede its PREWRITE or lack
+ * one. Afterwards every COMMIT needs its PREWRITE, and every PREWRITE must end in a COMMIT or
+ * ROLLBACK before the key is locked again. Nothing may commit at or below a resolved ts.
+ *
+ * <p>Not thread-safe.
+ */
+public final class FeedMatcher {
+  private record Lock(ByteString key, long startTs) {
+    static Lock of(Row row) {
+      return new Lock(row.getKey(), row.getStartTs());
+    }
+  }
+
+  private final long checkpointTs;
+  private final Consumer<Row> committed;
+  private final Consumer<String> violations;
+  private final Map<Lock, Row> prewrites = new LinkedHashMap<>();
+  private final List<Row> early = new ArrayList<>();
+  private boolean initialized;
+  private long resolvedTs;
+
+  /**
+   * @param checkpointTs the subscription asked for changes above it
+   * @param committed receives each change with its commit ts, value and old value
+   */
+  public FeedMatcher(long checkpointTs, Consumer<Row> committed, Consumer<String> violations) {
+    this.checkpointTs = checkpointTs;
+    this.committed = committed;
+    this.violations = violations;
+  }
+
+  public void onRow(Row row) {
+    switch (row.getType()) {
+      case PREWRITE -> prewrite(row);
+      case COMMIT, ROLLBACK -> {
+        if (!initialized) {
+          early.add(row);
+        } else if (!match(row) && row.getType() == LogType.COMMIT) {
+          violations.accept("COMMIT without PREWRITE: " + describe(row));
+        }
+      }
+      case COMMITTED -> {
+        requireUnlocked(row);
+        emit(row);
+      }
+      case INITIALIZED -> {
+        initialized = true;
+        early.forEach(this::match);
+        early.clear();
+      }
+      case UNKNOWN, UNRECOGNIZED -> violations.accept("unknown row type: " + row);
+    }
+  }
+
+  private void prewrite(Row row) {
+    requireUnlocked(row);
+    // TiCDC takes a repeated prewrite without a value for a heartbeat.
+    prewrites.merge(
+        Lock.of(row), row, (old, repeated) -> row.getValue().isEmpty() ? old : repeated);
+  }
+
+  private void requireUnlocked(Row row) {
+    for (Row pending : prewrites.values()) {
+      if (initialized
+          && pending.getKey().equals(row.getKey())
+          && pending.getStartTs() != row.getStartTs()) {
+        violations.accept(
+            "PREWRITE never matched: " + describe(pending) + " is followed by " + describe(row));
+      }
+    }
+  }
+
+  private boolean match(Row end) {
+    Row prewrite = prewrites.remove(Lock.of(end));
+    if (prewrite != null && end.getType() == LogType.COMMIT) {
+      emit(
+          end.toBuilder()
+              .setValue(prewrite.getValue())
+              .setOldValue(prewrite.getOldValue())
+              .build());
+    }
+    return prewrite != null;
+  }
+
+  private void emit(Row row) {
+    if (row.getCommitTs() <= resolvedTs()) {
+      violations.accept(describe(row) + " is at or below the resolved ts " + resolvedTs());
+    }
+    committed.accept(row);
+  }
+
+  public void onResolved(long timestamp) {
+    if (!initialized) {
+      violations.accept("resolved ts " + timestamp + " before INITIALIZED");
+    } else if (timestamp <= resolvedTs) {
+      violations.accept("resolved ts falls from " + resolvedTs + " to " + timestamp);
+    } else {
+      resolvedTs = timestamp;
+    }
+  }
+
+  /** Every change up to this timestamp has been delivered. */
+  public long resolvedTs() {
+    return Math.max(checkpointTs, resolvedTs);
+  }
+
+  /** The prewrites that still wait for a COMMIT or ROLLBACK. */
+  public List<String> unmatched() {
+    return prewrites.values().stream().map(FeedMatcher::describe).toList();
+  }
+
+  private static String describe(Row row) {
+    return Texts.format(
+        "%s of %s (start ts %d, commit ts %d)",
+        row.getType(), row.getKey().toStringUtf8(), row.getStartTs(), row.getCommitTs());
+  }
+}

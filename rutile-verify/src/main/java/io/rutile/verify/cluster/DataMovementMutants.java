@@ -1,0 +1,156 @@
+package io.rutile.verify.cluster;
+
+import static io.rutile.base.mutant.Mutations.beforeCall;
+import static io.rutile.base.mutant.Mutations.doNothing;
+import static io.rutile.base.mutant.Mutations.insteadOfCall;
+import static io.rutile.base.mutant.Mutations.returnBoolean;
+import static java.lang.constant.ConstantDescs.CD_Long;
+import static java.lang.constant.ConstantDescs.CD_boolean;
+import static java.lang.constant.ConstantDescs.CD_byte;
+import static java.lang.constant.ConstantDescs.CD_long;
+import static java.lang.constant.ConstantDescs.CD_void;
+
+import io.rutile.base.mutant.Mutant;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.Opcode;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.util.List;
+
+/**
+ * Faults in log backup, CDC, flashback and PD that {@link DataMovementSim} must notice. Most of
+ * them were in a release.
+ */
+public final class DataMovementMutants {
+  private static final String LOG = "io.rutile.backup.log.";
+
+  /** The slot of the decoded record among the locals of {@code TxnRowDecoder.Entry.ofWrite}. */
+  private static final int WRITE_SLOT = 6;
+
+  /**
+   * @param symptom part of the violation that the fault must cause
+   * @param seed found it last time. Any change of timing may move that to a later seed
+   */
+  public record Fault(Mutant mutant, String symptom, long seed) {
+    @Override
+    public String toString() {
+      return mutant.name();
+    }
+  }
+
+  private DataMovementMutants() {}
+
+  public static List<Fault> all() {
+    return List.of(
+        new Fault(cancelledScanIsDone(), "passed a change", 1),
+        new Fault(overflowIsDropped(), "passed a change", 1),
+        new Fault(gcIsNotHeld(), "stopped without a reason", 1),
+        new Fault(scanIgnoresGc(), "passed a change", 1),
+        new Fault(storeCheckpointIsGlobal(), "passed a change", 1),
+        new Fault(abandonedLockStays(), "catching up does not finish", 1),
+        new Fault(ingestIsNotRecorded(), "the restored cluster has", 1),
+        new Fault(flashbackIsNotOnePhase(), "COMMIT without PREWRITE", 1),
+        new Fault(overlappedRollbackIsNotSent(), "PREWRITE never matched", 1),
+        new Fault(ClusterMutants.trimmedRegions(), "two ranges for one epoch", 1));
+  }
+
+  private static Mutant cancelledScanIsDone() {
+    ClassDesc observation = ClassDesc.of(LOG + "RegionLog$Observation");
+    return new Mutant(
+        "an initial scan that gave up is marked done",
+        LOG + "InitialScanner",
+        "scanRound",
+        insteadOfCall(
+            "RegionLog$Observation",
+            "cancel",
+            code -> code.invokevirtual(observation, "onScanned", MethodTypeDesc.of(CD_void))));
+  }
+
+  private static Mutant overflowIsDropped() {
+    return new Mutant(
+        "changes over the memory quota are dropped while the scan stays done",
+        LOG + "RegionLog",
+        "onApplied",
+        insteadOfCall("RegionLog", "discard", CodeBuilder::pop));
+  }
+
+  private static Mutant gcIsNotHeld() {
+    return new Mutant(
+        "log backup does not hold GC", LOG + "SafePointKeeper", "hold", returnBoolean(true));
+  }
+
+  private static Mutant scanIgnoresGc() {
+    return new Mutant(
+        "log backup goes on after GC has passed it",
+        LOG + "InitialScanner",
+        "checkSafePoint",
+        returnBoolean(true));
+  }
+
+  private static Mutant storeCheckpointIsGlobal() {
+    ClassDesc flush = ClassDesc.of(LOG + "LogFlush");
+    ClassDesc storage = ClassDesc.of("io.rutile.backup.storage.ObjectStorage");
+    return new Mutant(
+        "each store publishes its own checkpoint as the cluster's",
+        LOG + "LogFlush",
+        "write",
+        insteadOfCall(
+            "LogFlush",
+            "writeMetadata",
+            code ->
+                code.invokevirtual(flush, "writeMetadata", MethodTypeDesc.of(CD_void, CD_boolean))
+                    .aload(0)
+                    .getfield(flush, "storage", storage)
+                    .aload(0)
+                    .getfield(flush, "storeId", CD_long)
+                    .aload(0)
+                    .getfield(flush, "checkpoint", CD_long)
+                    .invokestatic(
+                        ClassDesc.of(LOG + "LogLayout"),
+                        "raiseCheckpoint",
+                        MethodTypeDesc.of(CD_void, storage, CD_long, CD_long))));
+  }
+
+  private static Mutant abandonedLockStays() {
+    return new Mutant(
+        "log backup does not resolve abandoned locks", LOG + "LockSweeper", "tick", doNothing());
+  }
+
+  private static Mutant ingestIsNotRecorded() {
+    return new Mutant(
+        "ingests are not recorded in the log", LOG + "PendingGaps", "put", doNothing());
+  }
+
+  private static Mutant flashbackIsNotOnePhase() {
+    ClassDesc flags = ClassDesc.of("io.rutile.region.WriteBatchData$Flags");
+    ClassDesc prepare = ClassDesc.of("io.rutile.txn.command.FlashbackRollbackLocks");
+    return new Mutant(
+        "a flashback writes without the one-phase flag",
+        "io.rutile.txn.command.FlashbackRewrite",
+        "rewrite",
+        beforeCall(
+            "WriteResult$Builder", "flags", code -> code.pop().getstatic(prepare, "FLAGS", flags)));
+  }
+
+  private static Mutant overlappedRollbackIsNotSent() {
+    ClassDesc write = ClassDesc.of("io.rutile.txn.record.Write");
+    MethodTypeDesc rollback =
+        MethodTypeDesc.of(ClassDesc.of("io.rutile.cdc.PendingRow"), CD_byte.arrayType(), CD_long);
+    return new Mutant(
+        "a rollback that overlaps a commit is not sent",
+        "io.rutile.cdc.TxnRowDecoder$Entry",
+        "ofWrite",
+        insteadOfCall(
+            "TxnRowDecoder",
+            "rollback",
+            code ->
+                code.aload(WRITE_SLOT)
+                    .invokevirtual(write, "gcFence", MethodTypeDesc.of(CD_Long))
+                    .ifThenElse(
+                        Opcode.IFNULL,
+                        plain ->
+                            plain.invokestatic(
+                                ClassDesc.of("io.rutile.cdc.TxnRowDecoder"), "rollback", rollback),
+                        overlapped -> overlapped.pop2().pop().aconst_null())));
+  }
+}

@@ -1,0 +1,95 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.base.clock.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The threads of one simulated process. As an {@link Executor} it runs each task on a new {@link
+ * Fiber}; as a {@link Clock} it suspends the calling fiber instead of blocking its thread. With
+ * these two, blocking production code runs on virtual time, stands still when its process is
+ * paused, and dies with it.
+ */
+final class Fibers implements Executor, Clock {
+  private final String name;
+  private final Clock time;
+  private final List<Fiber> fibers = new ArrayList<>();
+
+  /**
+   * @param name of the process
+   */
+  Fibers(String name, Clock time) {
+    this.name = name;
+    this.time = time;
+  }
+
+  void start(String fiberName, Fiber.Body body) {
+    fibers.add(new Fiber(fiberName, time, body));
+  }
+
+  /** Runs each fiber that can run, once; returns whether any did. */
+  boolean turn() {
+    boolean ran = false;
+    for (int i = 0; i < fibers.size(); i++) { // a fiber may start others
+      ran |= fibers.get(i).run();
+    }
+    fibers.removeIf(Fiber::over);
+    return ran;
+  }
+
+  /** The earliest deadline of a fiber, by this clock. */
+  long nextTurnNanos() {
+    long next = Long.MAX_VALUE;
+    for (Fiber fiber : fibers) {
+      next = Math.min(next, fiber.wakeNanos());
+    }
+    return next;
+  }
+
+  boolean isEmpty() {
+    return fibers.isEmpty();
+  }
+
+  /** Unwinds all fibers, including those that are started while others unwind. */
+  void abandon() {
+    while (!fibers.isEmpty()) {
+      fibers.removeFirst().abandon();
+    }
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    start(name, self -> task.run());
+  }
+
+  @Override
+  public long wallMillis() {
+    return time.wallMillis();
+  }
+
+  @Override
+  public long monotonicNanos() {
+    return time.monotonicNanos();
+  }
+
+  @Override
+  public boolean awaitMonotonic(long nanos) {
+    if (nanos > monotonicNanos()) {
+      Fiber.current().await(() -> false, nanos);
+    }
+    return true;
+  }
+
+  @Override
+  public <T extends @Nullable Object> T join(CompletionStage<T> stage) {
+    CompletableFuture<T> future = stage.toCompletableFuture();
+    if (!future.isDone()) {
+      Fiber.current().await(future::isDone);
+    }
+    return Clock.super.join(future);
+  }
+}

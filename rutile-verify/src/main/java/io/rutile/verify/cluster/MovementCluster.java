@@ -1,0 +1,223 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.logbackuppb.FlushEvent;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** A simulated cluster whose stores also run CDC, log backup, backup and import. */
+final class MovementCluster implements AutoCloseable {
+  /** Far more than a cluster needs to recover once the trouble is over. */
+  static final long CALM_NANOS = 600 * SimWorld.SECOND;
+
+  private static final double DRIFT_MAX = 0.02;
+  private static final long RETRY_NANOS = 300 * SimWorld.MILLI;
+  private static final long CALL_NANOS = 15 * SimWorld.SECOND;
+
+  /**
+   * The part of a key range that lies in one region, as PD knows it.
+   *
+   * @param start a user key, like {@code end}
+   */
+  record Slice(RegionInfo region, byte[] start, byte[] end) {
+    Context context() {
+      return Context.newBuilder()
+          .setRegionId(region.id())
+          .setRegionEpoch(region.epoch())
+          .setPeer(Objects.requireNonNull(region.leader()))
+          .build();
+    }
+  }
+
+  final SimWorld world;
+  final SimGarbage garbage;
+  final ClusterTrouble trouble;
+  final ClusterChecker checker;
+  final SimRpc rpc;
+  final SimPdClient pd;
+  final SimSafePoints safePoints;
+  final SimBucket bucket;
+  private final MovementStore[] stores;
+  private Consumer<FlushEvent> onFlush = event -> {};
+
+  MovementCluster(
+      int size, SplittableRandom random, Path directory, SimBucket bucket, Probes probes) {
+    this.bucket = bucket;
+    stores = new MovementStore[size];
+    MovementStore.Settings settings = MovementStore.Settings.random(random);
+    garbage = new SimGarbage(random.split(), probes);
+    SimLayers layers =
+        new SimLayers(
+            size,
+            ClusterSim.placementConfig(random.nextBoolean()),
+            directory,
+            garbage,
+            random.split(),
+            probes,
+            index ->
+                stores[index] =
+                    new MovementStore(this, index, settings, directory.resolve("store-" + index)));
+    pd = new SimPdClient(layers::placement, random.split());
+    SimCluster cluster =
+        new SimCluster(
+            random.nextLong(),
+            size,
+            random.nextBoolean() ? DRIFT_MAX : 0,
+            ClusterSim.config(random.nextBoolean(), random.nextInt(2), false)
+                .with("raftstore.entry-cache-bytes", MovementStore.Settings.quota(random)),
+            directory,
+            layers,
+            layers);
+    double lostCalls = random.nextInt(3) * 0.01;
+    world =
+        new SimWorld(
+            cluster, layers.placement(), layers.uppers(), random.split(), lostCalls, probes);
+    rpc = new SimRpc(cluster, this::store);
+    safePoints = new SimSafePoints(world.placement);
+    garbage.use(safePoints);
+    trouble = new ClusterTrouble(world, random.split(), KeyCodec::encode);
+    checker = new ClusterChecker(cluster, world.placement, garbage);
+    world.onStep(() -> {
+      checker.everyStep();
+      running().forEach(MovementStore::checkMemory);
+    });
+  }
+
+  /** The latest life of a store, which may have ended. */
+  MovementStore store(int index) {
+    return stores[index];
+  }
+
+  Stream<MovementStore> running() {
+    return IntStream.range(0, stores.length).filter(world.cluster::isUp).mapToObj(this::store);
+  }
+
+  /** The listener hears the region checkpoints that any store announces. */
+  void onFlush(Consumer<FlushEvent> listener) {
+    onFlush = listener;
+  }
+
+  void announce(List<FlushEvent> events) {
+    events.forEach(onFlush);
+  }
+
+  /** Runs until every region has its three voters. */
+  void runUntilWhole() {
+    if (!trouble.runUntilWhole(world.now() + CALM_NANOS)) {
+      throw new ClusterViolation("regions do not become whole: " + trouble.unsettled());
+    }
+  }
+
+  /** Runs a client until it ends, which it must do in time. */
+  void run(String name, Fiber.Body client) {
+    AtomicBoolean done = new AtomicBoolean();
+    world.start(
+        name,
+        self -> {
+          client.run(self);
+          done.set(true);
+        });
+    runUntil(done::get, () -> name + " does not finish");
+  }
+
+  void runUntil(BooleanSupplier condition, Supplier<String> otherwise) {
+    long deadline = world.now() + CALM_NANOS;
+    while (!condition.getAsBoolean()) {
+      if (world.now() >= deadline) {
+        throw new ClusterViolation(otherwise.get());
+      }
+      world.run(world.now() + RETRY_NANOS);
+    }
+  }
+
+  /**
+   * Walks over the regions of a table, and repeats each step until it reports success.
+   *
+   * @param step may throw {@link SimRpc.Unavailable}
+   */
+  void forEachRegion(Table table, Predicate<Slice> step) {
+    byte[] from = table.start();
+    while (Bytes.compare(from, table.end()) < 0) {
+      RegionInfo region = world.placement.locate(KeyCodec.encode(from));
+      Slice slice = region == null ? null : slice(region, table);
+      if (slice != null && succeeds(step, slice)) {
+        from = slice.end();
+      } else {
+        Fiber.current().sleep(RETRY_NANOS);
+      }
+    }
+  }
+
+  private static Slice slice(RegionInfo region, Table table) {
+    byte[] start = KeyCodec.decodeBound(region.startKey());
+    return new Slice(
+        region,
+        Bytes.compare(start, table.start()) > 0 ? start : table.start(),
+        Bytes.smallerEnd(KeyCodec.decodeBound(region.endKey()), table.end()));
+  }
+
+  private static boolean succeeds(Predicate<Slice> step, Slice slice) {
+    try {
+      return step.test(slice);
+    } catch (SimRpc.Unavailable e) {
+      return false;
+    }
+  }
+
+  /** A client's call to the leader of a slice's region. */
+  <A> A callLeader(Slice slice, Function<MovementStore, CompletionStage<A>> request) {
+    return call(slice.region().leaderStoreId(), store -> store.fibers().join(request.apply(store)));
+  }
+
+  /** A client's call to a store. */
+  <A> A call(long storeId, Function<MovementStore, A> handler) {
+    return rpc.call(SimRpc.CLIENT, storeId, CALL_NANOS, handler);
+  }
+
+  /** Resolves a lock as a client does; false while its transaction is alive. Any fiber may call. */
+  boolean resolve(LockInfo lock) {
+    try {
+      return new TxnCalls(world, Fiber.current()).resolve(lock, world.now() + CALL_NANOS);
+    } catch (TxnCalls.GivenUp e) {
+      throw new SimRpc.Unavailable("the region of a lock");
+    }
+  }
+
+  void awaitMemoryReleased() {
+    runUntil(
+        () -> running().allMatch(store -> store.accountedBytes() == 0),
+        () -> "accounted memory does not return to zero");
+  }
+
+  /** Requires that this cluster shows, at {@code readTs}, the history's snapshot at {@code ts}. */
+  void verify(String what, long readTs, CommitHistory history, long ts) {
+    run(
+        "verify",
+        self -> {
+          TxnCalls calls = new TxnCalls(world, self);
+          history.verify(what, ts, key -> calls.get(key, readTs, world.now() + CALM_NANOS));
+        });
+  }
+
+  @Override
+  public void close() {
+    world.abandon();
+    world.cluster.close();
+  }
+}

@@ -1,0 +1,312 @@
+package io.rutile.verify.cluster;
+
+import com.google.protobuf.ByteString;
+import io.rutile.backup.export.BackupEndpoint;
+import io.rutile.backup.export.BackupSettings;
+import io.rutile.backup.log.GapRecorder;
+import io.rutile.backup.log.LogBackup;
+import io.rutile.backup.log.LogCluster;
+import io.rutile.backup.log.LogSettings;
+import io.rutile.backup.storage.Storages;
+import io.rutile.base.clock.Timers;
+import io.rutile.base.config.ConfigRecords;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.text.Texts;
+import io.rutile.cdc.CdcSettings;
+import io.rutile.cdc.ChangeFeeds;
+import io.rutile.importer.ImportException;
+import io.rutile.importer.ImportSettings;
+import io.rutile.importer.Importer;
+import io.rutile.importer.StoredFiles;
+import io.rutile.importer.Upload;
+import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.importsstpb.SwitchMode;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.metapb.Region;
+import io.rutile.region.observe.ImportedFiles;
+import io.rutile.region.observe.RegionObserver;
+import io.rutile.server.resolvedts.Followers;
+import io.rutile.server.resolvedts.ResolvedTs;
+import io.rutile.server.resolvedts.ResolvedTsSettings;
+import io.rutile.store.Store;
+import io.rutile.store.testing.SimDisk;
+import io.rutile.txn.storage.TxnKv;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One life of a store's resolved ts, CDC, log backup, backup and import: the production classes,
+ * wired as the server wires them, with fibers for threads and {@link SimRpc} for gRPC.
+ */
+final class MovementStore implements SimUpper.Extension {
+  private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
+  private static final long CHECK_LEADER_NANOS = 5 * SimWorld.SECOND;
+  private static final long UPLOAD_NANOS = 10 * SimWorld.SECOND;
+  private static final ResolvedTsSettings RESOLVED_TS =
+      new ResolvedTsSettings(true, Duration.ofSeconds(5), 1L << 20);
+
+  /** What all stores of a cluster share. */
+  record Settings(CdcSettings cdc, LogSettings log, BackupSettings backup, long memoryBytes) {
+    /** Quotas from a few values up to more than a run writes. */
+    static Settings random(SplittableRandom random) {
+      Duration flushInterval = Duration.ofSeconds(random.nextInt(2, 12));
+      return new Settings(
+          new CdcSettings(RESOLVE_INTERVAL, 8 * quota(random), 2, 2, 0),
+          new LogSettings(true, flushInterval, quota(random), RESOLVE_INTERVAL),
+          new BackupSettings(2, quota(random), Storages.PART_BYTES),
+          quota(random));
+    }
+
+    static long quota(SplittableRandom random) {
+      return (2L << 10) << (2 * random.nextInt(4));
+    }
+  }
+
+  final ChangeFeeds feeds;
+  final LogBackup log;
+  private final int index;
+  private final Path directory;
+  private final MovementCluster cluster;
+
+  private final ResolvedTs resolvedTs = new ResolvedTs(RESOLVED_TS);
+  private final StoredFiles files;
+  private final Settings settings;
+  private final MemoryQuota memory;
+  private SimUpper.@Nullable Parts parts;
+  private @Nullable Importer importer;
+  private @Nullable BackupEndpoint backups;
+
+  MovementStore(MovementCluster cluster, int index, Settings settings, Path directory) {
+    this.cluster = cluster;
+    this.index = index;
+    this.settings = settings;
+    this.memory = new MemoryQuota(settings.memoryBytes());
+    this.directory = directory;
+    this.feeds = new ChangeFeeds(settings.cdc());
+    this.log = new LogBackup(settings.log());
+    this.files = new StoredFiles(directory.resolve("import"));
+  }
+
+  @Override
+  public List<RegionObserver> observers() {
+    return List.of(feeds, log, resolvedTs);
+  }
+
+  @Override
+  public ImportedFiles imports() {
+    return files;
+  }
+
+  @Override
+  public void onOpened(SimUpper.Parts with) {
+    parts = with;
+    startResolvedTs(with);
+    startFeeds(with);
+    LogCluster others = new SimLogCluster(cluster, id());
+    startLog(with, others);
+    importer =
+        new Importer(
+            new Importer.Parts(
+                with.store(),
+                with.engine(),
+                files,
+                this::replicate,
+                new GapRecorder(cluster.pd, others, with.fibers()),
+                new SimDisk(),
+                APIVersion.V1,
+                with.fibers(),
+                cluster.bucket.opener(index),
+                memory),
+            ConfigRecords.defaults(ImportSettings.class));
+    backups =
+        new BackupEndpoint(
+            new BackupEndpoint.Parts(
+                with.store(),
+                with.engine(),
+                with.storage().concurrency(),
+                APIVersion.V1,
+                directory.resolve("backup"),
+                with.fibers(),
+                with.fibers(),
+                cluster.bucket.opener(index),
+                memory),
+            settings.backup());
+  }
+
+  @Override
+  public boolean isRestoring() {
+    return importer().admission().mode() == SwitchMode.Import;
+  }
+
+  private void startFeeds(SimUpper.Parts with) {
+    feeds.start(
+        new ChangeFeeds.Parts(
+            with.store(),
+            with.engine(),
+            null,
+            () -> CompletableFuture.completedFuture(cluster.garbage.inForce()),
+            with.hooks()::collectedUpTo,
+            with.pool(),
+            with.pool(),
+            with.fibers(),
+            with.timers()),
+        resolvedTs::onFollowed);
+  }
+
+  private void startLog(SimUpper.Parts with, LogCluster others) {
+    log.start(
+        new LogBackup.Parts(
+            id(),
+            with.store(),
+            APIVersion.V1,
+            cluster.pd,
+            others,
+            cluster.bucket.opener(index),
+            with.fibers(),
+            with.fibers(),
+            resolvedTs::onFollowed));
+    log.subscribe(cluster::announce); // does not block before there is a task
+  }
+
+  private void startResolvedTs(SimUpper.Parts with) {
+    resolvedTs.start(
+        new ResolvedTs.Parts(
+            with.store(),
+            with.storage(),
+            () -> CompletableFuture.completedFuture(with.placement().timestamp()),
+            (to, request) ->
+                cluster.rpc.send(
+                    id(),
+                    to,
+                    with.timers(),
+                    CHECK_LEADER_NANOS,
+                    peer -> ClusterSteps.checkLeader(peer.store(), request)),
+            least -> {},
+            new Subscribers(),
+            with.pool(),
+            with.fibers(),
+            with.timers(),
+            new MetricRegistry()));
+  }
+
+  /** Uploads an SST to a replica that lacks it. */
+  private CompletionStage<Void> replicate(long storeId, SSTMeta meta, Path file) {
+    return CompletableFuture.runAsync(
+        () -> {
+          byte[] content;
+          try {
+            content = Files.readAllBytes(file);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          if (cluster.rpc.call(id(), storeId, UPLOAD_NANOS, peer -> peer.receive(meta, content))) {
+            cluster.world.probes.hit("SST sent to a replica");
+          }
+        },
+        fibers());
+  }
+
+  /** Returns false when the file is here already. */
+  private boolean receive(SSTMeta meta, byte[] content) {
+    CRC32 crc = new CRC32();
+    crc.update(content);
+    try (Upload upload =
+        importer().upload(meta.toBuilder().setCrc32((int) crc.getValue()).build())) {
+      upload.write(ByteString.copyFrom(content));
+      upload.finish();
+      return true;
+    } catch (ImportException e) {
+      if (String.valueOf(e.getMessage()).contains("FileExists")) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /** Requires that accounted memory is within its quotas. */
+  void checkMemory() {
+    within("CDC", feeds.memoryBytes(), feeds.memoryLimitBytes());
+    within("log backup", log.heldBytes(), log.quotaBytes());
+    if (log.heldBytes() >= settings.log().bytesMax()) {
+      cluster.world.probes.hit("log memory full");
+    }
+    within("backup and import", memory.usedBytes(), memory.limitBytes());
+  }
+
+  private void within(String what, long bytes, long quota) {
+    if (bytes < 0 || bytes > quota) {
+      throw new ClusterViolation(
+          Texts.format("%s on store %d holds %d bytes of a quota of %d", what, id(), bytes, quota));
+    }
+  }
+
+  long accountedBytes() {
+    return feeds.memoryBytes() + log.heldBytes() + memory.usedBytes();
+  }
+
+  long id() {
+    return store().storeId();
+  }
+
+  Store store() {
+    return parts().store();
+  }
+
+  TxnKv txn() {
+    return parts().storage().txn();
+  }
+
+  Fibers fibers() {
+    return parts().fibers();
+  }
+
+  Timers timers() {
+    return parts().timers();
+  }
+
+  Importer importer() {
+    return Objects.requireNonNull(importer);
+  }
+
+  BackupEndpoint backups() {
+    return Objects.requireNonNull(backups);
+  }
+
+  private SimUpper.Parts parts() {
+    return Objects.requireNonNull(parts);
+  }
+
+  private final class Subscribers implements Followers {
+    @Override
+    public boolean isEmpty() {
+      return feeds.isEmpty() && log.isEmpty();
+    }
+
+    @Override
+    public boolean follows(long regionId) {
+      return feeds.follows(regionId) || log.follows(regionId);
+    }
+
+    @Override
+    public Duration interval() {
+      return RESOLVE_INTERVAL;
+    }
+
+    @Override
+    public void onResolved(Region region, long timestamp) {
+      feeds.onResolved(region, timestamp);
+      log.onResolved(region, timestamp);
+    }
+  }
+}

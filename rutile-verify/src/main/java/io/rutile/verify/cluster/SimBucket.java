@@ -1,0 +1,185 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageException;
+import io.rutile.backup.storage.StorageOpener;
+import io.rutile.proto.backup.Local;
+import io.rutile.proto.backup.StorageBackend;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Object storage in memory, for fibers. Every request takes time. During an outage requests are
+ * slow or fail, for one store or for everybody, and a write that fails may still have been stored.
+ * A backend's local path is a prefix in the bucket.
+ */
+final class SimBucket {
+  /** The caller index of a client that is not a store. */
+  static final int CLIENT = -1;
+
+  private static final int EVERYBODY = -2;
+  private static final long LATENCY_NANOS_MAX = 20 * SimWorld.MILLI;
+  private static final long SLOW_NANOS_MAX = 6 * SimWorld.SECOND;
+  private static final long OUTAGE_NANOS_MAX = 25 * SimWorld.SECOND;
+
+  private enum Health {
+    HEALTHY,
+    SLOW,
+    FLAKY,
+    DOWN
+  }
+
+  private final NavigableMap<String, byte[]> objects = new TreeMap<>();
+  private final SplittableRandom random;
+  private final Probes probes;
+  private BiConsumer<String, byte[]> onStored = (name, content) -> {};
+  private Health health = Health.HEALTHY;
+  private int affected = EVERYBODY;
+  private long traceHash;
+
+  SimBucket(SplittableRandom random, Probes probes) {
+    this.random = random;
+    this.probes = probes;
+  }
+
+  static StorageBackend backend(String prefix) {
+    return StorageBackend.newBuilder().setLocal(Local.newBuilder().setPath(prefix)).build();
+  }
+
+  /**
+   * @param caller the index of a store, or {@link #CLIENT}
+   */
+  StorageOpener opener(int caller) {
+    return backend ->
+        backend.hasLocal()
+            ? new Folder(backend.getLocal().getPath() + "/", caller)
+            : StorageOpener.REAL.open(backend);
+  }
+
+  /** The listener sees each object, by its full name, at the moment when it becomes durable. */
+  void onStored(BiConsumer<String, byte[]> listener) {
+    onStored = listener;
+  }
+
+  /** An object by its full name, without delay or failure. */
+  byte @Nullable [] peek(String name) {
+    return objects.get(name);
+  }
+
+  /** Of the name of every object that was stored, in order. */
+  long traceHash() {
+    return traceHash;
+  }
+
+  /** Starts and ends outages until the time is over. */
+  void startTrouble(SimWorld world, long untilNanos) {
+    world.start(
+        "bucket-trouble",
+        self -> {
+          while (world.now() < untilNanos) {
+            health = random.nextBoolean() ? Health.HEALTHY : Health.values()[random.nextInt(1, 4)];
+            affected = random.nextBoolean() ? EVERYBODY : random.nextInt(world.cluster.size());
+            self.sleepBefore(random.nextLong(OUTAGE_NANOS_MAX), untilNanos);
+          }
+          health = Health.HEALTHY;
+        });
+  }
+
+  /** One way of a request: to the bucket, or back. */
+  private void travel(int caller, String name) {
+    Health now = affected == EVERYBODY || affected == caller ? health : Health.HEALTHY;
+    if (now == Health.SLOW) {
+      probes.hit("storage slow");
+    }
+    Fiber.current().sleep(random.nextLong(now == Health.SLOW ? SLOW_NANOS_MAX : LATENCY_NANOS_MAX));
+    if (now == Health.DOWN || (now == Health.FLAKY && random.nextInt(4) == 0)) {
+      probes.hit("storage failed");
+      throw StorageException.disturbed(name + " timed out", new IOException("simulated outage"));
+    }
+  }
+
+  private final class Folder implements ObjectStorage {
+    private final String prefix;
+    private final int caller;
+
+    Folder(String prefix, int caller) {
+      this.prefix = prefix;
+      this.caller = caller;
+    }
+
+    @Override
+    public void write(String name, Path file) {
+      try {
+        write(name, Files.readAllBytes(file));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public void write(String name, byte[] content) {
+      travel(caller, name);
+      objects.put(prefix + name, content);
+      traceHash = 31 * traceHash + name.hashCode();
+      onStored.accept(prefix + name, content);
+      travel(caller, name);
+    }
+
+    @Override
+    public InputStream read(String name, long offset) {
+      byte[] content = read(name);
+      return new ByteArrayInputStream(content, Math.toIntExact(offset), content.length);
+    }
+
+    @Override
+    public byte[] read(String name) {
+      travel(caller, name);
+      byte[] content = objects.get(prefix + name);
+      if (content == null) {
+        throw StorageException.notFound(name, new NoSuchFileException(prefix + name));
+      }
+      return content.clone();
+    }
+
+    @Override
+    public long size(String name) {
+      return read(name).length;
+    }
+
+    @Override
+    public boolean exists(String name) {
+      travel(caller, name);
+      return objects.containsKey(prefix + name);
+    }
+
+    @Override
+    public List<String> list(String start) {
+      travel(caller, start);
+      return objects.tailMap(prefix + start).keySet().stream()
+          .takeWhile(name -> name.startsWith(prefix + start))
+          .map(name -> name.substring(prefix.length()))
+          .toList();
+    }
+
+    @Override
+    public void delete(String name) {
+      travel(caller, name);
+      objects.remove(prefix + name);
+      travel(caller, name);
+    }
+
+    @Override
+    public void close() {}
+  }
+}

@@ -1,0 +1,126 @@
+package io.rutile.verify.cluster;
+
+import com.google.protobuf.ByteString;
+import io.rutile.backup.log.TaskBoard;
+import io.rutile.backup.log.TaskBoard.Condition;
+import io.rutile.backup.log.TaskBoard.Delete;
+import io.rutile.backup.log.TaskBoard.DeletePrefix;
+import io.rutile.backup.log.TaskBoard.Edit;
+import io.rutile.backup.log.TaskBoard.Put;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.gc.GcScope;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Blocking calls to PD from any fiber. Each takes time and fails while PD has no leader; a call
+ * that fails may have taken effect. Service safe points are those of the production {@link
+ * GcStates}. The keys of log backup are in a plain map, which survives leader changes as etcd does.
+ */
+final class SimPdClient implements TaskBoard {
+  private static final long LATENCY_NANOS_MAX = 5 * SimWorld.MILLI;
+
+  /** The real client retries for a while before it gives up. */
+  private static final long PATIENCE_NANOS = 3 * SimWorld.SECOND;
+
+  private final Supplier<SimPlacement> driver;
+  private final SplittableRandom random;
+  private final SortedMap<String, ByteString> keys = new TreeMap<>();
+  private BiConsumer<String, ByteString> onPut = (key, value) -> {};
+
+  /**
+   * @param driver not asked before the first call, since stores are given this client as they start
+   */
+  SimPdClient(Supplier<SimPlacement> driver, SplittableRandom random) {
+    this.driver = driver;
+    this.random = random;
+  }
+
+  private <T> T call(Function<LeaderSession, T> request) {
+    SimPlacement placement = driver.get();
+    Fiber self = Fiber.current();
+    self.sleep(random.nextLong(LATENCY_NANOS_MAX));
+    if (!placement.hasLeader()) {
+      self.awaitAtMost(placement::hasLeader, PATIENCE_NANOS);
+    }
+    requireLeader();
+    T response = request.apply(placement.leading());
+    self.sleep(random.nextLong(LATENCY_NANOS_MAX));
+    requireLeader();
+    return response;
+  }
+
+  private void requireLeader() {
+    if (!driver.get().hasLeader()) {
+      throw new SimRpc.Unavailable("PD");
+    }
+  }
+
+  long timestamp() {
+    return call(session -> driver.get().timestamp());
+  }
+
+  long gcSafePoint() {
+    return call(session -> session.gc().gcSafePoint(GcScope.of(GcScope.UNIFIED)));
+  }
+
+  /** Returns the minimum service safe point. */
+  long setServiceSafePoint(String serviceId, long ttlSeconds, long safePoint) {
+    return call(session ->
+        session
+            .gc()
+            .updateService(GcScope.UNIFIED, serviceId, ttlSeconds, safePoint)
+            .minSafePoint());
+  }
+
+  List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit) {
+    return call(session ->
+        session.cluster().image().regions().tree().scan(start, end, limit).stream()
+            .map(known -> new RegionInfo(known.meta(), known.leader(), List.of(), List.of(), null))
+            .toList());
+  }
+
+  /** The listener sees each put at the moment when it is applied. */
+  void onPut(BiConsumer<String, ByteString> listener) {
+    onPut = listener;
+  }
+
+  @Override
+  public SortedMap<String, ByteString> get(String prefix) {
+    return call(session -> new TreeMap<>(under(prefix)));
+  }
+
+  private SortedMap<String, ByteString> under(String prefix) {
+    return keys.subMap(prefix, prefix + Character.MAX_VALUE);
+  }
+
+  @Override
+  public boolean commit(List<Condition> conditions, List<Edit> edits) {
+    return call(session -> {
+      boolean holds =
+          conditions.stream().allMatch(one -> Objects.equals(keys.get(one.key()), one.value()));
+      if (holds) {
+        edits.forEach(this::apply);
+      }
+      return holds;
+    });
+  }
+
+  private void apply(Edit edit) {
+    switch (edit) {
+      case Put(String key, ByteString value) -> {
+        keys.put(key, value);
+        onPut.accept(key, value);
+      }
+      case Delete(String key) -> keys.remove(key);
+      case DeletePrefix(String prefix) -> under(prefix).clear();
+    }
+  }
+}

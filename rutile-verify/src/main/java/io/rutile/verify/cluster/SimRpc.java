@@ -1,0 +1,122 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.base.clock.Timers;
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+import io.rutile.store.testing.SimCluster;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls to the stores of a {@link MovementCluster}, over the network that also carries Raft: they
+ * take time, are lost on a cut link, wait at a paused store and fail when it crashes. A call that
+ * fails may still take effect.
+ */
+final class SimRpc {
+  /** The sender id of a caller that is not a store. */
+  static final long CLIENT = 0;
+
+  /** No response came. */
+  static final class Unavailable extends RutileException {
+    Unavailable(String what) {
+      super("KV:Unknown", ErrorCategory.RETRY_LATER, what + " is unavailable");
+    }
+  }
+
+  /** A response, or what the handler threw. */
+  private record Reply<A>(@Nullable A response, @Nullable RutileException failure) {}
+
+  private static final long RESET_NANOS = 10 * SimWorld.MILLI;
+
+  private final SimCluster cluster;
+  private final IntFunction<MovementStore> stores;
+
+  SimRpc(SimCluster cluster, IntFunction<MovementStore> stores) {
+    this.cluster = cluster;
+    this.stores = stores;
+  }
+
+  /**
+   * Runs a handler, which may block, on a fiber of a store, and blocks the calling fiber meanwhile.
+   *
+   * @throws RutileException what the handler threw, or {@link Unavailable}
+   */
+  <A> A call(long from, long to, long timeoutNanos, Function<MovementStore, A> handler) {
+    int index = cluster.indexOf(to);
+    int life = cluster.starts(index);
+    CompletableFuture<Reply<A>> reply = new CompletableFuture<>();
+    deliver(
+        from,
+        to,
+        store ->
+            store
+                .fibers()
+                .execute(() -> {
+                  Reply<A> handled = handle(store, handler);
+                  cluster.network().fly(to, from, () -> reply.complete(handled), () -> {});
+                }));
+    Fiber self = Fiber.current();
+    self.awaitAtMost(
+        () -> reply.isDone() || !cluster.isUp(index) || cluster.starts(index) != life,
+        timeoutNanos);
+    if (!reply.isDone()) {
+      self.sleep(RESET_NANOS);
+      throw new Unavailable("store " + to);
+    }
+    RutileException failure = reply.join().failure();
+    if (failure != null) {
+      throw failure;
+    }
+    return Objects.requireNonNull(reply.join().response());
+  }
+
+  private static <A> Reply<A> handle(MovementStore store, Function<MovementStore, A> handler) {
+    try {
+      return new Reply<>(handler.apply(store), null);
+    } catch (RutileException e) {
+      return new Reply<>(null, e);
+    }
+  }
+
+  /**
+   * The same without fibers, which is cheaper, for a handler that does not block.
+   *
+   * @param timers of the caller; they complete the stage
+   */
+  <A> CompletionStage<A> send(
+      long from, long to, Timers timers, long timeoutNanos, Function<MovementStore, A> handler) {
+    CompletableFuture<A> reply = new CompletableFuture<>();
+    Timers.Timeout timeout =
+        timers.after(
+            timeoutNanos, () -> reply.completeExceptionally(new Unavailable("store " + to)));
+    Consumer<A> arrive =
+        response -> {
+          timeout.cancel();
+          timers.after(0, () -> reply.complete(response));
+        };
+    deliver(
+        from,
+        to,
+        store ->
+            store
+                .timers()
+                .after(
+                    0,
+                    () -> {
+                      A response = handler.apply(store);
+                      cluster.network().fly(to, from, () -> arrive.accept(response), () -> {});
+                    }));
+    return reply;
+  }
+
+  private void deliver(long from, long to, Consumer<MovementStore> request) {
+    MovementStore life = stores.apply(cluster.indexOf(to));
+    // A life that has ended gets no more turns, so what is handed to it is lost.
+    cluster.network().fly(from, to, () -> request.accept(life), () -> {});
+  }
+}

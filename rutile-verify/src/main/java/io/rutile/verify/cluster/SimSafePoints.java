@@ -1,0 +1,41 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.pd.gc.GcScope;
+import io.rutile.pd.gc.GcStates;
+
+/** Moves the safe points in PD's {@link GcStates} as TiDB's GC worker does, so that holds count. */
+final class SimSafePoints implements SimGarbage.Registry {
+  private final SimPlacement placement;
+  private boolean holdsExpired;
+
+  SimSafePoints(SimPlacement placement) {
+    this.placement = placement;
+  }
+
+  /** From now on every service safe point has expired by the time that GC looks at it. */
+  void expireHolds() {
+    holdsExpired = true;
+  }
+
+  @Override
+  public long limit(long wanted) {
+    if (!placement.hasLeader()) {
+      return 0;
+    }
+    GcStates gc = placement.leading().gc();
+    if (holdsExpired) {
+      gc.barriers(GcScope.of(GcScope.UNIFIED))
+          .forEach(barrier -> gc.deleteBarrier(GcScope.UNIFIED, barrier.id()));
+    }
+    return Math.min(
+        wanted,
+        gc.updateService(GcScope.UNIFIED, GcStates.GC_WORKER, Long.MAX_VALUE, wanted)
+            .minSafePoint());
+  }
+
+  @Override
+  public boolean publish(long safePoint) {
+    return placement.hasLeader()
+        && placement.leading().gc().updateGcSafePoint(GcScope.UNIFIED, safePoint) == safePoint;
+  }
+}

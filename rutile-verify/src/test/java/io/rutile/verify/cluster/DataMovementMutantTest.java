@@ -1,0 +1,48 @@
+package io.rutile.verify.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.mutant.SeedHunt;
+import io.rutile.verify.cluster.DataMovementMutants.Fault;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The test of the test: {@link DataMovementSim} notices each planted fault by its symptom. */
+@Tag("night")
+class DataMovementMutantTest {
+  private static final int SEEDS_MAX = Integer.getInteger("rutile.seeds", 200);
+  private static final List<String> UNDER_TEST =
+      List.of(
+          "io.rutile.backup.",
+          "io.rutile.cdc.",
+          "io.rutile.importer.",
+          "io.rutile.pd.",
+          "io.rutile.server.",
+          "io.rutile.store.",
+          "io.rutile.txn.",
+          "io.rutile.verify.cluster.");
+
+  /** {@code -Drutile.mutant=TEXT} selects those whose name contains the text. */
+  static Stream<Fault> faults() {
+    String selected = System.getProperty("rutile.mutant", "");
+    return DataMovementMutants.all().stream().filter(fault -> fault.toString().contains(selected));
+  }
+
+  @ParameterizedTest
+  @MethodSource("faults")
+  void plantedFaultIsCaught(Fault fault) throws ReflectiveOperationException {
+    String caught =
+        new SeedHunt(
+                DataMovementSim.class,
+                ClusterViolation.class,
+                UNDER_TEST,
+                SEEDS_MAX,
+                DataMovementSimTest.TROUBLE_SECONDS)
+            .hunt(fault.mutant(), fault.seed());
+    System.out.println("RESULT mutant '" + fault + "': " + caught);
+    assertThat(caught).contains(fault.symptom());
+  }
+}
