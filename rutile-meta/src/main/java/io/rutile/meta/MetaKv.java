@@ -83,7 +83,7 @@ public final class MetaKv {
     return pair == null ? null : pair.getValue().toStringUtf8();
   }
 
-  private @Nullable KeyValue pair(String path) {
+  public @Nullable KeyValue pair(String path) {
     List<KeyValue> pairs =
         store.range(RangeRequest.newBuilder().setKey(key(path)).build()).getKvsList();
     return pairs.isEmpty() ? null : pairs.getFirst();

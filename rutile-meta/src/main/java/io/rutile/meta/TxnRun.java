@@ -7,12 +7,14 @@ import io.rutile.proto.etcdserverpb.DeleteRangeResponse;
 import io.rutile.proto.etcdserverpb.PutRequest;
 import io.rutile.proto.etcdserverpb.PutResponse;
 import io.rutile.proto.etcdserverpb.RangeRequest;
+import io.rutile.proto.etcdserverpb.RangeResponse;
 import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.ResponseOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
 import io.rutile.proto.mvccpb.Event;
 import io.rutile.proto.mvccpb.KeyValue;
+import io.rutile.rpc.server.GrpcServerConfig;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -27,10 +29,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the applying thread.
  */
 final class TxnRun {
+  /** The memory quota of a gRPC server in this process. */
+  private static final long READ_BUDGET_BYTES = GrpcServerConfig.defaults().memoryQuotaBytes();
+
   private final MvccState state;
   private final long revision;
   private final List<Event> events = new ArrayList<>();
   private final Map<TxnRequest, Boolean> decisions = new IdentityHashMap<>();
+  private long readBytes;
 
   TxnRun(MvccState state, long revision) {
     this.state = state;
@@ -142,11 +148,7 @@ final class TxnRun {
   private ResponseOp run(RequestOp op) {
     ResponseOp.Builder response = ResponseOp.newBuilder();
     switch (op.getRequestCase()) {
-      case REQUEST_RANGE -> {
-        RangeRequest range = op.getRequestRange();
-        long at = range.getRevision() > 0 ? range.getRevision() : revision;
-        response.setResponseRange(RangeReader.read(state, range, at, revision));
-      }
+      case REQUEST_RANGE -> response.setResponseRange(read(op.getRequestRange()));
       case REQUEST_PUT -> response.setResponsePut(put(op.getRequestPut()));
       case REQUEST_DELETE_RANGE ->
           response.setResponseDeleteRange(deleteRange(op.getRequestDeleteRange()));
@@ -154,6 +156,21 @@ final class TxnRun {
       case REQUEST_NOT_SET -> {}
     }
     return response.build();
+  }
+
+  /**
+   * A transaction may repeat a large range many times, and it must have the same effect on every
+   * member, so it cannot fail for lack of memory here. Once its reads exceed the budget, later ones
+   * return no keys and set {@code more}. The server refuses to send a response of that size anyway.
+   */
+  private RangeResponse read(RangeRequest range) {
+    long at = range.getRevision() > 0 ? range.getRevision() : revision;
+    if (readBytes > READ_BUDGET_BYTES) {
+      return RangeResponse.newBuilder().setHeader(MvccState.header(revision)).setMore(true).build();
+    }
+    RangeResponse response = RangeReader.read(state, range, at, revision);
+    readBytes += response.getSerializedSize();
+    return response;
   }
 
   private PutResponse put(PutRequest put) {

@@ -5,6 +5,7 @@ import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.base.log.Logging;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.thread.Fatal;
@@ -67,6 +68,7 @@ import io.rutile.pd.service.MemberForwarding;
 import io.rutile.pd.service.MetaStorageService;
 import io.rutile.pd.service.PdService;
 import io.rutile.pd.service.RegionSyncClient;
+import io.rutile.pd.service.RequestLimits;
 import io.rutile.pd.service.ResourceManagerService;
 import io.rutile.pd.sync.RegionReplica;
 import io.rutile.pd.takeover.Inheritance;
@@ -77,8 +79,11 @@ import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.diagnostics.DiagnosticsService;
+import io.rutile.rpc.http.BodyQuota;
 import io.rutile.rpc.http.Router;
+import io.rutile.rpc.server.GrpcServerConfig;
 import io.rutile.rpc.server.OnePortServer;
+import io.rutile.rpc.server.ResponseLimit;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -331,12 +336,16 @@ public final class PdServer implements AutoCloseable {
 
   private OnePortServer listen(
       URI address, long groupId, MemberDirectory members, ChannelPool channels) {
-    Gate gate = new Gate(cycle);
     EtcdNode etcd = new EtcdNode(store, memberId, groupId, config.quota());
+    Gate gate = new Gate(cycle, etcd);
+    MemoryQuota inFlight = new MemoryQuota(GrpcServerConfig.defaults().memoryQuotaBytes());
     return OnePortServer.builder()
         .address(address.getHost(), Math.max(0, address.getPort()))
         .tls(tls)
+        .memoryQuota(inFlight)
+        .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members))
+        .interceptor(new ResponseLimit(inFlight))
         .interceptor(new MemberForwarding(store, memberId, channels))
         .service(new PdService(gate, members))
         .onEventLoop(PDGrpc.getTsoMethod())
@@ -366,7 +375,7 @@ public final class PdServer implements AutoCloseable {
     metrics.readings(new ClusterMetrics(cycle));
     LeaderRedirect redirect = opened(new LeaderRedirect(members, client::build));
     Leading leading = new Leading(cycle, redirect);
-    Router router = new Router();
+    Router router = new Router(new BodyQuota(RequestLimits.PARSED_BODY_BYTES));
     new MemberRoutes(cycle, members, redirect::answers, metrics, clock.wallMillis() / 1000)
         .addTo(router);
     new LeadershipRoutes(leading).addTo(router);

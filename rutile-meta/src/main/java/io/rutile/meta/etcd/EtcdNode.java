@@ -35,7 +35,7 @@ public final class EtcdNode {
   }
 
   /** Refuses a write of a client that needs room when there is none; PD's own always have some. */
-  void requireRoom() {
+  public void requireRoom() {
     if (store.bytes() > quotaBytes) {
       throw Status.RESOURCE_EXHAUSTED
           .withDescription("etcdserver: mvcc: database space exceeded")

@@ -14,7 +14,7 @@ import io.rutile.proto.etcdserverpb.WatchCreateRequest.FilterType;
 import io.rutile.proto.etcdserverpb.WatchRequest;
 import io.rutile.proto.etcdserverpb.WatchResponse;
 import io.rutile.proto.mvccpb.Event;
-import java.util.ArrayDeque;
+import io.rutile.rpc.server.ResponseQueue;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * guarded by {@code this}; nothing blocks under the lock.
  */
 final class WatchStream implements StreamObserver<WatchRequest> {
-  /** Responses that wait for a slow client. */
-  private static final int QUEUE_MAX = 10_000;
+  private static final Status TOO_SLOW =
+      Status.UNAVAILABLE.withDescription(
+          "etcdserver: the watcher has fallen behind; resume the watch");
 
   /** How often a quiet watch that asked for it is told the revision, as etcd does. */
   private static final long PROGRESS_NANOS = 600_000_000_000L;
@@ -42,17 +43,15 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private final EtcdNode node;
   private final Timers timers;
-  private final ServerCallStreamObserver<WatchResponse> out;
   private final Map<Long, Watch> watches = new HashMap<>();
-  private final ArrayDeque<WatchResponse> queue = new ArrayDeque<>();
+  private final ResponseQueue<WatchResponse> queue;
   private long nextId;
   private boolean ended;
 
   WatchStream(EtcdNode node, Timers timers, ServerCallStreamObserver<WatchResponse> out) {
     this.node = node;
     this.timers = timers;
-    this.out = out;
-    out.setOnReadyHandler(this::drain);
+    this.queue = new ResponseQueue<>(out, TOO_SLOW);
     out.setOnCancelHandler(this::end);
   }
 
@@ -88,6 +87,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
     long now = node.store().revision();
     send(response(id, now).setCreated(true));
+    if (ended) {
+      return;
+    }
     Watch watch = new Watch(id, request);
     watches.put(id, watch);
     long from = request.getStartRevision() > 0 ? request.getStartRevision() : now + 1;
@@ -132,24 +134,8 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   }
 
   private synchronized void send(WatchResponse.Builder response) {
-    if (ended) {
-      return;
-    }
-    if (queue.size() >= QUEUE_MAX) {
+    if (!ended && !queue.offer(response.build())) {
       end();
-      out.onError(
-          Status.UNAVAILABLE
-              .withDescription("etcdserver: the watch is too slow, resume it")
-              .asRuntimeException());
-      return;
-    }
-    queue.add(response.build());
-    drain();
-  }
-
-  private synchronized void drain() {
-    while (!ended && !queue.isEmpty() && out.isReady()) {
-      out.onNext(queue.remove());
     }
   }
 
@@ -157,7 +143,6 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     ended = true;
     watches.values().forEach(Watch::stop);
     watches.clear();
-    queue.clear();
   }
 
   @Override
@@ -169,7 +154,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   public synchronized void onCompleted() {
     if (!ended) {
       end();
-      out.onCompleted();
+      queue.complete();
     }
   }
 

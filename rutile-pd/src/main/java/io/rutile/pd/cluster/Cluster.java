@@ -25,6 +25,7 @@ import io.rutile.pd.schedule.operator.OperatorController;
 import io.rutile.pd.schedule.placement.PlacementRules;
 import io.rutile.pd.schedule.placement.RegionLabeler;
 import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.metapb.Buckets;
 import io.rutile.proto.metapb.NodeState;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
@@ -414,6 +415,12 @@ public final class Cluster implements AutoCloseable {
       stores.persistHeartbeat(store.id());
     }
     return store;
+  }
+
+  /** Waits for the loop, so that a stream cannot queue reports faster than they are handled. */
+  public void reportBuckets(Buckets buckets) {
+    loop.offer(new ClusterCommand.BucketsReport(buckets));
+    onLoop(coordinator -> {});
   }
 
   /** Lowest version of all stores. */

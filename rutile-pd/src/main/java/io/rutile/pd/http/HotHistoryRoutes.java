@@ -43,10 +43,11 @@ public final class HotHistoryRoutes {
                 && isAsked(body, "is_leaders", record.leader())
                 && isAsked(body, "is_learners", record.learner())
                 && isAsked(body, "hot_region_type", record.kind());
-    return HttpResponse.json(
-        Map.of(
-            "history_hot_region",
-            history.find(from, to, wanted).stream().map(HotRecord::toJson).toList()));
+    return HttpResponse.streamedJson(json -> {
+      json.writeStartObject().writeArrayPropertyStart("history_hot_region");
+      history.find(from, to, wanted).forEachOrdered(record -> json.writePOJO(record.toJson()));
+      json.writeEndArray().writeEndObject();
+    });
   }
 
   /** Whether the list, when there is one, has the value. */

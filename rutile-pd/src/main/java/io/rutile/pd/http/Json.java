@@ -17,6 +17,7 @@ import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.proto.pdpb.PeerStats;
 import io.rutile.proto.pdpb.StoreStats;
+import io.rutile.rpc.http.HttpResponse;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
@@ -201,11 +202,14 @@ public final class Json {
     return json;
   }
 
-  static Map<String, Object> regions(List<RegionInfo> regions) {
-    Map<String, Object> json = new LinkedHashMap<>();
-    json.put("count", regions.size());
-    json.put("regions", regions.stream().map(Json::region).toList());
-    return json;
+  /** Streamed: as JSON, a region takes several times its size in the map. */
+  static HttpResponse regions(List<RegionInfo> regions) {
+    return HttpResponse.streamedJson(json -> {
+      json.writeStartObject().writeNumberProperty("count", regions.size());
+      json.writeArrayPropertyStart("regions");
+      regions.forEach(region -> json.writePOJO(region(region)));
+      json.writeEndArray().writeEndObject();
+    });
   }
 
   static Map<String, Object> keyspace(KeyspaceMeta keyspace) {

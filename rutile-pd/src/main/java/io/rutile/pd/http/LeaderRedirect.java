@@ -6,6 +6,7 @@ import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -117,13 +118,20 @@ public final class LeaderRedirect implements AutoCloseable {
    * @throws IOException when it does not answer
    */
   HttpResponse send(java.net.http.HttpRequest request) throws IOException, InterruptedException {
-    var answer = client().send(request, BodyHandlers.ofByteArray());
+    var answer = client().send(request, BodyHandlers.ofInputStream());
     Map<String, String> headers = new HashMap<>();
     headers.put("content-type", "application/octet-stream");
     for (String name : HANDED_BACK) {
       answer.headers().firstValue(name).ifPresent(value -> headers.put(name, value));
     }
-    return new HttpResponse(answer.statusCode(), headers, answer.body());
+    return HttpResponse.streamed(
+        answer.statusCode(),
+        headers,
+        out -> {
+          try (InputStream body = answer.body()) {
+            body.transferTo(out);
+          }
+        });
   }
 
   /** Whether the member answers. */

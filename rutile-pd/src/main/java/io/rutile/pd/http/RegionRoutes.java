@@ -35,9 +35,6 @@ public final class RegionRoutes {
   /** Steps of histograms, in their smallest unit. */
   private static final long DEFAULT_BOUND = 10;
 
-  /** Regions answered in one page at most. */
-  private static final int MAX_LIMIT = 10_240;
-
   private final Leading leading;
 
   public RegionRoutes(Leading leading) {
@@ -90,8 +87,7 @@ public final class RegionRoutes {
   }
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
-    return HttpResponse.json(
-        Json.regions(regions(session).tree().scan(new byte[0], new byte[0], 0)));
+    return Json.regions(regions(session).tree().scan(new byte[0], new byte[0], 0));
   }
 
   private static HttpResponse count(LeaderSession session, HttpRequest request) {
@@ -106,11 +102,15 @@ public final class RegionRoutes {
         : text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
+  private static int limit(HttpRequest request, int byDefault) {
+    return Math.clamp(request.longQueryParameter("limit", byDefault), -1, Integer.MAX_VALUE);
+  }
+
   private static HttpResponse scan(LeaderSession session, HttpRequest request) {
     byte[] start = key(request, request.queryParameter("key", ""));
     byte[] end = key(request, request.queryParameter("end_key", ""));
-    int limit = (int) Math.min(MAX_LIMIT, request.longQueryParameter("limit", SCAN_LIMIT));
-    return HttpResponse.json(Json.regions(regions(session).tree().scan(start, end, limit)));
+    int limit = limit(request, SCAN_LIMIT);
+    return Json.regions(regions(session).tree().scan(start, end, limit));
   }
 
   private static HttpResponse ofStore(LeaderSession session, HttpRequest request) {
@@ -126,7 +126,7 @@ public final class RegionRoutes {
       });
     }
     found.sort(Comparator.comparingLong(RegionInfo::id));
-    return HttpResponse.json(Json.regions(found));
+    return Json.regions(found);
   }
 
   private static HttpResponse siblings(LeaderSession session, HttpRequest request) {
@@ -144,7 +144,7 @@ public final class RegionRoutes {
     if (after != null) {
       found.add(after);
     }
-    return HttpResponse.json(Json.regions(found));
+    return Json.regions(found);
   }
 
   private static HttpResponse byId(LeaderSession session, HttpRequest request) {
@@ -166,13 +166,13 @@ public final class RegionRoutes {
     router.get(
         V1 + "/regions/" + name,
         leading.handler((session, request) -> {
-          int limit = (int) request.longQueryParameter("limit", TOP_LIMIT);
+          int limit = limit(request, TOP_LIMIT);
           List<RegionInfo> found =
               regions(session).tree().scan(new byte[0], new byte[0], 0).stream()
                   .sorted(order.reversed())
-                  .limit(Math.min(limit, MAX_LIMIT))
+                  .limit(Math.max(0, limit))
                   .toList();
-          return HttpResponse.json(Json.regions(found));
+          return Json.regions(found);
         }));
   }
 
@@ -187,7 +187,7 @@ public final class RegionRoutes {
               found.add(region);
             }
           }
-          return HttpResponse.json(Json.regions(found));
+          return Json.regions(found);
         }));
   }
 
@@ -249,7 +249,7 @@ public final class RegionRoutes {
   private static HttpResponse ofKeyspace(LeaderSession session, HttpRequest request) {
     int id = (int) request.longPathParameter("id");
     session.keyspaces().load(id);
-    int limit = (int) Math.min(MAX_LIMIT, request.longQueryParameter("limit", SCAN_LIMIT));
+    int limit = limit(request, SCAN_LIMIT);
     Map<Long, RegionInfo> found = new LinkedHashMap<>();
     for (RegionLabelRule.KeyRange range : KeyspaceBoundaries.rule(id).ranges()) {
       int left = limit - found.size();
@@ -260,7 +260,7 @@ public final class RegionRoutes {
             .forEach(region -> found.put(region.id(), region));
       }
     }
-    return HttpResponse.json(Json.regions(List.copyOf(found.values())));
+    return Json.regions(List.copyOf(found.values()));
   }
 
   /** Ranges that no region covers. */

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.error.RutileException;
 import io.rutile.meta.MetaStoreException;
+import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.gc.GcException;
@@ -33,9 +34,16 @@ public final class Gate {
   private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
 
   private final LeaderCycle cycle;
+  private final EtcdNode etcd;
 
-  public Gate(LeaderCycle cycle) {
+  public Gate(LeaderCycle cycle, EtcdNode etcd) {
     this.cycle = cycle;
+    this.etcd = etcd;
+  }
+
+  /** Refuses a client's own data once the replicated store has reached its quota. */
+  void requireRoom() {
+    etcd.requireRoom();
   }
 
   /**
@@ -179,7 +187,7 @@ public final class Gate {
       case RutileException expected ->
           Status.UNKNOWN.withDescription(message(expected)).asRuntimeException();
       default -> {
-        LOG.error("a call failed", failure);
+        LOG.error("unexpected error while handling a PD request", failure);
         yield Status.INTERNAL.withDescription(failure.toString()).asRuntimeException();
       }
     };

@@ -2,11 +2,8 @@ package io.rutile.pd.service;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
-import io.rutile.meta.WatchHandle;
-import io.rutile.meta.WatchListener;
 import io.rutile.meta.WatchSpec;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.resource.ControllerSettings;
@@ -53,7 +50,11 @@ final class GlobalConfigCalls {
     return name.isEmpty() ? folder : folder + "/" + name;
   }
 
-  static StoreGlobalConfigResponse store(LeaderSession session, StoreGlobalConfigRequest request) {
+  static StoreGlobalConfigResponse store(Gate gate, StoreGlobalConfigRequest request) {
+    LeaderSession session = gate.leader();
+    if (request.getChangesList().stream().anyMatch(item -> item.getKind() != EventType.DELETE)) {
+      gate.requireRoom();
+    }
     String folder = path(request.getConfigPath());
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (GlobalConfigItem item : request.getChangesList()) {
@@ -80,9 +81,10 @@ final class GlobalConfigCalls {
       }
       return response.build();
     }
+    RequestLimits.checkBatch("names", request.getNamesCount());
     for (String name : request.getNamesList()) {
-      byte[] value = session.meta().get(key(path(asked), name));
-      response.addItems(value == null ? missing(name) : item(ByteString.copyFrom(value), name));
+      KeyValue pair = session.meta().pair(key(path(asked), name));
+      response.addItems(pair == null ? missing(name) : item(pair.getValue(), name));
     }
     return response.build();
   }
@@ -90,7 +92,7 @@ final class GlobalConfigCalls {
   private static GlobalConfigItem item(ByteString value, String name) {
     return GlobalConfigItem.newBuilder()
         .setName(name)
-        .setValue(value.isValidUtf8() ? value.toStringUtf8() : "")
+        .setValueBytes(value.isValidUtf8() ? value : ByteString.EMPTY)
         .setPayload(value)
         .setKind(EventType.PUT)
         .build();
@@ -111,45 +113,25 @@ final class GlobalConfigCalls {
       LeaderSession session,
       WatchGlobalConfigRequest request,
       StreamObserver<WatchGlobalConfigResponse> observer) {
-    String path = path(request.getConfigPath());
-    ServerCallStreamObserver<WatchGlobalConfigResponse> out =
-        (ServerCallStreamObserver<WatchGlobalConfigResponse>) observer;
-    WatchHandle handle =
-        session
-            .meta()
-            .store()
-            .watch(
-                WatchSpec.prefix(MetaKv.key(path), request.getRevision()),
-                new Forwarder(session, out));
-    out.setOnCancelHandler(handle::close);
+    WatchSpec spec =
+        WatchSpec.prefix(MetaKv.key(path(request.getConfigPath())), request.getRevision());
+    WatchCall.start(session.meta().store(), spec, observer, new Responses(session));
   }
 
-  private record Forwarder(
-      LeaderSession session, ServerCallStreamObserver<WatchGlobalConfigResponse> out)
-      implements WatchListener {
+  private record Responses(LeaderSession session)
+      implements WatchCall.Encoder<WatchGlobalConfigResponse> {
     @Override
-    public void events(long revision, List<Event> events) {
-      if (out.isCancelled()) {
-        return;
-      }
+    public WatchGlobalConfigResponse events(long revision, List<Event> events) {
       WatchGlobalConfigResponse.Builder response =
           WatchGlobalConfigResponse.newBuilder().setHeader(header()).setRevision(revision);
       for (Event event : events) {
-        boolean put = event.getType() == Event.EventType.PUT;
-        GlobalConfigItem.Builder item =
-            GlobalConfigItem.newBuilder()
-                .setName(event.getKv().getKey().toStringUtf8())
-                .setKind(put ? EventType.PUT : EventType.DELETE);
-        if (put) {
-          item.setValue(
-                  event.getKv().getValue().isValidUtf8()
-                      ? event.getKv().getValue().toStringUtf8()
-                      : "")
-              .setPayload(event.getKv().getValue());
-        }
-        response.addChanges(item);
+        String name = event.getKv().getKey().toStringUtf8();
+        response.addChanges(
+            event.getType() == Event.EventType.PUT
+                ? item(event.getKv().getValue(), name)
+                : GlobalConfigItem.newBuilder().setName(name).setKind(EventType.DELETE).build());
       }
-      out.onNext(response.build());
+      return response.build();
     }
 
     private ResponseHeader header() {
@@ -157,18 +139,16 @@ final class GlobalConfigCalls {
     }
 
     @Override
-    public void compacted(long compactRevision) {
-      out.onNext(
-          WatchGlobalConfigResponse.newBuilder()
-              .setHeader(
-                  Gate.error(
-                      session.clusterId(),
-                      ErrorType.DATA_COMPACTED,
-                      "required watch revision: is smaller than current compact revision "
-                          + compactRevision))
-              .setRevision(compactRevision)
-              .build());
-      out.onCompleted();
+    public WatchGlobalConfigResponse compacted(long compactRevision) {
+      return WatchGlobalConfigResponse.newBuilder()
+          .setHeader(
+              Gate.error(
+                  session.clusterId(),
+                  ErrorType.DATA_COMPACTED,
+                  "required watch revision: is smaller than current compact revision "
+                      + compactRevision))
+          .setRevision(compactRevision)
+          .build();
     }
   }
 }

@@ -1,13 +1,9 @@
 package io.rutile.pd.service;
 
-import com.google.protobuf.ByteString;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStore;
 import io.rutile.meta.MetaStoreException;
-import io.rutile.meta.WatchHandle;
-import io.rutile.meta.WatchListener;
 import io.rutile.meta.WatchSpec;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.proto.etcdserverpb.DeleteRangeResponse;
@@ -123,6 +119,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
     answer(
         out,
         session -> {
+          gate.requireRoom();
           RequestOp.Builder op = RequestOp.newBuilder();
           op.getRequestPutBuilder()
               .setKey(request.getKey())
@@ -175,27 +172,18 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
       observer.onError(Gate.status(e));
       return;
     }
-    ServerCallStreamObserver<WatchResponse> out =
-        (ServerCallStreamObserver<WatchResponse>) observer;
-    ByteString end = request.getRangeEnd();
-    WatchHandle handle =
-        session
-            .meta()
-            .store()
-            .watch(
-                new WatchSpec(
-                    request.getKey(), end, request.getStartRevision(), request.getPrevKv()),
-                new Forwarder(session, out));
-    out.setOnCancelHandler(handle::close);
+    WatchSpec spec =
+        new WatchSpec(
+            request.getKey(),
+            request.getRangeEnd(),
+            request.getStartRevision(),
+            request.getPrevKv());
+    WatchCall.start(session.meta().store(), spec, observer, new Responses(session));
   }
 
-  private record Forwarder(LeaderSession session, ServerCallStreamObserver<WatchResponse> out)
-      implements WatchListener {
+  private record Responses(LeaderSession session) implements WatchCall.Encoder<WatchResponse> {
     @Override
-    public void events(long revision, List<io.rutile.proto.mvccpb.Event> events) {
-      if (out.isCancelled()) {
-        return;
-      }
+    public WatchResponse events(long revision, List<io.rutile.proto.mvccpb.Event> events) {
       WatchResponse.Builder response =
           WatchResponse.newBuilder().setHeader(header(session, revision));
       for (io.rutile.proto.mvccpb.Event event : events) {
@@ -211,19 +199,17 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
         }
         response.addEvents(told);
       }
-      out.onNext(response.build());
+      return response.build();
     }
 
     @Override
-    public void compacted(long compactRevision) {
-      out.onNext(
-          WatchResponse.newBuilder()
-              .setHeader(
-                  MetaStorageService.compacted(
-                      session, "etcdserver: mvcc: required revision has been compacted"))
-              .setCompactRevision(compactRevision)
-              .build());
-      out.onCompleted();
+    public WatchResponse compacted(long compactRevision) {
+      return WatchResponse.newBuilder()
+          .setHeader(
+              MetaStorageService.compacted(
+                  session, "etcdserver: mvcc: required revision has been compacted"))
+          .setCompactRevision(compactRevision)
+          .build();
     }
   }
 }

@@ -2,7 +2,6 @@ package io.rutile.pd.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.rutile.pd.cluster.ClusterCommand;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.member.MemberDirectory;
@@ -393,7 +392,7 @@ public final class PdService extends PdGcService {
         out,
         request -> {
           LeaderSession session = gate.session(request.getHeader());
-          session.cluster().loop().offer(new ClusterCommand.BucketsReport(request.getBuckets()));
+          session.cluster().reportBuckets(request.getBuckets());
         },
         () -> ReportBucketsResponse.newBuilder().setHeader(gate.header()).build());
   }
@@ -444,7 +443,7 @@ public final class PdService extends PdGcService {
   @Override
   public void storeGlobalConfig(
       StoreGlobalConfigRequest request, StreamObserver<StoreGlobalConfigResponse> out) {
-    Gate.reply(out, () -> GlobalConfigCalls.store(gate.leader(), request));
+    Gate.reply(out, () -> GlobalConfigCalls.store(gate, request));
   }
 
   @Override

@@ -153,6 +153,9 @@ final class RegionCalls {
   }
 
   static QueryRegionResponse query(LeaderSession session, QueryRegionRequest request) {
+    RequestLimits.checkBatch(
+        "keys and ids",
+        (long) request.getKeysCount() + request.getPrevKeysCount() + request.getIdsCount());
     RegionImage image = regions(session);
     List<@Nullable RegionInfo> byKey = new ArrayList<>();
     request.getKeysList().forEach(key -> byKey.add(image.find(key.toByteArray())));

@@ -29,6 +29,7 @@ final class ScheduleCalls {
   }
 
   static ScatterRegionResponse scatter(LeaderSession session, ScatterRegionRequest request) {
+    RequestLimits.checkBatch("regions", request.getRegionsIdCount());
     boolean many = request.getRegionsIdCount() > 0;
     List<Long> regions = many ? request.getRegionsIdList() : List.of(oldRegionId(request));
     ScatterRounds.Outcome outcome =
@@ -81,6 +82,7 @@ final class ScheduleCalls {
 
   private static RegionSplitter.Outcome split(
       LeaderSession session, List<ByteString> keys, long retries) {
+    RequestLimits.checkBatch("split keys", keys.size());
     return session
         .cluster()
         .splitter()

@@ -73,6 +73,8 @@ public final class SplitCalls {
   public static AskBatchSplitResponse askBatch(
       LeaderSession session, AskBatchSplitRequest request) {
     checkAllowed(session, request.getRegion());
+    long splits = Integer.toUnsignedLong(request.getSplitCount());
+    RequestLimits.checkBatch("splits", splits);
     AskBatchSplitResponse.Builder response =
         AskBatchSplitResponse.newBuilder().setHeader(header(session));
     for (int i = 0; i < request.getSplitCount(); i++) {

@@ -7,6 +7,7 @@ import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.proto.pdpb.Timestamp;
 import io.rutile.proto.pdpb.TsoRequest;
 import io.rutile.proto.pdpb.TsoResponse;
+import io.rutile.rpc.server.PacedRequests;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
@@ -29,6 +30,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
 
   private final Gate gate;
   private final ServerCallStreamObserver<TsoResponse> out;
+  private final PacedRequests paced;
   private volatile boolean ended;
 
   /** The last request that had to wait. */
@@ -39,8 +41,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
   TsoCall(Gate gate, StreamObserver<TsoResponse> out) {
     this.gate = gate;
     this.out = (ServerCallStreamObserver<TsoResponse>) out;
-    this.out.disableAutoRequest();
-    this.out.request(1);
+    this.paced = new PacedRequests(this.out);
   }
 
   @Override
@@ -70,7 +71,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
       if (timed) {
         gate.tsoMetrics().handled(began, TIMED);
       }
-      out.request(1);
+      paced.next();
     } catch (RuntimeException e) {
       ended = true;
       out.onError(Gate.status(e));

@@ -26,7 +26,15 @@ final class GzipResponses {
   /** The answer as it goes to that request. */
   static HttpResponse encode(HttpRequest request, HttpResponse response) {
     String accepted = request.header("accept-encoding");
-    if (response.body().length < FROM_BYTES || accepted == null || !acceptsGzip(accepted)) {
+    if (accepted == null || !acceptsGzip(accepted)) {
+      return response;
+    }
+    HttpResponse.BodyWriter writer = response.writer();
+    if (writer != null) {
+      return HttpResponse.streamed(response.status(), response.headers(), gzip(writer))
+          .withHeader("content-encoding", "gzip");
+    }
+    if (response.body().length < FROM_BYTES) {
       return response;
     }
     return new HttpResponse(response.status(), response.headers(), gzip(response.body()))
@@ -45,6 +53,14 @@ final class GzipResponses {
       }
     }
     return any;
+  }
+
+  private static HttpResponse.BodyWriter gzip(HttpResponse.BodyWriter writer) {
+    return out -> {
+      try (GZIPOutputStream compressed = new GZIPOutputStream(out)) {
+        writer.writeTo(compressed);
+      }
+    };
   }
 
   private static byte[] gzip(byte[] body) {

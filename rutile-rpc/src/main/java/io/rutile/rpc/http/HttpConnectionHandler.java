@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One connection: requests are handled one after the other in the order in which they came, and
@@ -61,7 +62,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       respond(ctx, HttpResponse.text(400, "not a valid URL: " + message.uri()), false, head);
       return;
     }
-    waiting.add(new Exchange(request, keepAlive, head));
+    waiting.add(
+        new Exchange(
+            request, keepAlive, head, message.protocolVersion().equals(HttpVersion.HTTP_1_1)));
     ctx.channel().config().setAutoRead(false);
     next(ctx);
   }
@@ -91,16 +94,29 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     }
     busy = true;
     executor.execute(() -> {
-      HttpResponse response = answer(exchange.request);
+      HttpResponse response = answerOrStream(ctx, exchange);
       ctx.executor()
           .execute(() -> {
             busy = false;
-            respond(ctx, response, exchange.keepAlive, exchange.head);
+            if (response != null) {
+              respond(ctx, response, exchange.keepAlive, exchange.head);
+            } else if (!exchange.keepAlive) {
+              ctx.close();
+            }
             if (exchange.keepAlive) {
               next(ctx);
             }
           });
     });
+  }
+
+  /** The response to send, or null if it has been streamed. */
+  private @Nullable HttpResponse answerOrStream(ChannelHandlerContext ctx, Exchange exchange) {
+    HttpResponse response = answer(exchange.request);
+    HttpResponse.BodyWriter writer = response.writer();
+    return writer == null
+        ? response
+        : new StreamedBody(ctx, response, exchange.chunked).send(writer, exchange.request.path());
   }
 
   private HttpResponse answer(HttpRequest request) {
@@ -141,5 +157,5 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
         ByteBufUtil.getBytes(message.content()));
   }
 
-  private record Exchange(HttpRequest request, boolean keepAlive, boolean head) {}
+  private record Exchange(HttpRequest request, boolean keepAlive, boolean head, boolean chunked) {}
 }

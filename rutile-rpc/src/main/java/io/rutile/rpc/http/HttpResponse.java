@@ -1,17 +1,52 @@
 package io.rutile.rpc.http;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
- * A whole answer.
+ * A response, with its body either in memory or still to be written.
  *
  * @param headers without those of framing, which are added when it is written
+ * @param body empty when there is a {@code writer}
  */
-public record HttpResponse(int status, Map<String, String> headers, byte[] body) {
+public record HttpResponse(
+    int status, Map<String, String> headers, byte[] body, @Nullable BodyWriter writer) {
+  private static final String JSON = "application/json; charset=utf-8";
+
+  /** Writes a body of any size on the handler's thread; writes block while the client is slow. */
+  @FunctionalInterface
+  public interface BodyWriter {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
   public HttpResponse {
     headers = Map.copyOf(headers);
+  }
+
+  public HttpResponse(int status, Map<String, String> headers, byte[] body) {
+    this(status, headers, body, null);
+  }
+
+  public static HttpResponse streamed(int status, Map<String, String> headers, BodyWriter writer) {
+    return new HttpResponse(status, headers, new byte[0], writer);
+  }
+
+  /** Indented JSON that is sent while it is generated, for lists whose length is not bounded. */
+  public static HttpResponse streamedJson(Consumer<JsonGenerator> content) {
+    return streamed(
+        200,
+        Map.of("content-type", JSON),
+        out -> {
+          JsonGenerator json = IndentedJson.WRITER.createGenerator(out);
+          content.accept(json);
+          json.close(); // not after a failure, where it would complete the document
+        });
   }
 
   public static HttpResponse empty(int status) {
@@ -28,8 +63,7 @@ public record HttpResponse(int status, Map<String, String> headers, byte[] body)
 
   /** {@code value} as indented JSON, as PD and TiKV answer it; a string becomes a JSON string. */
   public static HttpResponse json(int status, Object value) {
-    return bytes(
-        status, "application/json; charset=utf-8", IndentedJson.WRITER.writeValueAsBytes(value));
+    return bytes(status, JSON, IndentedJson.WRITER.writeValueAsBytes(value));
   }
 
   public static HttpResponse json(Object value) {
@@ -43,6 +77,6 @@ public record HttpResponse(int status, Map<String, String> headers, byte[] body)
   public HttpResponse withHeader(String name, String value) {
     Map<String, String> changed = new LinkedHashMap<>(headers);
     changed.put(name, value);
-    return new HttpResponse(status, changed, body);
+    return new HttpResponse(status, changed, body, writer);
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.rpc.server;
 
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
 
@@ -12,6 +13,7 @@ public final class EachCall<Q, R> implements StreamObserver<Q> {
   private final StreamObserver<R> out;
   private final Function<Q, R> call;
   private final Function<RuntimeException, StatusRuntimeException> status;
+  private final PacedRequests requests;
   private boolean ended;
 
   /**
@@ -24,6 +26,7 @@ public final class EachCall<Q, R> implements StreamObserver<Q> {
     this.out = out;
     this.call = call;
     this.status = status;
+    this.requests = new PacedRequests((ServerCallStreamObserver<R>) out);
   }
 
   @Override
@@ -33,6 +36,7 @@ public final class EachCall<Q, R> implements StreamObserver<Q> {
     }
     try {
       out.onNext(call.apply(request));
+      requests.next();
     } catch (RuntimeException e) {
       ended = true;
       out.onError(status.apply(e));

@@ -153,6 +153,7 @@ public final class OnePortServer implements AutoCloseable {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("rpc-", 0).factory());
     private Executor executor = virtualThreads;
     private final Set<String> onEventLoop = new HashSet<>();
+    private int maxRequestBytes = Integer.MAX_VALUE;
     private boolean serving = true;
 
     private Builder() {}
@@ -186,6 +187,12 @@ public final class OnePortServer implements AutoCloseable {
     /** A quota to share with services; by default an own one of the configured size. */
     public Builder memoryQuota(MemoryQuota shared) {
       this.quota = shared;
+      return this;
+    }
+
+    /** The largest gRPC message accepted; by default as large as the quota. */
+    public Builder maxRequestBytes(int bytes) {
+      this.maxRequestBytes = bytes;
       return this;
     }
 
@@ -318,7 +325,7 @@ public final class OnePortServer implements AutoCloseable {
           .maxConcurrentCallsPerConnection(config.concurrentStreams())
           .flowControlWindow(config.streamWindowBytes())
           .maxInboundMetadataSize(MAX_METADATA_BYTES)
-          .maxInboundMessageSize(messageBytesMax(limit))
+          .maxInboundMessageSize(Math.min(messageBytesMax(limit), maxRequestBytes))
           .withOption(ChannelOption.SO_REUSEADDR, true)
           .withChildOption(ChannelOption.TCP_NODELAY, true);
     }

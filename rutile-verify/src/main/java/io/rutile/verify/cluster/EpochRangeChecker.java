@@ -15,6 +15,17 @@ final class EpochRangeChecker {
   private record Version(long regionId, long version) {}
 
   private final Map<Version, RegionInfo> answered = new HashMap<>();
+  private @Nullable String violation;
+
+  /**
+   * Throws what {@link #check} has found. That runs inside a store's call to PD, where an exception
+   * would look like a failure of the store.
+   */
+  void throwIfViolated() {
+    if (violation != null) {
+      throw new ClusterViolation(violation);
+    }
+  }
 
   /** Checks what PD would answer for the first key of every region and of every hole. */
   void check(RegionImage map) {
@@ -37,7 +48,7 @@ final class EpochRangeChecker {
     RegionInfo first =
         answered.putIfAbsent(new Version(region.id(), region.epoch().getVersion()), region);
     if (first != null && !first.hasSameRange(region)) {
-      throw new ClusterViolation("PD gave two ranges for one epoch: " + first + " and " + region);
+      violation = "PD gave two ranges for one epoch: " + first + " and " + region;
     }
   }
 }

@@ -250,6 +250,7 @@ final class SimPlacement implements SimDriver {
 
   @Override
   public boolean turn() {
+    ranges.throwIfViolated();
     long now = clock.monotonicNanos();
     if (session == null && now >= nextLeaderNanos) {
       lead();

@@ -5,15 +5,17 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -26,16 +28,13 @@ import tools.jackson.databind.json.JsonMapper;
  * What was hot while this member led: a file for each day, a JSON object a line. Best effort: a
  * line that was cut by a crash is passed over. Old days are deleted when something new is written.
  *
- * <p>Guarded by its lock; callers are virtual threads.
+ * <p>Writers hold the lock. Readers do not, so that a slow client cannot hold up recording.
  */
 public final class HotHistory {
   private static final Logger LOG = LoggerFactory.getLogger(HotHistory.class);
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final TypeReference<Map<String, Object>> OBJECT = new TypeReference<>() {};
   private static final String SUFFIX = ".jsonl";
-
-  /** Records that one question is answered with at most. */
-  private static final int MAX_FOUND = 100_000;
 
   private final Path directory;
   private final ReentrantLock lock = new ReentrantLock();
@@ -76,7 +75,7 @@ public final class HotHistory {
         }
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("history of hot regions in " + directory, e);
+      throw new UncheckedIOException("cannot write hot region history to " + directory, e);
     } finally {
       lock.unlock();
     }
@@ -93,52 +92,47 @@ public final class HotHistory {
   }
 
   /**
-   * Records of a time.
+   * The records of a time range, read from disk as the stream is consumed.
    *
    * @param fromMillis inclusive, wall clock
    * @param toMillis inclusive, wall clock
    */
-  public List<HotRecord> find(long fromMillis, long toMillis, Predicate<HotRecord> wanted) {
+  public Stream<HotRecord> find(long fromMillis, long toMillis, Predicate<HotRecord> wanted) {
     String first = day(fromMillis) + SUFFIX;
     String last = day(toMillis) + SUFFIX;
-    List<HotRecord> found = new ArrayList<>();
-    lock.lock();
     try {
-      for (Path file : files()) {
-        String name = file.getFileName().toString();
-        if (name.compareTo(first) >= 0 && name.compareTo(last) <= 0) {
-          read(
-              file,
-              record ->
-                  record.updateMillis() >= fromMillis
-                      && record.updateMillis() <= toMillis
-                      && wanted.test(record),
-              found);
-        }
-      }
+      return files().stream()
+          .filter(file -> {
+            String name = file.getFileName().toString();
+            return name.compareTo(first) >= 0 && name.compareTo(last) <= 0;
+          })
+          .<HotRecord>mapMulti(HotHistory::read)
+          .filter(
+              record -> record.updateMillis() >= fromMillis && record.updateMillis() <= toMillis)
+          .filter(wanted);
     } catch (IOException e) {
-      throw new UncheckedIOException("history of hot regions in " + directory, e);
-    } finally {
-      lock.unlock();
+      throw new UncheckedIOException("cannot list hot region history in " + directory, e);
     }
-    return found;
   }
 
-  private static void read(Path file, Predicate<HotRecord> wanted, List<HotRecord> into)
-      throws IOException {
+  private static void read(Path file, Consumer<HotRecord> consumer) {
     try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
-      for (String line = lines.readLine();
-          line != null && into.size() < MAX_FOUND;
-          line = lines.readLine()) {
-        try {
-          HotRecord record = HotRecord.fromJson(JSON.readValue(line, OBJECT));
-          if (wanted.test(record)) {
-            into.add(record);
-          }
-        } catch (JacksonException | IllegalArgumentException e) {
-          LOG.warn("a damaged line in {} is passed over", file);
-        }
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        parse(file, line).ifPresent(consumer);
       }
+    } catch (NoSuchFileException e) {
+      LOG.atDebug().addKeyValue("path", file).log("hot region history file has expired");
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read hot region history from " + file, e);
+    }
+  }
+
+  private static Optional<HotRecord> parse(Path file, String line) {
+    try {
+      return Optional.of(HotRecord.fromJson(JSON.readValue(line, OBJECT)));
+    } catch (JacksonException | IllegalArgumentException e) {
+      LOG.atWarn().addKeyValue("path", file).log("skipping a corrupt hot region history record");
+      return Optional.empty();
     }
   }
 }

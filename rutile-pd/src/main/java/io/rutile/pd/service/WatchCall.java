@@ -1,0 +1,55 @@
+package io.rutile.pd.service;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.rutile.meta.MetaStore;
+import io.rutile.meta.WatchHandle;
+import io.rutile.meta.WatchListener;
+import io.rutile.meta.WatchSpec;
+import io.rutile.proto.mvccpb.Event;
+import io.rutile.rpc.server.ResponseQueue;
+import java.util.List;
+
+/** Streams one watch of the replicated store to a client. Events arrive on the store's thread. */
+final class WatchCall<R extends MessageLite> implements WatchListener {
+  private static final Status TOO_SLOW =
+      Status.UNAVAILABLE.withDescription("the watcher has fallen behind; resume the watch");
+
+  /** The responses of one protocol. */
+  interface Encoder<R> {
+    R events(long revision, List<Event> events);
+
+    R compacted(long compactRevision);
+  }
+
+  private final ResponseQueue<R> queue;
+  private final Encoder<R> encoder;
+
+  private WatchCall(ResponseQueue<R> queue, Encoder<R> encoder) {
+    this.queue = queue;
+    this.encoder = encoder;
+  }
+
+  /** Watches until the client goes away or falls too far behind. */
+  static <R extends MessageLite> void start(
+      MetaStore store, WatchSpec spec, StreamObserver<R> observer, Encoder<R> encoder) {
+    ServerCallStreamObserver<R> out = (ServerCallStreamObserver<R>) observer;
+    WatchHandle handle =
+        store.watch(spec, new WatchCall<>(new ResponseQueue<>(out, TOO_SLOW), encoder));
+    out.setOnCancelHandler(handle::close);
+    out.setOnCloseHandler(handle::close);
+  }
+
+  @Override
+  public void events(long revision, List<Event> events) {
+    queue.offer(encoder.events(revision, events));
+  }
+
+  @Override
+  public void compacted(long compactRevision) {
+    queue.offer(encoder.compacted(compactRevision));
+    queue.complete();
+  }
+}

@@ -1,0 +1,49 @@
+package io.rutile.rpc.http;
+
+import io.rutile.base.memory.MemoryQuota;
+
+/**
+ * Reserves memory for a request body before its handler parses it, and refuses the request when
+ * there is none. Safe for use by any thread.
+ */
+public final class BodyQuota implements Router.Around {
+  /** JSON parsed into maps and lists takes about this many times its text. */
+  private static final int PARSED_SIZE_FACTOR = 16;
+
+  private final MemoryQuota quota;
+
+  /**
+   * @param limitBytes for the parsed bodies of all requests in flight
+   */
+  public BodyQuota(long limitBytes) {
+    this.quota = new MemoryQuota(limitBytes);
+  }
+
+  @Override
+  public HttpHandler wrap(String method, String path, HttpHandler handler) {
+    return request -> {
+      int length = request.body().length;
+      long bytes = (long) length * PARSED_SIZE_FACTOR;
+      if (bytes == 0) {
+        return handler.handle(request);
+      }
+      if (bytes > quota.limitBytes()) {
+        throw new HttpException(
+            413,
+            "request body of "
+                + length
+                + " bytes exceeds the limit of "
+                + quota.limitBytes() / PARSED_SIZE_FACTOR
+                + " bytes; split the request or increase the server's heap");
+      }
+      if (!quota.tryAcquire(bytes)) {
+        throw new HttpException(503, "too many large requests in flight; retry later");
+      }
+      try {
+        return handler.handle(request);
+      } finally {
+        quota.release(bytes);
+      }
+    };
+  }
+}

@@ -1,0 +1,79 @@
+package io.rutile.rpc.server;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.rutile.base.memory.MemoryQuota;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses a large unary response before it is serialized, unless it fits into the server's quota.
+ * This suits services that answer from memory: their responses share the bytes of the state, so
+ * serialization is where the memory goes.
+ *
+ * <p>Large responses may fill only three quarters of the quota, which leaves room for small calls.
+ * Safe for use by any thread.
+ */
+public final class ResponseLimit implements ServerInterceptor {
+  private static final int LARGE_BYTES = 64 << 10;
+
+  private final MemoryQuota quota;
+
+  /**
+   * @param quota the one given to the server, which charges it for every response in flight
+   */
+  public ResponseLimit(MemoryQuota quota) {
+    this.quota = quota;
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    boolean unary = call.getMethodDescriptor().getType() == MethodType.UNARY;
+    return next.startCall(unary ? new LimitedCall<>(call) : call, headers);
+  }
+
+  /** One at a time, because it is the sending that charges the quota. Returns the refusal. */
+  private synchronized @Nullable Status sendIfItFits(int bytes, Runnable send) {
+    long limit = quota.limitBytes() / 4 * 3;
+    String response = "the request was executed, but its response of " + bytes + " bytes ";
+    if (bytes > limit) { // permanent, so not a status that clients retry
+      return Status.INVALID_ARGUMENT.withDescription(
+          response + "exceeds the limit of " + limit + " bytes; set a limit or request a smaller range");
+    }
+    if (quota.usedBytes() + bytes > limit) {
+      return Status.RESOURCE_EXHAUSTED.withDescription(
+          response + "does not fit while other large responses are in flight; retry later");
+    }
+    send.run();
+    return null;
+  }
+
+  private final class LimitedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private @Nullable Status refusal;
+
+    LimitedCall(ServerCall<Q, R> call) {
+      super(call);
+    }
+
+    @Override
+    public void sendMessage(R message) {
+      int bytes = message instanceof MessageLite proto ? proto.getSerializedSize() : 0;
+      if (bytes < LARGE_BYTES) {
+        super.sendMessage(message);
+        return;
+      }
+      refusal = sendIfItFits(bytes, () -> super.sendMessage(message));
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      super.close(refusal == null ? status : refusal, trailers);
+    }
+  }
+}
