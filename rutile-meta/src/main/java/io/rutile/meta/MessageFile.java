@@ -7,12 +7,14 @@ import io.rutile.base.error.CorruptionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,15 +55,16 @@ public final class MessageFile<M extends MessageLite> {
       }
       ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(file));
       if (in.remaining() < HEADER_BYTES || in.getLong() != magic) {
-        throw corrupt("is not a file of this kind and version");
+        throw corrupt("has an unknown file type or version");
       }
       int expected = in.getInt();
       if (checksum(in.slice()) != expected) {
-        throw corrupt("checksum does not match");
+        throw corrupt("checksum mismatch");
       }
       return parser.parseFrom(in);
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException("PD:etcd:ErrSnapshotCorrupt", file + " is no message", e);
+      throw new CorruptionException(
+          "PD:etcd:ErrSnapshotCorrupt", file + " is not a valid protobuf message", e);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + file, e);
     }
@@ -73,9 +76,6 @@ public final class MessageFile<M extends MessageLite> {
 
   public void save(M message) {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
-    ByteBuffer body = message.toByteString().asReadOnlyByteBuffer();
-    ByteBuffer header =
-        ByteBuffer.allocate(HEADER_BYTES).putLong(magic).putInt(checksum(body.slice())).flip();
     try {
       try (FileChannel out =
           FileChannel.open(
@@ -83,8 +83,7 @@ public final class MessageFile<M extends MessageLite> {
               StandardOpenOption.CREATE,
               StandardOpenOption.TRUNCATE_EXISTING,
               StandardOpenOption.WRITE)) {
-        write(out, header);
-        write(out, body);
+        write(out, message);
         out.force(true);
       }
       Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -97,9 +96,15 @@ public final class MessageFile<M extends MessageLite> {
     }
   }
 
-  private static void write(FileChannel out, ByteBuffer bytes) throws IOException {
-    while (bytes.hasRemaining()) {
-      out.write(bytes);
+  /** Streams the message, which can be a large share of the heap, and then fills in the header. */
+  private void write(FileChannel out, M message) throws IOException {
+    CRC32C crc = new CRC32C();
+    out.position(HEADER_BYTES);
+    message.writeTo(new CheckedOutputStream(Channels.newOutputStream(out), crc));
+    ByteBuffer header =
+        ByteBuffer.allocate(HEADER_BYTES).putLong(magic).putInt((int) crc.getValue()).flip();
+    while (header.hasRemaining()) {
+      out.write(header, header.position());
     }
   }
 

@@ -50,6 +50,9 @@ final class MetaLoop implements AutoCloseable {
   /** A fifth of the entries between two snapshots is kept, for members that lag a little. */
   private static final long KEPT_PART = 5;
 
+  /** The log is held in memory, so large entries force a snapshot early. */
+  private static final long SNAPSHOT_BYTES = Runtime.getRuntime().maxMemory() / 32;
+
   private static final int BATCH = 512;
 
   /** Ticks between two looks of a leader at its leases and learners. */
@@ -84,6 +87,7 @@ final class MetaLoop implements AutoCloseable {
   private boolean leaving;
 
   private long snapshotIndex;
+  private long bytesSinceSnapshot;
   private int ticks;
 
   MetaLoop(MetaStoreOptions options, Founding founding) {
@@ -197,7 +201,7 @@ final class MetaLoop implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException | java.lang.Error e) {
-      LOG.error("PD's store stops", e);
+      LOG.error("PD meta store failed and is shutting down", e);
       options.fatal().accept(e);
     } finally {
       end();
@@ -377,6 +381,7 @@ final class MetaLoop implements AutoCloseable {
     noteLeadership();
     for (Entry entry : ready.committedEntries()) {
       apply(entry);
+      bytesSinceSnapshot += entry.getData().size();
     }
     if (!ready.committedEntries().isEmpty()) {
       node.advanceApplied(ready.committedEntries().getLast().getIndex());
@@ -446,7 +451,10 @@ final class MetaLoop implements AutoCloseable {
       claimedTerm = node.term();
       node.ping(); // the lease begins with the first round
     } catch (ProposalDroppedException e) {
-      LOG.debug("the claim of term {} has to wait: {}", node.term(), e.reason());
+      LOG.atDebug()
+          .addKeyValue("term", node.term())
+          .addKeyValue("reason", e.reason())
+          .log("leader claim was not proposed; retrying");
     }
   }
 
@@ -474,7 +482,7 @@ final class MetaLoop implements AutoCloseable {
       }
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
-          "PD:etcd:ErrLogCorrupt", "entry " + entry.getIndex() + " of PD's log", e);
+          "PD:etcd:ErrLogCorrupt", "entry " + entry.getIndex() + " of PD's Raft log", e);
     }
     machine.applied(entry.getIndex(), entry.getTerm());
     if (entry.getEntryType() != EntryType.EntryNormal) {
@@ -522,12 +530,17 @@ final class MetaLoop implements AutoCloseable {
     if (machine.appliedIndex() - snapshotIndex >= options.snapshotEntries()) {
       writeSnapshot();
       log.compact(machine.appliedIndex() - options.snapshotEntries() / KEPT_PART);
+    } else if (bytesSinceSnapshot >= SNAPSHOT_BYTES) {
+      long previous = snapshotIndex;
+      writeSnapshot();
+      log.compact(previous);
     }
   }
 
   private void writeSnapshot() {
     snapshotFile.save(snapshot());
     snapshotIndex = machine.appliedIndex();
+    bytesSinceSnapshot = 0;
   }
 
   private void revokeExpired() {
