@@ -208,6 +208,12 @@
       </dependency>
       <dependency>
         <groupId>io.rutile</groupId>
+        <artifactId>rutile-meta</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.rutile</groupId>
         <artifactId>rutile-store</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>

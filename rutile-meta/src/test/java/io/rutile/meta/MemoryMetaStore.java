@@ -172,7 +172,7 @@ public final class MemoryMetaStore implements MetaStore {
   private static CompletionStage<Void> alone() {
     return CompletableFuture.failedFuture(
         new MetaStoreException(
-            MetaStoreException.Kind.MEMBER, "a store in memory has one member only"));
+            MetaStoreException.Kind.MEMBER, "an in-memory meta store has only one member"));
   }
 
   /** There is nobody else to lead. */
