@@ -79,7 +79,7 @@ final class MetaLog implements RaftStorage {
     try {
       return bytes == null ? null : MetaRaftState.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw corrupt("has a damaged state record", e);
+      throw corrupt("has a corrupt state record", e);
     }
   }
 
@@ -91,7 +91,7 @@ final class MetaLog implements RaftStorage {
         try {
           entries.add(Entry.parseFrom(bytes));
         } catch (InvalidProtocolBufferException e) {
-          throw corrupt("has a damaged entry " + next, e);
+          throw corrupt("has a corrupt entry " + next, e);
         }
         next++;
       }
@@ -99,7 +99,7 @@ final class MetaLog implements RaftStorage {
   }
 
   private static CorruptionException corrupt(String what, @Nullable Exception cause) {
-    String message = "the log of PD's store " + what;
+    String message = "PD's Raft log " + what;
     return cause == null
         ? new CorruptionException("PD:etcd:ErrLogCorrupt", message)
         : new CorruptionException("PD:etcd:ErrLogCorrupt", message, cause);
@@ -216,7 +216,7 @@ final class MetaLog implements RaftStorage {
       throw new CompactedException("entry " + low + " is compacted");
     }
     if (high > lastIndex()) {
-      throw new UnavailableException("entry " + high + " is beyond the last one");
+      throw new UnavailableException("entry " + high + " is beyond the last index");
     }
   }
 

@@ -32,18 +32,19 @@ final class SnapshotCheck {
     require(compacted >= 0 && compacted <= revision, "is compacted beyond its revision");
     Set<ByteString> keys = new HashSet<>();
     for (HistoryRecord history : snapshot.getHistoriesList()) {
-      require(keys.add(history.getKey()), "has a key twice");
+      require(keys.add(history.getKey()), "has a duplicate key");
       checkVersions(history, revision);
     }
     Set<Long> leases = new HashSet<>();
     for (LeaseRecord lease : snapshot.getLeasesList()) {
-      require(leases.add(lease.getId()), "has a lease twice");
+      require(leases.add(lease.getId()), "has a duplicate lease");
       long ttl = lease.getTtlSeconds();
-      require(ttl >= 0 && ttl <= TTL_SECONDS_MAX, "has a lease without end");
+      require(ttl >= 0 && ttl <= TTL_SECONDS_MAX, "has a lease with an invalid TTL");
     }
     Set<Long> members = new HashSet<>();
     for (MemberRecord member : snapshot.getMembersList()) {
-      require(member.getId() != 0 && members.add(member.getId()), "has a member twice or unnamed");
+      require(
+          member.getId() != 0 && members.add(member.getId()), "has a duplicate or unnamed member");
     }
     long before = 0;
     for (long removed : snapshot.getRemovedMembersList()) {
@@ -59,7 +60,8 @@ final class SnapshotCheck {
     require(history.getVersionsCount() > 0, "has a key without versions");
     long before = 0;
     for (KeyValue version : history.getVersionsList()) {
-      require(version.getKey().equals(history.getKey()), "has a version at another key");
+      require(
+          version.getKey().equals(history.getKey()), "has a version stored under the wrong key");
       long at = version.getModRevision();
       require(at > before && at <= revision, "has versions out of order");
       before = at;

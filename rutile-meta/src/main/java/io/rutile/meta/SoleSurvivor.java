@@ -83,7 +83,7 @@ public final class SoleSurvivor {
   public static MetaStoreException noData(Path directory) {
     return new MetaStoreException(
         MetaStoreException.Kind.MEMBER,
-        "force-new-cluster goes on with the data of a member, but there is none in " + directory);
+        "force-new-cluster needs an existing member's data, but there is none in " + directory);
   }
 
   /** Applies what the snapshot lacks; the ids of all others that were ever part of the group. */
@@ -120,7 +120,7 @@ public final class SoleSurvivor {
       }
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
-          "PD:etcd:ErrLogCorrupt", "entry " + entry.getIndex() + " of PD's log", e);
+          "PD:etcd:ErrLogCorrupt", "entry " + entry.getIndex() + " of PD's Raft log", e);
     }
   }
 

@@ -307,7 +307,7 @@ public final class PdServer implements AutoCloseable {
                         Histogram.exponentialBuckets(0.001, 2, 14))
                     .labels()
                 ::observeNanos,
-            failure -> fatal.stop("PD member " + config.name() + " stops serving", failure));
+            failure -> fatal.stop("PD member " + config.name() + " has stopped serving", failure));
     forced.run(options);
     return new RaftMetaStore(options, setup.founding());
   }
@@ -423,7 +423,7 @@ public final class PdServer implements AutoCloseable {
                     && members.stream().anyMatch(PdServer::isLeader),
             START_MILLIS);
     if (!ready) {
-      throw new IllegalStateException("the PD members elected no leader");
+      throw new IllegalStateException("timed out waiting for the PD members to elect a leader");
     }
   }
 
@@ -512,7 +512,10 @@ public final class PdServer implements AutoCloseable {
           part.close();
         }
       } catch (Exception e) {
-        LOG.warn("while PD member {} stops", config.name(), e);
+        LOG.atWarn()
+            .addKeyValue("member", config.name())
+            .setCause(e)
+            .log("failed to close a component during PD shutdown");
       }
     }
   }

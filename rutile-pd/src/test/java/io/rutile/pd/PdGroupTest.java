@@ -282,7 +282,7 @@ class PdGroupTest {
         PdServerConfig.single("pd1", directory, "127.0.0.1", 0).withForceNewCluster(true);
     assertThatThrownBy(() -> PdServer.start(config))
         .hasMessageContaining(
-            "force-new-cluster goes on with the data of a member, but there is none");
+            "force-new-cluster needs an existing member's data, but there is none");
     assertThat(directory.resolve("pd")).isEmptyDirectory();
   }
 

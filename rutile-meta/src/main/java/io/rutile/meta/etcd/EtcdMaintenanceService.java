@@ -65,7 +65,7 @@ public final class EtcdMaintenanceService extends MaintenanceGrpc.MaintenanceImp
         () -> {
           if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
             throw Status.UNIMPLEMENTED
-                .withDescription("etcdserver: alarms cannot be raised here")
+                .withDescription("etcdserver: activating alarms is not supported")
                 .asRuntimeException();
           }
           node.barrier();

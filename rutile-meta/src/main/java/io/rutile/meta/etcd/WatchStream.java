@@ -82,7 +82,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     ByteString key = request.getKey().isEmpty() ? ZERO : request.getKey();
     ByteString end = request.getRangeEnd();
     if (!end.isEmpty() && !KeyRanges.isUnbounded(end) && KeyRanges.ORDER.compare(key, end) >= 0) {
-      refuse("mvcc: the range of the watch is empty");
+      refuse("mvcc: watcher range is empty");
       return;
     }
     long now = node.store().revision();

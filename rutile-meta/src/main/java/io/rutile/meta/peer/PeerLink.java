@@ -114,7 +114,11 @@ final class PeerLink {
       waitingToRetry = true;
       if (!reported) {
         reported = true;
-        LOG.info("link to PD member {} broke: {}: {}", memberId, address, reason);
+        LOG.atInfo()
+            .addKeyValue("member_id", Long.toUnsignedString(memberId))
+            .addKeyValue("address", address)
+            .addKeyValue("error", reason)
+            .log("lost connection to PD member");
       }
     }
     listener.unreachable(memberId);
@@ -139,7 +143,7 @@ final class PeerLink {
     closed = true;
     queue.clear();
     if (frames != null) {
-      frames.requests.cancel("the member closes", null);
+      frames.requests.cancel("the member is shutting down", null);
       frames = null;
     }
   }
@@ -168,7 +172,7 @@ final class PeerLink {
 
     @Override
     public void onCompleted() {
-      broken(this, "ended by the member");
+      broken(this, "closed by the peer");
     }
   }
 }

@@ -10,27 +10,32 @@ import io.rutile.base.config.Setting;
  */
 @Section("replication-mode.dr-auto-sync")
 public record DrAutoSyncConfig(
-    @Setting(about = "The label of stores that names the data centre.") String labelKey,
-    @Setting(about = "Its value for stores of the first one.") String primary,
-    @Setting(about = "Its value for stores of the second one.") String dr,
+    @Setting(about = "Store label that identifies the data center.") String labelKey,
+    @Setting(about = "Value of label-key for stores in the primary data center.") String primary,
+    @Setting(about = "Value of label-key for stores in the disaster recovery (DR) data center.")
+        String dr,
     @Setting(
-            about = "Voters of a region in the first one.",
+            about = "Number of voters of each region in the primary data center.",
             byDefault = "0",
             min = "0",
             max = "100")
         int primaryReplicas,
     @Setting(
-            about = "Voters of a region in the second one.",
+            about = "Number of voters of each region in the DR data center.",
             byDefault = "0",
             min = "0",
             max = "100")
         int drReplicas,
-    @Setting(about = "Silence after which a store counts as down here.", byDefault = "1m")
+    @Setting(
+            about = "Time without a heartbeat after which DR auto-sync treats a store as down.",
+            byDefault = "1m")
         ReadableDuration waitStoreTimeout,
-    @Setting(about = "How long replication stays asynchronous at least.", byDefault = "0s")
+    @Setting(
+            about = "Minimum time in the async state before recovery to sync starts.",
+            byDefault = "0s")
         ReadableDuration waitRecoverTimeout,
     @Setting(
-            about = "Whether regions do not split while it is not synchronous.",
+            about = "Pause region splits while replication is not in the sync state.",
             byDefault = "false")
         boolean pauseRegionSplit) {
 

@@ -14,11 +14,11 @@ public record PdConfig(
     ReplicationModeConfig replicationMode,
     ServiceConfig pdServer,
     @Setting(
-            about = "How far ahead of the clock timestamps are reserved on disk.",
+            about = "Size of the TSO window that PD persists ahead of the clock.",
             byDefault = "5s")
         ReadableDuration tsoSaveInterval,
     @Setting(
-            about = "How often the oracle of timestamps follows the clock.",
+            about = "Interval between updates of the TSO's physical time.",
             byDefault = "50ms",
             min = "1ms",
             max = "10s")

@@ -31,38 +31,43 @@ import org.jspecify.annotations.Nullable;
  * @param dataDir null for one made of the member's name
  */
 public record PdFile(
-    @Setting(about = "The member's name, unique in the cluster.", derived = true)
+    @Setting(about = "Name of this PD member, unique in the cluster.", derived = true)
         @Nullable String name,
-    @Setting(about = "Where data lives; one process at a time.", derived = true)
+    @Setting(about = "Data directory. Only one process can use it at a time.", derived = true)
         @Nullable String dataDir,
-    @Setting(about = "Where clients connect.", byDefault = "http://127.0.0.1:2379")
+    @Setting(about = "URL to listen on for client traffic.", byDefault = "http://127.0.0.1:2379")
         String clientUrls,
-    @Setting(about = "What they are told to connect to; client-urls when empty.")
+    @Setting(about = "Client URLs advertised to clients and stores. Defaults to client-urls.")
         String advertiseClientUrls,
-    @Setting(about = "Where other members connect.", byDefault = "http://127.0.0.1:2380")
+    @Setting(
+            about = "URL to listen on for traffic from other PD members.",
+            byDefault = "http://127.0.0.1:2380")
         String peerUrls,
-    @Setting(about = "What they are told to connect to; peer-urls when empty.")
+    @Setting(about = "Peer URL advertised to other PD members. Defaults to peer-urls.")
         String advertisePeerUrls,
-    @Setting(about = "The founding members, name=peer-url,...; this one alone when empty.")
+    @Setting(about = "Initial members, as a list of name=peer-url. Defaults to this member alone.")
         String initialCluster,
     @Setting(
-            about = "With existing, a member without data joins, but never founds a cluster.",
+            about =
+                "With existing, a member without data can join a cluster but never creates one.",
             byDefault = "new",
             oneOf = {"new", "existing"})
         String initialClusterState,
     @Setting(
             about =
-                "Set for one start when all other members are lost for good: this one goes on"
-                    + " alone.",
+                "Restart as a single-member cluster after all other members are permanently lost."
+                    + " Set it for one start only.",
             byDefault = "false")
         boolean forceNewCluster,
-    @Setting(about = "Client URLs of a cluster to join; empty to found one or to restart.")
+    @Setting(
+            about =
+                "Client URLs of the cluster to join. Leave empty to create a cluster or to restart.")
         String join,
     @Setting(
             key = "quota-backend-bytes",
             about =
-                "What the members keep, with its history, before clients of the etcd port can write"
-                    + " nothing more; a quarter of the heap when 0.",
+                "Size of PD's metadata, including history, above which client writes are refused."
+                    + " 0 means a quarter of the heap.",
             byDefault = "0",
             bytes = true)
         long quotaBytes,
@@ -73,19 +78,20 @@ public record PdFile(
   /** Section {@code [security]}. TLS is on when the three files are set. */
   @Section("security")
   public record Security(
-      @Setting(about = "Certificates that are trusted, in PEM.") String cacertPath,
-      @Setting(about = "This member's certificate chain, in PEM.") String certPath,
-      @Setting(about = "Its private key, in PEM.") String keyPath,
-      @Setting(about = "Common names of which a peer's certificate must have one; any when empty.")
+      @Setting(about = "Path of the trusted CA certificates, in PEM format.") String cacertPath,
+      @Setting(about = "Path of this member's certificate chain, in PEM format.") String certPath,
+      @Setting(about = "Path of this member's private key, in PEM format.") String keyPath,
+      @Setting(about = "Common names allowed in a peer's certificate. Empty allows any name.")
           List<String> certAllowedCn,
       @Setting(
-              about = "Whether keys are left out of the log, or marked in it.",
+              about = "Redact user keys in the log, or enclose them in markers.",
               byDefault = "false",
               oneOf = {"false", "true", "marker"})
           String redactInfoLog,
       @Setting(
               key = "security.encryption.data-encryption-method",
-              about = "How data files are encrypted: there is no encryption at rest.",
+              about =
+                  "Encryption method for PD's data files. PD does not support encryption at rest.",
               byDefault = "plaintext",
               oneOf = "plaintext")
           String encryption) {

@@ -8,18 +8,21 @@ import java.util.List;
 /** PD's section {@code replication}. */
 @Section("replication")
 public record ReplicationConfig(
-    @Setting(about = "Peers of a region.", byDefault = "3", min = "1", max = "100") int maxReplicas,
-    @Setting(about = "Labels of stores, from the widest to the narrowest failure domain.")
+    @Setting(about = "Number of replicas of each region.", byDefault = "3", min = "1", max = "100")
+        int maxReplicas,
+    @Setting(
+            about =
+                "Store labels that describe the topology, from the widest to the narrowest failure domain.")
         List<String> locationLabels,
     @Setting(
-            about = "Whether a store's labels must be exactly the location labels.",
+            about = "Require every store's labels to match location-labels exactly.",
             byDefault = "false")
         boolean strictlyMatchLabel,
-    @Setting(about = "Whether placement rules decide where peers go.", byDefault = "true")
+    @Setting(about = "Use placement rules to place replicas.", byDefault = "true")
         boolean enablePlacementRules,
     @Setting(
             about =
-                "The location label at which no two peers of a region may be equal; none when empty.")
+                "Location label in which all replicas of a region must differ. Empty enforces no isolation.")
         String isolationLevel) {
   public static final ReplicationConfig DEFAULT = ConfigRecords.defaults(ReplicationConfig.class);
 

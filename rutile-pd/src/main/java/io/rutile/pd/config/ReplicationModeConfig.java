@@ -8,7 +8,8 @@ import io.rutile.base.config.Setting;
 @Section("replication-mode")
 public record ReplicationModeConfig(
     @Setting(
-            about = "Whether a majority decides alone, or two data centres keep in sync.",
+            about =
+                "Replication mode: majority, or dr-auto-sync for synchronous replication between two data centers.",
             byDefault = "majority",
             oneOf = {"majority", "dr-auto-sync"})
         String replicationMode,

@@ -8,104 +8,139 @@ import io.rutile.base.config.Setting;
 @Section("schedule")
 public record ScheduleConfig(
     @Setting(
-            about = "Snapshots that a store may send or take in at once to get further peers.",
+            about =
+                "Maximum number of snapshots that a store sends or receives at once before PD stops scheduling peers to it.",
             byDefault = "64",
             min = "0")
         long maxSnapshotCount,
     @Setting(
-            about = "Peers of a store that may lag behind before it gets further ones.",
+            about =
+                "Maximum number of pending peers on a store before PD stops scheduling peers to it.",
             byDefault = "64",
             min = "0")
         long maxPendingPeerCount,
     @Setting(
-            about = "MiB above which a region is not merged away; 0 switches merging off.",
+            about =
+                "Maximum size in MiB of a region that is merged into a neighbor. 0 disables region merge.",
             byDefault = "54",
             min = "0")
         long maxMergeRegionSize,
     @Setting(
-            about = "Keys above which a region is not merged away; 0 for 10,000 per MiB.",
+            about =
+                "Maximum number of keys in a region that is merged into a neighbor. 0 means 10,000 per MiB of max-merge-region-size.",
             byDefault = "0",
             min = "0")
         long maxMergeRegionKeys,
-    @Setting(about = "How long a region that was split is not merged.", byDefault = "1h")
+    @Setting(about = "Minimum time between splitting a region and merging it.", byDefault = "1h")
         ReadableDuration splitMergeInterval,
-    @Setting(about = "Whether a region merges only with the one after it.", byDefault = "false")
+    @Setting(about = "Merge a region only into the next region.", byDefault = "false")
         boolean enableOneWayMerge,
-    @Setting(about = "Whether regions of different tables merge.", byDefault = "true")
+    @Setting(about = "Allow regions of different tables to merge.", byDefault = "true")
         boolean enableCrossTableMerge,
-    @Setting(about = "Pause between two parts of the regions that are checked.", byDefault = "10ms")
+    @Setting(
+            about = "Interval between the batches of regions that the checkers inspect.",
+            byDefault = "10ms")
         ReadableDuration patrolRegionInterval,
-    @Setting(about = "Silence after which the peers of a store are replaced.", byDefault = "30m")
+    @Setting(
+            about =
+                "Time without a heartbeat after which a store is Down and its replicas are replaced.",
+            byDefault = "30m")
         ReadableDuration maxStoreDownTime,
-    @Setting(about = "How long a new store counts as one at most.", byDefault = "48h")
+    @Setting(
+            about = "Maximum time that a new store stays in the Preparing state.",
+            byDefault = "48h")
         ReadableDuration maxStorePreparingTime,
-    @Setting(about = "Transfers of leaders under way to balance them.", byDefault = "4", min = "0")
+    @Setting(
+            about = "Maximum number of concurrent leader scheduling operators.",
+            byDefault = "4",
+            min = "0")
         long leaderScheduleLimit,
     @Setting(
-            about = "What is balanced of leaders.",
+            about = "Balance leaders by count or by size.",
             byDefault = "count",
             oneOf = {"count", "size"})
         String leaderSchedulePolicy,
-    @Setting(about = "Moves of peers under way to balance them.", byDefault = "2048", min = "0")
+    @Setting(
+            about = "Maximum number of concurrent region scheduling operators.",
+            byDefault = "2048",
+            min = "0")
         long regionScheduleLimit,
-    @Setting(about = "Additions and removals of peers under way.", byDefault = "64", min = "0")
+    @Setting(
+            about = "Maximum number of concurrent replica scheduling operators.",
+            byDefault = "64",
+            min = "0")
         long replicaScheduleLimit,
-    @Setting(about = "Merges under way.", byDefault = "8", min = "0") long mergeScheduleLimit,
-    @Setting(about = "Moves of hot regions under way.", byDefault = "4", min = "0")
+    @Setting(
+            about = "Maximum number of concurrent region merge operators.",
+            byDefault = "8",
+            min = "0")
+        long mergeScheduleLimit,
+    @Setting(
+            about = "Maximum number of concurrent hot region scheduling operators.",
+            byDefault = "4",
+            min = "0")
         long hotRegionScheduleLimit,
     @Setting(
-            about = "Reports for which a region has to be hot to be moved.",
+            about = "Number of heartbeats for which a region must be hot before it is scheduled.",
             byDefault = "3",
             min = "0")
         long hotRegionCacheHitsThreshold,
     @Setting(
-            about = "Imbalance tolerated, in average region sizes; 0 for a computed value.",
+            about =
+                "Imbalance tolerated between stores, in multiples of the average region size. 0 adjusts it automatically.",
             byDefault = "0",
             min = "0")
         double tolerantSizeRatio,
     @Setting(
-            about = "Used share of a disk from which a store gets nothing more.",
+            about =
+                "Disk usage ratio above which a store is low on space and receives no more replicas.",
             byDefault = "0.8",
             min = "0",
             max = "1")
         double lowSpaceRatio,
     @Setting(
-            about = "Used share of a disk below which space does not count in scores.",
+            about =
+                "Disk usage ratio below which free space does not affect a store's region score.",
             byDefault = "0.7",
             min = "0",
             max = "1")
         double highSpaceRatio,
     @Setting(
-            about = "How the score of a store is computed by which regions are balanced.",
+            about = "Version of the formula for a store's region score.",
             byDefault = "v2",
             oneOf = {"v1", "v2"})
         String regionScoreFormulaVersion,
-    @Setting(about = "Whether peers on stores that are down are replaced.", byDefault = "true")
+    @Setting(about = "Replace replicas on Down stores.", byDefault = "true")
         boolean enableRemoveDownReplica,
-    @Setting(about = "Whether peers on stores that leave are replaced.", byDefault = "true")
+    @Setting(about = "Replace replicas on Offline stores.", byDefault = "true")
         boolean enableReplaceOfflineReplica,
-    @Setting(about = "Whether missing peers are added.", byDefault = "true")
-        boolean enableMakeUpReplica,
-    @Setting(about = "Whether peers beyond the wanted number are removed.", byDefault = "true")
-        boolean enableRemoveExtraReplica,
+    @Setting(about = "Add missing replicas.", byDefault = "true") boolean enableMakeUpReplica,
+    @Setting(about = "Remove extra replicas.", byDefault = "true") boolean enableRemoveExtraReplica,
     @Setting(
-            about = "Whether peers move to where their region is better spread.",
+            about = "Move replicas to improve their isolation by location labels.",
             byDefault = "true")
         boolean enableLocationReplacement,
-    @Setting(about = "Whether several peers of a region change in one step.", byDefault = "true")
+    @Setting(
+            about = "Use joint consensus to change several peers of a region in one step.",
+            byDefault = "true")
         boolean enableJointConsensus,
-    @Setting(about = "Whether stores may split regions by themselves.", byDefault = "true")
+    @Setting(about = "Allow stores to split regions.", byDefault = "true")
         boolean enableTikvSplitRegion,
-    @Setting(about = "How often hot regions are written to the history.", byDefault = "10m")
+    @Setting(about = "Interval between writes to the hot region history.", byDefault = "10m")
         ReadableDuration hotRegionsWriteInterval,
-    @Setting(about = "Days for which that history is kept.", byDefault = "7", min = "0")
+    @Setting(
+            about = "Number of days for which the hot region history is kept.",
+            byDefault = "7",
+            min = "0")
         long hotRegionsReservedDays,
-    @Setting(about = "MiB above which a hot peer is not moved.", byDefault = "512", min = "0")
+    @Setting(
+            about = "Maximum size in MiB of a hot peer that can be moved.",
+            byDefault = "512",
+            min = "0")
         long maxMovableHotPeerSize,
-    @Setting(about = "Whether schedulers tell why they do nothing.", byDefault = "true")
+    @Setting(about = "Record why a scheduler creates no operators.", byDefault = "true")
         boolean enableDiagnostic,
-    @Setting(about = "Whether nothing is scheduled at all.", byDefault = "false")
-        boolean haltScheduling) {
+    @Setting(about = "Stop all scheduling.", byDefault = "false") boolean haltScheduling) {
 
   public ScheduleConfig {
     if (lowSpaceRatio <= highSpaceRatio) {

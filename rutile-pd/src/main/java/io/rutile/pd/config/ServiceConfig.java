@@ -8,13 +8,15 @@ import io.rutile.base.config.Setting;
 @Section("pd-server")
 public record ServiceConfig(
     @Setting(
-            about = "How far ahead of the clock an administrator may move timestamps.",
+            about = "Maximum distance by which reset-ts can move the TSO forward.",
             byDefault = "24h")
         ReadableDuration maxGapResetTs,
     @Setting(
-            about = "What keys are.",
+            about = "Key type of the cluster, which determines how PD decodes region boundaries.",
             byDefault = "table",
             oneOf = {"table", "raw", "txn"})
         String keyType,
-    @Setting(about = "How often the smallest resolved timestamp is saved.", byDefault = "1s")
+    @Setting(
+            about = "Interval at which the cluster's minimum resolved ts is persisted.",
+            byDefault = "1s")
         ReadableDuration minResolvedTsPersistenceInterval) {}

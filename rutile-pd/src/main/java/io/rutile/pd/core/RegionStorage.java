@@ -18,9 +18,7 @@ public interface RegionStorage extends AutoCloseable {
   void flush();
 
   /** Called when a leadership ends, with its last map. */
-  default void release(RegionImage last) {
-    flush();
-  }
+  default void release(RegionImage last) {}
 
   @Override
   void close();

@@ -71,7 +71,8 @@ public final class AdminRoutes {
     Map<String, Object> body = Body.object(request);
     String type = Body.text(body, "type");
     if (!type.equals(LabelScheduler.REJECT_LEADER)) {
-      throw new HttpException(400, "unknown label property " + type + ": only reject-leader is");
+      throw new HttpException(
+          400, "unknown label property " + type + ": only reject-leader is supported");
     }
     String action = Body.text(body, "action");
     boolean set =

@@ -89,7 +89,7 @@ public final class DashboardRoutes {
         Arrays.stream(Traffic.values())
             .filter(one -> one.label().equals(label))
             .findAny()
-            .orElseThrow(() -> new HttpException(400, "kind: there is no traffic " + label));
+            .orElseThrow(() -> new HttpException(400, "kind: unknown traffic type " + label));
     long minutes = Math.clamp(request.longQueryParameter("minutes", 60), 1, MAX_MINUTES);
     long since = clock.wallMillis() - TimeUnit.MINUTES.toMillis(minutes);
     // Not indented: there are many numbers.

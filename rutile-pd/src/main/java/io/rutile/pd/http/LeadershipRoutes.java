@@ -83,7 +83,7 @@ public final class LeadershipRoutes {
   private static HttpResponse resign(LeaderSession session, HttpRequest request) {
     MetaStore store = session.meta().store();
     if (store.members().size() < 2) {
-      throw new HttpException(500, "no other member can lead");
+      throw new HttpException(500, "no other member can become leader");
     }
     store.transferLeadership(0);
     return HttpResponse.json("The resign command is submitted.");

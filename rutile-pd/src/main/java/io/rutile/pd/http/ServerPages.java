@@ -68,7 +68,7 @@ public final class ServerPages {
         return fetch("member " + name, member.getClientUrls(0), path, request);
       }
     }
-    throw new HttpException(404, "there is no member " + name);
+    throw new HttpException(404, "unknown member " + name);
   }
 
   private static String path(Map<String, String> pages, HttpRequest request) {
@@ -82,7 +82,7 @@ public final class ServerPages {
   private HttpResponse fetch(String who, String server, String path, HttpRequest request) {
     long seconds = request.longQueryParameter("seconds", 0);
     if (seconds < 0 || seconds > MAX_SECONDS) {
-      throw new HttpException(400, "seconds must lie in 0.." + MAX_SECONDS);
+      throw new HttpException(400, "seconds must be in the range 0.." + MAX_SECONDS);
     }
     String target = Objects.requireNonNullElse(request.header(HttpRequest.TARGET), "");
     int query = target.indexOf('?');

@@ -210,7 +210,7 @@ public final class StoreRoutes {
     boolean force = request.query().containsKey("force");
     session.cluster().stores().remove(id(request), force);
     return HttpResponse.json(
-        "The store is set as Offline; it becomes Tombstone once it holds no region any more.");
+        "The store is set as Offline; it becomes Tombstone once all its regions have been moved.");
   }
 
   private static HttpResponse forget(LeaderSession session, HttpRequest request) {

@@ -96,7 +96,7 @@ public final class Keyspaces {
       byte[] last = meta.get(paths.keyspaceAllocId());
       long id = (last == null ? 0 : MetaKv.number(last)) + 1;
       if (id > MAX_ID) {
-        throw ClusterException.unknown("no keyspace id is left");
+        throw ClusterException.unknown("keyspace ids are exhausted");
       }
       meta.put(paths.keyspaceAllocId(), MetaKv.number(id));
       KeyspaceMeta created = newMeta((int) id, name, config);

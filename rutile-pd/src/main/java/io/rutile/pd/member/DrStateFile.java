@@ -57,9 +57,12 @@ public final class DrStateFile implements AutoCloseable {
         try {
           follow();
         } catch (IOException e) {
-          LOG.warn("cannot write {}, will try again", file, e);
+          LOG.atWarn()
+              .addKeyValue("path", file)
+              .setCause(e)
+              .log("failed to write the DR state file; retrying");
         } catch (RuntimeException e) {
-          LOG.warn("cannot read the state of replication, will try again", e);
+          LOG.warn("failed to read the replication mode state; retrying", e);
         }
       } while (!closed.tryAcquire(PERIOD_MILLIS, TimeUnit.MILLISECONDS));
     } catch (InterruptedException e) {

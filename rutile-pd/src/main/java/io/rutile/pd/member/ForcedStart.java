@@ -56,11 +56,11 @@ public final class ForcedStart {
     }
     if (wanted && identity.getForced()) {
       LOG.warn(
-          "force-new-cluster had its effect at an earlier start and has none now: remove the setting");
+          "force-new-cluster was applied at an earlier start and is ignored; remove the setting");
       return;
     }
     if (wanted && SoleSurvivor.secede(options, new LostReservations(options.clock()))) {
-      LOG.warn("force-new-cluster: this member is now the only one of its cluster");
+      LOG.warn("force-new-cluster applied: this member is now the only member of the cluster");
     }
     file.save(identity.toBuilder().setForced(wanted).build());
   }

@@ -133,7 +133,7 @@ public final class LeaderCycle implements AutoCloseable {
           follow(change);
         }
         if (wantedTerm != 0 && session == null) {
-          guarded("cannot serve, another member should try", () -> begin(wantedTerm));
+          guarded("failed to start serving as PD leader", () -> begin(wantedTerm));
         }
       }
     } catch (InterruptedException e) {
@@ -150,7 +150,7 @@ public final class LeaderCycle implements AutoCloseable {
       while (running && !never.tryAcquire(pauseMillis, TimeUnit.MILLISECONDS)) {
         Timestamps now = timestamps;
         if (now != null) {
-          guarded("cannot keep time, another member should try", now.oracle::update);
+          guarded("failed to update the TSO window", now.oracle::update);
         }
       }
     } catch (InterruptedException e) {
@@ -163,9 +163,9 @@ public final class LeaderCycle implements AutoCloseable {
     try {
       step.run();
     } catch (RutileException e) {
-      LOG.warn("{}", e.getMessage());
+      LOG.atWarn().addKeyValue("error", e.getMessage()).log(failed);
     } catch (RuntimeException e) {
-      LOG.error("{}", failed, e);
+      LOG.error("{}; resigning PD leadership", failed, e);
       meta.store().transferLeadership(0);
     }
   }
@@ -173,8 +173,10 @@ public final class LeaderCycle implements AutoCloseable {
   private void follow(Leadership change) {
     wantedTerm = change.serving() ? change.term() : 0;
     if (!change.serving() && change.leaderId() != 0) {
-      LOG.info(
-          "PD member {} leads in term {}", Long.toUnsignedString(change.leaderId()), change.term());
+      LOG.atInfo()
+          .addKeyValue("leader_id", Long.toUnsignedString(change.leaderId()))
+          .addKeyValue("term", change.term())
+          .log("PD leader changed");
     }
     Timestamps now = timestamps;
     if (now == null || now.term != wantedTerm) {
@@ -197,11 +199,14 @@ public final class LeaderCycle implements AutoCloseable {
       oracle.start(term);
       serving = new Timestamps(term, id, oracle);
       timestamps = serving;
-      LOG.info("PD gives timestamps in term {}", term);
+      LOG.atInfo().addKeyValue("term", term).log("TSO allocator is ready to serve");
     }
     Surroundings surroundings = new Surroundings(clock, records, random, LeaderThreads.OWN);
     session = new LeaderSession(surroundings, term, id, own, serving.oracle, config);
-    LOG.info("PD serves as leader in term {} of cluster {}", term, Long.toUnsignedString(id));
+    LOG.atInfo()
+        .addKeyValue("term", term)
+        .addKeyValue("cluster_id", Long.toUnsignedString(id))
+        .log("PD leader is ready to serve");
   }
 
   private long establishClusterId(MetaKv own) {
@@ -227,7 +232,7 @@ public final class LeaderCycle implements AutoCloseable {
     session = null;
     if (ending != null) {
       ending.close();
-      LOG.info("PD no longer serves as leader in term {}", ending.term());
+      LOG.atInfo().addKeyValue("term", ending.term()).log("PD leader stepped down");
     }
   }
 
@@ -266,9 +271,9 @@ public final class LeaderCycle implements AutoCloseable {
         LeaderPriorities.check(meta, now.clusterId());
       }
     } catch (RutileException e) {
-      LOG.warn("housekeeping: {}", e.getMessage());
+      LOG.atWarn().addKeyValue("error", e.getMessage()).log("PD background job failed; retrying");
     } catch (RuntimeException e) {
-      LOG.error("housekeeping failed", e);
+      LOG.error("unexpected error in a PD background job", e);
     }
   }
 

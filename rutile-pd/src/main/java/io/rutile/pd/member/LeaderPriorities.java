@@ -43,7 +43,10 @@ public final class LeaderPriorities {
       }
     }
     if (best != leader) {
-      LOG.info("PD member {} has the leader priority {}: it should lead", best, highest);
+      LOG.atInfo()
+          .addKeyValue("member_id", Long.toUnsignedString(best))
+          .addKeyValue("priority", highest)
+          .log("transferring PD leadership to a member with a higher leader priority");
       store.transferLeadership(best);
     }
   }

@@ -68,9 +68,11 @@ public final class MemberPublisher implements AutoCloseable {
     try {
       MetaKv.await(done);
     } catch (MetaStoreException e) {
-      LOG.debug("cannot publish this member yet: {}", e.getMessage());
+      LOG.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("failed to publish this member's URLs; retrying");
     } catch (RuntimeException e) {
-      LOG.debug("cannot publish this member yet", e);
+      LOG.debug("failed to publish this member's URLs; retrying", e);
     }
   }
 

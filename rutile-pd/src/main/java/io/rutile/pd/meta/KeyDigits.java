@@ -41,7 +41,9 @@ public final class KeyDigits {
       moved += wrong.size();
     }
     if (moved > 0) {
-      LOG.info("moved {} keys whose ids had the digits of another language", moved);
+      LOG.atInfo()
+          .addKeyValue("keys", moved)
+          .log("migrated metadata keys that were written with non-ASCII digits");
     }
   }
 

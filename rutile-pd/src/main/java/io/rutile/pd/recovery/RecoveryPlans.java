@@ -172,7 +172,7 @@ final class RecoveryPlans {
               .filter(id -> !survey.isColumnar(id))
               .findFirst()
               .orElseThrow(() ->
-                  RecoveryException.stuck("no store is left on which a region could be created"));
+                  RecoveryException.stuck("no store is available to create an empty region on"));
     }
     return Region.newBuilder()
         .setId(ids.getAsLong())

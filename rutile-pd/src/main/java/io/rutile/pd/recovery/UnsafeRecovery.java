@@ -194,7 +194,10 @@ public final class UnsafeRecovery {
   private boolean collect(long storeId, StoreReport report) {
     boolean awaited = silent.contains(storeId) || reports.containsKey(storeId);
     if (!awaited || report.getStep() != step) {
-      LOG.info("report of store {} for step {} is ignored", storeId, report.getStep());
+      LOG.atInfo()
+          .addKeyValue("store_id", storeId)
+          .addKeyValue("step", report.getStep())
+          .log("unsafe recovery: ignoring a store report from another step");
       return false;
     }
     reports.put(storeId, report);
@@ -351,7 +354,10 @@ public final class UnsafeRecovery {
 
   private void say(RecoveryOutput output) {
     outputs.add(output);
-    LOG.info("{} {} {}", output.info(), output.actions(), output.details());
+    LOG.atInfo()
+        .addKeyValue("actions", output.actions())
+        .addKeyValue("details", output.details())
+        .log(output.info());
   }
 
   private String now() {

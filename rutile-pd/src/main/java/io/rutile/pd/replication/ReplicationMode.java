@@ -97,7 +97,7 @@ public final class ReplicationMode {
     try {
       return DrState.fromJson(JSON.readValue(stored, OBJECT));
     } catch (JacksonException | IllegalArgumentException | DateTimeException e) {
-      throw new CorruptionException("PD:json:ErrJSONUnmarshal", "state of replication", e);
+      throw new CorruptionException("PD:json:ErrJSONUnmarshal", "replication mode state", e);
     }
   }
 
@@ -161,7 +161,10 @@ public final class ReplicationMode {
     DrState next =
         new DrState(change.state(), ids.getAsLong(), change.stores(), clock.wallMillis());
     storage.save(JSON.writeValueAsBytes(next.toJson()));
-    LOG.info("replication goes from {} to {}", state, next);
+    LOG.atInfo()
+        .addKeyValue("old_state", state)
+        .addKeyValue("new_state", next)
+        .log("DR auto-sync state changed");
     state = next;
     progress = new RecoverProgress(next.stateId());
   }

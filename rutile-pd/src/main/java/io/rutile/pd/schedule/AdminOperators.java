@@ -104,7 +104,7 @@ public final class AdminOperators {
       SchedulingCoordinator coordinator, ClusterImage image, OperatorBuilder builder) {
     Operator operator = builder.build();
     return operator == null
-        ? "nothing to do, or no voter that could lead would be left"
+        ? "nothing to do, or no voter would be left that can become leader"
         : start(coordinator, image, List.of(operator));
   }
 
@@ -189,7 +189,7 @@ public final class AdminOperators {
           Texts.format("regions %d and %d are not adjacent", source.id(), target.id()));
     }
     if (!source.isHealthy() || !target.isHealthy()) {
-      throw new Refusal("a region with peers that are down or pending is not merged");
+      throw new Refusal("cannot merge a region with down or pending peers");
     }
     Proposal proposal =
         RegionMerge.merge(planning, "admin-merge-region", OperatorKind.ADMIN, source, target);

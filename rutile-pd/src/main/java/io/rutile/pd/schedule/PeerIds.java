@@ -54,7 +54,7 @@ public final class PeerIds implements LongSupplier {
         ready.add(id);
       }
     } catch (RutileException e) {
-      LOG.warn("no ids for new peers: {}", e.getMessage());
+      LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to allocate peer ids");
     } finally {
       fetching.set(false);
     }

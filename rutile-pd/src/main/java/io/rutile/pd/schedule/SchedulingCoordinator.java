@@ -157,7 +157,7 @@ public final class SchedulingCoordinator implements Coordinator {
     recovering = halted;
     if (halted) {
       for (Operator operator : operators.all()) {
-        operators.cancel(operator.regionId(), "unsafe recovery begins", nowNanos);
+        operators.cancel(operator.regionId(), "unsafe recovery started", nowNanos);
       }
     }
   }
@@ -349,7 +349,7 @@ public final class SchedulingCoordinator implements Coordinator {
               : ReplicaChecker.check(planning, region);
       case MERGE ->
           planning.labels().denies(region, RegionLabels.SCHEDULE)
-              ? Proposal.nothing("a label denies it")
+              ? Proposal.nothing("a region label denies scheduling")
               : mergeChecker.check(planning, region);
     };
   }

@@ -143,7 +143,9 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
         try {
           response.addKeyspaces(KeyspaceMeta.parseFrom(event.getKv().getValue()));
         } catch (InvalidProtocolBufferException e) {
-          LOG.error("keyspace record {} is damaged", event.getKv().getKey().toStringUtf8());
+          LOG.atError()
+              .addKeyValue("key", event.getKv().getKey().toStringUtf8())
+              .log("keyspace record is corrupt");
         }
       }
       out.onNext(response.build());

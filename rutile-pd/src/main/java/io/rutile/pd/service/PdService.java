@@ -377,7 +377,7 @@ public final class PdService extends PdGcService {
         request.getHeader(),
         session -> {
           if (request.getCluster().getId() != session.clusterId()) {
-            throw ClusterException.unknown("invalid cluster id in the description");
+            throw ClusterException.unknown("invalid cluster id in the cluster config");
           }
           session.cluster().describe(request.getCluster());
           return PutClusterConfigResponse.newBuilder().setHeader(header(session)).build();

@@ -81,7 +81,6 @@ public final class RegionReplica implements RegionStorage {
   public synchronized void release(RegionImage last) {
     image = last;
     released = true;
-    disk.flush();
   }
 
   /** The number of regions held for the next leadership; 0 while this member leads. */

@@ -102,7 +102,7 @@ public final class OldPd implements AutoCloseable {
                   .setLimit(REGIONS_A_CALL)
                   .build());
       if (page.getHeader().hasError()) {
-        throw refused("the old PD does not list its regions: " + page.getHeader().getError());
+        throw refused("failed to scan the old PD's regions: " + page.getHeader().getError());
       }
       regions.addAll(page.getRegionMetasList());
       ByteString end =
@@ -163,7 +163,7 @@ public final class OldPd implements AutoCloseable {
                         PutRequest.newBuilder().setKey(leaderKey()).setValue(owner.toByteString())))
             .build();
     if (!call(url, KVGrpc.getTxnMethod(), take).getSucceeded()) {
-      throw refused("the old PD's leader changed meanwhile; try again");
+      throw refused("the old PD's leader has changed; try again");
     }
     if (lease != 0) {
       call(
@@ -244,7 +244,7 @@ public final class OldPd implements AutoCloseable {
     try {
       return ClientCalls.blockingUnaryCall(channels.channel(address), method, deadline(), request);
     } catch (StatusRuntimeException e) {
-      throw refused("the old PD at " + address + " refuses: " + reason(e));
+      throw refused("the old PD at " + address + " rejected the request: " + reason(e));
     }
   }
 

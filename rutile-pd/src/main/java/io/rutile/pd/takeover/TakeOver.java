@@ -39,7 +39,7 @@ public final class TakeOver {
     Inheritance inheritance = new Inheritance(directory);
     if (Files.exists(directory.resolve("identity"))) {
       if (inheritance.exists()) {
-        LOG.info("the cluster was taken over before");
+        LOG.info("skipping takeover: the cluster has already been taken over");
         return;
       }
       throw refused(
@@ -48,11 +48,11 @@ public final class TakeOver {
     try (OldPd old = connect(options, oldUrls, inheritance)) {
       if (old.isDeposed()) {
         if (inheritance.exists()) {
-          LOG.info("the cluster was taken over before; the old PD can be stopped");
+          LOG.info("the cluster has already been taken over; the old PD can be stopped");
           return;
         }
         throw refused(
-            "somebody else has taken the old PD's cluster over or was ended while doing so;"
+            "another process has taken over the old PD's cluster or was interrupted while doing so;"
                 + " rutile move --give-back lets it lead again");
       }
       List<Region> regions = old.regions();
@@ -64,17 +64,17 @@ public final class TakeOver {
         }
         OldState state = new OldState(old.clusterId(), old.pairs(), regions);
         Translation translation = new Translation(state);
-        translation.remarks().forEach(remark -> LOG.warn("{}", remark));
+        translation.remarks().forEach(remark -> LOG.warn("takeover from the old PD: {}", remark));
         inheritance.keep(translation.pairs());
       } catch (RuntimeException e) {
         old.reinstate();
         throw e;
       }
-      LOG.info(
-          "took over cluster {} with {} regions; the PD at {} can be stopped",
-          Long.toUnsignedString(old.clusterId()),
-          regions.size(),
-          String.join(",", oldUrls));
+      LOG.atInfo()
+          .addKeyValue("cluster_id", Long.toUnsignedString(old.clusterId()))
+          .addKeyValue("regions", regions.size())
+          .addKeyValue("old_pd", String.join(",", oldUrls))
+          .log("took over the cluster; the old PD can be stopped");
     }
   }
 

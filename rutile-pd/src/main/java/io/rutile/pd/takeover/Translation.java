@@ -146,7 +146,7 @@ public final class Translation {
         } catch (RutileException | IllegalArgumentException | ClassCastException left) {
           fitting.replace(item, before);
           remarks.add(
-              "scheduler " + name + " goes on with " + item + " = " + before + " for " + value);
+              "scheduler " + name + " continues with " + item + " = " + before + " for " + value);
         }
       });
       return fitting;

@@ -39,7 +39,7 @@ public final class StoredWindow implements TimestampWindow {
           ErrorCategory.CORRUPTION,
           "load timestamp failed: "
               + path
-              + " is no time: "
+              + " is not a valid time: "
               + HexFormat.of().formatHex(saved, 0, Math.min(saved.length, SHOWN_BYTES_MAX)));
     }
     return Math.ceilDiv(MetaKv.number(saved), NANOS);
@@ -50,7 +50,7 @@ public final class StoredWindow implements TimestampWindow {
     if (boundMillis > Long.MAX_VALUE / NANOS) {
       throw new TsoException(
           ErrorCategory.CORRUPTION,
-          "save timestamp failed: " + boundMillis + " ms are beyond what can be stored");
+          "save timestamp failed: " + boundMillis + " ms is out of range");
     }
     byte[] value = MetaKv.number(boundMillis * NANOS);
     Compare smaller =

@@ -20,7 +20,7 @@ public final class JointStateChecker {
 
   public static Proposal check(Planning planning, RegionInfo region) {
     if (!region.inJointState()) {
-      return Proposal.nothing("no membership change is open");
+      return Proposal.nothing("region is not in a joint state");
     }
     List<Peer> promoted = new ArrayList<>();
     List<Peer> demoted = new ArrayList<>();

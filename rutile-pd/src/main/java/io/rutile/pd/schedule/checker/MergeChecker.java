@@ -54,24 +54,24 @@ public final class MergeChecker {
     long now = planning.image().nowNanos();
     long wait = config.splitMergeInterval().duration().toNanos();
     if (config.maxMergeRegionSize() == 0 || now - startNanos < wait) {
-      return Proposal.nothing("merging is off or not yet due");
+      return Proposal.nothing("region merge is disabled, or the PD leader started recently");
     }
     if (splitNanos.containsKey(region.id())) {
-      return Proposal.nothing("region split lately");
+      return Proposal.nothing("region was split recently");
     }
     if (region.sizeMib() > config.maxMergeRegionSize()
         || region.flow().keys() > config.effectiveMaxMergeRegionKeys()) {
-      return Proposal.nothing("region is large enough");
+      return Proposal.nothing("region is too large to merge");
     }
     if (!RegionMerge.isSound(planning, region)) {
-      return Proposal.nothing("region is not sound");
+      return Proposal.nothing("region is unhealthy or not fully replicated");
     }
     if (planning.isHot(region)) {
       return Proposal.nothing("region is hot");
     }
     RegionInfo target = neighbour(planning, region);
     if (target == null) {
-      return Proposal.nothing("no neighbour can take the region");
+      return Proposal.nothing("no adjacent region is a valid merge target");
     }
     return wouldSplitAgain(config, region, target)
         ? Proposal.nothing("the merged region would be split again")

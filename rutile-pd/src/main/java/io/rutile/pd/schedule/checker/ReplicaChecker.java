@@ -70,7 +70,7 @@ public final class ReplicaChecker {
         return replace(planning, region, peer, "offline");
       }
     }
-    return Proposal.nothing("no peer is on a leaving store");
+    return Proposal.nothing("no peer is on an offline store");
   }
 
   private static Proposal replace(Planning planning, RegionInfo region, Peer old, String status) {
@@ -82,7 +82,7 @@ public final class ReplicaChecker {
               .plan("remove-extra-" + status + "-replica", OperatorKind.REPLICA, region)
               .remove(old.getStoreId())
               .build(),
-          "region cannot lose its peer");
+          "cannot remove the peer");
     }
     Peer spare = spareLearner(planning, region);
     PeerPlaces.Choice place =
@@ -92,7 +92,7 @@ public final class ReplicaChecker {
             : new PeerPlaces.Choice(planning.image().store(spare.getStoreId()), false);
     StoreInfo target = place.store();
     if (target == null) {
-      return none(place, "no store can take the place of store " + old.getStoreId());
+      return none(place, "no store can replace store " + old.getStoreId());
     }
     return of(
         planning
@@ -100,7 +100,7 @@ public final class ReplicaChecker {
             .addVoter(target.id())
             .remove(old.getStoreId())
             .build(),
-        "no peer id is at hand");
+        "no peer id is available");
   }
 
   private static Proposal of(@Nullable Operator operator, String otherwise) {
@@ -119,7 +119,7 @@ public final class ReplicaChecker {
 
   private static Proposal none(PeerPlaces.Choice place, String otherwise) {
     return Proposal.nothing(
-        place.waits() ? "the stores of the best place cannot take a peer now" : otherwise);
+        place.waits() ? "the best-isolated stores cannot accept a peer now" : otherwise);
   }
 
   /** A learner that an abandoned operator left behind on a healthy store; rules do not want it. */
@@ -154,31 +154,31 @@ public final class ReplicaChecker {
         places(planning, region).toAdd(Locations.storesOf(planning.image(), region, 0));
     StoreInfo target = place.store();
     if (target == null) {
-      return none(place, "no store can take another peer");
+      return none(place, "no store can accept another peer");
     }
     return of(
         planning
             .plan("make-up-replica", OperatorKind.REPLICA, region)
             .addVoter(target.id())
             .build(),
-        "no peer id is at hand");
+        "no peer id is available");
   }
 
   private static Proposal checkExtra(Planning planning, RegionInfo region) {
     int wanted = planning.image().config().replication().maxReplicas();
     Peer spare = spareLearner(planning, region);
     if (region.voters().size() <= wanted && (spare == null || region.voters().size() < wanted)) {
-      return Proposal.nothing("no peer is too many");
+      return Proposal.nothing("region has no extra peer");
     }
     Peer worst = spare == null ? worstPeer(planning.image(), region, true) : spare;
     return worst == null
-        ? Proposal.nothing("no peer can go")
+        ? Proposal.nothing("no peer can be removed")
         : of(
             planning
                 .plan("remove-extra-replica", OperatorKind.REPLICA, region)
                 .remove(worst.getStoreId())
                 .build(),
-            "region cannot lose its peer");
+            "cannot remove the peer");
   }
 
   /** The voter that is nearest to the others; among equals the one on the fullest store. */
@@ -214,7 +214,7 @@ public final class ReplicaChecker {
     ClusterImage image = planning.image();
     List<String> labels = image.config().replication().locationLabels();
     if (labels.isEmpty() || !region.isHealthy()) {
-      return Proposal.nothing("peers are as far apart as they can be");
+      return Proposal.nothing("no better location is available");
     }
     Peer worst = worstPeer(image, region, false);
     if (worst == null) {
@@ -222,20 +222,20 @@ public final class ReplicaChecker {
     }
     StoreInfo now = image.store(worst.getStoreId());
     if (now == null) {
-      return Proposal.nothing("no other store can take a peer");
+      return Proposal.nothing("no other store can accept a peer");
     }
     PeerPlaces.Choice place =
         places(planning, region)
             .toImprove(Locations.storesOf(image, region, worst.getStoreId()), now);
     StoreInfo target = place.store();
     return target == null
-        ? none(place, "peers are as far apart as they can be")
+        ? none(place, "no better location is available")
         : of(
             planning
                 .plan("move-to-better-location", OperatorKind.REPLICA, region)
                 .addVoter(target.id())
                 .remove(worst.getStoreId())
                 .build(),
-            "no peer id is at hand");
+            "no peer id is available");
   }
 }

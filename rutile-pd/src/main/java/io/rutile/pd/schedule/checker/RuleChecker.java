@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RuleChecker {
   private static final Proposal LATER =
-      Proposal.nothing("the stores of the best place cannot take a peer now");
+      Proposal.nothing("the best-isolated stores cannot accept a peer now");
 
   private final Planning planning;
   private final RegionInfo region;
@@ -46,7 +46,7 @@ public final class RuleChecker {
     }
     RuleChecker checker = new RuleChecker(planning, region);
     if (checker.fit.ruleFits().isEmpty()) {
-      return Proposal.nothing("region reaches over a boundary of rules");
+      return Proposal.nothing("region spans a placement rule boundary");
     }
     Proposal proposal = checker.checkOrphans();
     for (RuleFit ruleFit : checker.fit.ruleFits()) {
@@ -119,7 +119,7 @@ public final class RuleChecker {
     }
     return of(
         put(plan("add-rule-peer"), ruleFit.rule().role(), target.id()).build(),
-        "no peer id is at hand");
+        "no peer id is available");
   }
 
   /** Moves a peer of another rule away from a store that only this rule's peer needs. */
@@ -138,7 +138,7 @@ public final class RuleChecker {
         }
       }
     }
-    return Proposal.nothing("no store can take a peer of " + rule);
+    return Proposal.nothing("no store can accept a peer of " + rule);
   }
 
   private PeerPlaces places(PlacementRule rule) {
@@ -165,7 +165,7 @@ public final class RuleChecker {
           put(plan("replace-" + status + "-peer-with-orphan-peer"), rule.role(), spare.getStoreId())
               .remove(old.getStoreId())
               .build(),
-          "orphan cannot take the place of store " + old.getStoreId());
+          "the orphan peer cannot replace the peer on store " + old.getStoreId());
     }
     PeerPlaces.Choice place = places(rule).toAdd(storesOf(ruleFit, old.getStoreId()));
     StoreInfo target = place.store();
@@ -173,14 +173,13 @@ public final class RuleChecker {
       return place.waits()
           ? LATER
           : Proposal.nothing(
-              Texts.format(
-                  "no store can take the place of store %d for %s", old.getStoreId(), rule));
+              Texts.format("no store can replace store %d for %s", old.getStoreId(), rule));
     }
     return of(
         put(plan("replace-rule-" + status + "-peer"), rule.role(), target.id())
             .remove(old.getStoreId())
             .build(),
-        "no peer id is at hand, or nobody can lead");
+        "no peer id is available, or no peer can become leader");
   }
 
   /** A peer that no rule wants, that works and could serve this one. */
@@ -201,24 +200,26 @@ public final class RuleChecker {
     }
     if (rule.role() == RuleRole.LEADER && store != region.leaderStoreId()) {
       return works(peer) && planning.mayLead(region, store)
-          ? of(plan("fix-leader-role").leader(store).build(), "leader cannot move")
-          : Proposal.nothing("store " + store + " cannot lead now");
+          ? of(plan("fix-leader-role").leader(store).build(), "cannot transfer the leader")
+          : Proposal.nothing("store " + store + " cannot become leader now");
     }
     if (rule.role() == RuleRole.FOLLOWER && store == region.leaderStoreId()) {
       for (Peer other : region.voters()) {
         long candidate = other.getStoreId();
         if (candidate != store && works(other) && planning.mayLead(region, candidate)) {
-          return of(plan("fix-follower-role").leader(candidate).build(), "leader cannot move");
+          return of(
+              plan("fix-follower-role").leader(candidate).build(), "cannot transfer the leader");
         }
       }
-      return Proposal.nothing("nobody else can lead");
+      return Proposal.nothing("no other peer can become leader");
     }
     if (rule.role() == RuleRole.LEARNER) {
       return othersAreComplete(rule)
-          ? of(plan("fix-demote-voter").addLearner(store).build(), "nobody else can lead")
-          : Proposal.nothing("a voter stays one until other rules have their peers");
+          ? of(
+              plan("fix-demote-voter").addLearner(store).build(), "no other peer can become leader")
+          : Proposal.nothing("a voter is not demoted until the other rules are satisfied");
     }
-    return Proposal.nothing("roles are as the rules want them");
+    return Proposal.nothing("peer roles match the rules");
   }
 
   private boolean othersAreComplete(PlacementRule rule) {
@@ -229,20 +230,20 @@ public final class RuleChecker {
   private Proposal improveLocation(RuleFit ruleFit) {
     PlacementRule rule = ruleFit.rule();
     if (rule.locationLabels().isEmpty() || !region.isHealthy()) {
-      return Proposal.nothing("peers are as far apart as they can be");
+      return Proposal.nothing("no better location is available");
     }
     StoreInfo worst = nearest(ruleFit);
     if (worst == null) {
-      return Proposal.nothing("no store can give its peer away now");
+      return Proposal.nothing("no peer can be moved from its store now");
     }
     PeerPlaces.Choice place = places(rule).toImprove(inTheSameRole(rule, worst), worst);
     StoreInfo target = place.store();
     if (target == null) {
-      return place.waits() ? LATER : Proposal.nothing("peers are as far apart as they can be");
+      return place.waits() ? LATER : Proposal.nothing("no better location is available");
     }
     return of(
         put(plan("move-to-better-location"), rule.role(), target.id()).remove(worst.id()).build(),
-        "no peer id is at hand, or nobody can lead");
+        "no peer id is available, or no peer can become leader");
   }
 
   /**
@@ -284,7 +285,7 @@ public final class RuleChecker {
 
   private Proposal checkOrphans() {
     if (fit.orphans().isEmpty()) {
-      return Proposal.nothing("no peer is too many");
+      return Proposal.nothing("region has no extra peer");
     }
     if (!planning.schedule().enableRemoveExtraReplica()) {
       return Proposal.nothing("enable-remove-extra-replica is off");
@@ -300,13 +301,14 @@ public final class RuleChecker {
             plan(served ? "remove-orphan-peer" : "remove-unhealthy-orphan-peer")
                 .remove(orphan.getStoreId())
                 .build(),
-            "region cannot lose its peer");
+            "cannot remove the peer");
       }
     }
     for (Peer orphan : fit.orphans()) {
       if (served && orphan.getStoreId() == region.leaderStoreId()) {
         return of(
-            plan("remove-orphan-peer").remove(orphan.getStoreId()).build(), "nobody can lead");
+            plan("remove-orphan-peer").remove(orphan.getStoreId()).build(),
+            "no peer can become leader");
       }
     }
     return replaceLost();
@@ -329,7 +331,7 @@ public final class RuleChecker {
         }
       }
     }
-    return Proposal.nothing("peers that no rule wants stay until the rules are served");
+    return Proposal.nothing("orphan peers are kept until all rules are satisfied");
   }
 
   private boolean works(Peer peer) {

@@ -24,7 +24,7 @@ public final class SplitChecker {
       keys = planning.rules().boundariesWithin(region.startKey(), region.endKey());
     }
     if (keys.isEmpty()) {
-      return Proposal.nothing("region lies across no boundary");
+      return Proposal.nothing("region spans no rule or label boundary");
     }
     OperatorStep split =
         new OperatorStep.SplitInto(

@@ -157,7 +157,7 @@ public final class OperatorController {
     RegionEpoch epoch = region.epoch();
     if (epoch.getVersion() != operator.epoch().getVersion()
         || epoch.getConfVer() != operator.epoch().getConfVer()) {
-      return "region " + operator.regionId() + " has changed since the operator was made";
+      return "region " + operator.regionId() + " has changed since the operator was created";
     }
     Operator old = running.get(operator.regionId());
     if (old != null && operator.kind() != OperatorKind.ADMIN) {
@@ -229,7 +229,7 @@ public final class OperatorController {
       return obstacle;
     }
     if (isPointless(operator, step, region)) {
-      return "stale operator: store " + region.leaderStoreId() + " leads already";
+      return "stale operator: store " + region.leaderStoreId() + " is already the leader";
     }
     long moved = region.epoch().getConfVer() - operator.epoch().getConfVer();
     if (moved > operator.confVersionsChanged(region)) {
@@ -281,7 +281,7 @@ public final class OperatorController {
       end(
           otherId,
           merged ? OperatorStatus.SUCCESS : OperatorStatus.CANCEL,
-          merged ? "" : "the merge was given up for the other region",
+          merged ? "" : "the merge operator of the other region was canceled",
           ended.endNanos());
     }
   }
@@ -300,7 +300,7 @@ public final class OperatorController {
       if (region != null) {
         dispatch(image, region);
       } else {
-        end(id, OperatorStatus.CANCEL, "region is gone", now);
+        end(id, OperatorStatus.CANCEL, "region no longer exists", now);
       }
     }
     records.values().removeIf(operator -> now - operator.endNanos() > RECORD_NANOS);

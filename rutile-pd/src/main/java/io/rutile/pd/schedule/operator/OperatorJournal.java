@@ -6,6 +6,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.pdpb.OperatorStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Tells what becomes of operators: a line in the log when one begins and when it ends, and PD's
@@ -32,8 +33,14 @@ public final class OperatorJournal {
             "type");
   }
 
+  private static LoggingEventBuilder log(Operator operator) {
+    return LOG.atInfo()
+        .addKeyValue("region_id", operator.regionId())
+        .addKeyValue("operator", operator);
+  }
+
   void started(Operator operator) {
-    LOG.info("add operator: {}", operator);
+    log(operator).log("add operator");
     count(operator, "start");
   }
 
@@ -42,20 +49,20 @@ public final class OperatorJournal {
     OperatorStatus status = operator.status();
     switch (status) {
       case SUCCESS -> {
-        LOG.info("operator finish: after {} ms, {}", millis, operator);
+        log(operator).addKeyValue("takes_ms", millis).log("operator finish");
         durations.labels(operator.description()).observe(millis / 1e3);
         count(operator, "finish");
       }
       case TIMEOUT -> {
-        LOG.info("operator timeout: after {} ms, {}", millis, operator);
+        log(operator).addKeyValue("takes_ms", millis).log("operator timeout");
         count(operator, "timeout");
       }
       case REPLACE -> {
-        LOG.info("replace old operator: {}, {}", operator.endReason(), operator);
+        log(operator).addKeyValue("reason", operator.endReason()).log("replace old operator");
         count(operator, "replace");
       }
       case CANCEL -> {
-        LOG.info("operator canceled: {}, {}", operator.endReason(), operator);
+        log(operator).addKeyValue("reason", operator.endReason()).log("operator canceled");
         count(operator, "cancel");
       }
       case RUNNING, UNRECOGNIZED ->

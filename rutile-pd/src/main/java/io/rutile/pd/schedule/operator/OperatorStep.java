@@ -341,7 +341,7 @@ public sealed interface OperatorStep {
               && region.meta().getEndKey().equals(planned.getEndKey());
       return sameRange && (versions(region, planned) == 0 || hasBegun(region))
           ? null
-          : "region " + region.id() + " is not what it was when the merge was planned";
+          : "region " + region.id() + " has changed since the merge was planned";
     }
 
     @Override

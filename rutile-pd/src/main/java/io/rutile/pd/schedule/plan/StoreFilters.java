@@ -15,7 +15,7 @@ public final class StoreFilters {
     return reason != null
             || planning.operators().hasStoreLimit(store, true, planning.image().nowNanos())
         ? reason
-        : "store limit for adding peers is used up";
+        : "add-peer store limit exceeded";
   }
 
   /** For a new peer, whatever the store's limit says. */
@@ -31,7 +31,7 @@ public final class StoreFilters {
       return "store is not up";
     }
     if (store.isTiFlash() && !planning.byRules()) {
-      return "store takes learners of rules only";
+      return "store accepts only learners placed by rules";
     }
     if (store.silentNanos(planning.image().nowNanos())
         > config.maxStoreDownTime().duration().toNanos()) {
@@ -79,7 +79,7 @@ public final class StoreFilters {
     }
     return planning.operators().hasStoreLimit(store, false, planning.image().nowNanos())
         ? null
-        : "store limit for removing peers is used up";
+        : "remove-peer store limit exceeded";
   }
 
   /** For becoming leader. */
@@ -88,7 +88,7 @@ public final class StoreFilters {
       return "store is not up";
     }
     if (store.isTiFlash()) {
-      return "store never leads";
+      return "store cannot hold leaders";
     }
     if (store.isDisconnected(planning.image().nowNanos())) {
       return "store is disconnected";
@@ -103,7 +103,7 @@ public final class StoreFilters {
       return "store is stopping";
     }
     if (planning.shunned().contains(store.id())) {
-      return "leaders are kept away from the store";
+      return "store rejects or evicts leaders";
     }
     return null;
   }
@@ -116,6 +116,6 @@ public final class StoreFilters {
     if (store.isDisconnected(planning.image().nowNanos())) {
       return "store is disconnected";
     }
-    return planning.keeping().contains(store.id()) ? "leaders are kept on the store" : null;
+    return planning.keeping().contains(store.id()) ? "leaders are pinned to the store" : null;
   }
 }

@@ -136,7 +136,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
         }
       }
     }
-    return Proposal.nothing("no store is hotter than others in a way that a move would better");
+    return Proposal.nothing("no move would improve the balance of hot regions");
   }
 
   /**

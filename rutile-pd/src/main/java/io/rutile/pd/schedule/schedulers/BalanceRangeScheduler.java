@@ -132,6 +132,6 @@ public final class BalanceRangeScheduler implements Scheduler {
           default -> spread.peers(peer -> true);
         };
     isEven = operator == null;
-    return operator == null ? Proposal.nothing("the range is even") : Proposal.of(operator);
+    return operator == null ? Proposal.nothing("the range is balanced") : Proposal.of(operator);
   }
 }

@@ -77,7 +77,7 @@ public final class EvictSlowStoreScheduler implements Scheduler {
       evicted = 0;
     }
     return evicted == 0
-        ? Proposal.nothing("no store is slow, or several are, for a cause elsewhere")
+        ? Proposal.nothing("no store is slow, or more than one is")
         : LeaderEviction.propose(planning, "evict-slow-store", this::shuns, batch);
   }
 

@@ -89,7 +89,7 @@ public final class GrantHotRegionScheduler implements Scheduler {
         }
       }
     }
-    return Proposal.nothing("hot regions are where they should be, or cannot be moved");
+    return Proposal.nothing("hot regions are already on the granted stores, or cannot be moved");
   }
 
   private @Nullable Operator grant(Planning planning, HotPeer peer) {

@@ -52,6 +52,6 @@ public final class GrantLeaderScheduler extends NamedStoresScheduler {
         }
       }
     }
-    return Proposal.nothing("the stores lead whatever they can");
+    return Proposal.nothing("no more leaders can be transferred to the granted stores");
   }
 }

@@ -57,7 +57,7 @@ final class LeaderEviction {
       }
     }
     return operators.isEmpty()
-        ? Proposal.nothing("no store has to give up a leader that another one could take")
+        ? Proposal.nothing("no leader needs to be, or can be, evicted")
         : Proposal.each(operators);
   }
 

@@ -40,7 +40,7 @@ public final class RandomMergeScheduler implements Scheduler {
     }
     RegionInfo region = RandomRegion.pick(planning, ranges);
     if (region == null) {
-      return Proposal.nothing("no region at hand");
+      return Proposal.nothing("no eligible region");
     }
     RegionTree tree = planning.image().regions().tree();
     RegionInfo other = planning.random().nextBoolean() ? tree.before(region) : tree.after(region);
@@ -49,7 +49,7 @@ public final class RandomMergeScheduler implements Scheduler {
         || !RegionMerge.isSound(planning, other)
         || RegionMerge.isBoundaryBetween(planning, region, other)
         || RegionMerge.burdensLeavingStore(planning, region, other)) {
-      return Proposal.nothing("the regions drawn cannot be merged");
+      return Proposal.nothing("the selected regions cannot be merged");
     }
     return RegionMerge.merge(planning, "random-merge", OperatorKind.MERGE, region, other);
   }

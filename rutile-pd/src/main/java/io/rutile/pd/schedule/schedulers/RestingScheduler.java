@@ -13,11 +13,12 @@ record RestingScheduler(String name, String reason) implements Scheduler {
   static final String WITNESS = "balance-witness-scheduler";
 
   static Scheduler slowTrend(Map<String, ?> settings) {
-    return new RestingScheduler(SLOW_TREND, "stores report no trend, see evict-slow-store");
+    return new RestingScheduler(
+        SLOW_TREND, "stores do not report a slow trend; use evict-slow-store-scheduler");
   }
 
   static Scheduler witness(Map<String, ?> settings) {
-    return new RestingScheduler(WITNESS, "there are no witnesses");
+    return new RestingScheduler(WITNESS, "witness peers are not supported");
   }
 
   @Override

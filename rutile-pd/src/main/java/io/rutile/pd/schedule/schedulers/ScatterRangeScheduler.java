@@ -59,6 +59,6 @@ public final class ScatterRangeScheduler implements Scheduler {
     if (operator == null) {
       operator = spread.peers(peer -> true);
     }
-    return operator == null ? Proposal.nothing("the range is spread") : Proposal.of(operator);
+    return operator == null ? Proposal.nothing("the range is scattered") : Proposal.of(operator);
   }
 }

@@ -40,7 +40,7 @@ public final class ShuffleHotRegionScheduler implements Scheduler {
   public Proposal propose(Planning planning) {
     if (planning.operators().count(OperatorKind.HOT_REGION) >= limit
         || !planning.operators().isAllowed(OperatorKind.HOT_REGION, planning.schedule())) {
-      return Proposal.nothing("limit of hot regions under way is reached");
+      return Proposal.nothing("the limit of hot region operators is reached");
     }
     HotKind kind = planning.random().nextBoolean() ? HotKind.READ : HotKind.WRITE;
     List<HotPeer> leaders = new ArrayList<>();
@@ -61,7 +61,7 @@ public final class ShuffleHotRegionScheduler implements Scheduler {
         || !region.isHealthy()
         || region.inJointState()
         || planning.operators().operator(region.id()) != null) {
-      return Proposal.nothing("the region drawn cannot be moved");
+      return Proposal.nothing("the selected region cannot be moved");
     }
     return move(planning, region);
   }
@@ -72,7 +72,7 @@ public final class ShuffleHotRegionScheduler implements Scheduler {
         RandomTarget.of(
             planning, region, source, store -> StoreFilters.leaderTarget(planning, store) == null);
     if (target == 0) {
-      return Proposal.nothing("no other store can take the region drawn");
+      return Proposal.nothing("no other store can accept the selected region");
     }
     Operator operator =
         planning
@@ -81,6 +81,6 @@ public final class ShuffleHotRegionScheduler implements Scheduler {
             .remove(source)
             .leader(target)
             .build();
-    return operator == null ? Proposal.nothing("no peer id is at hand") : Proposal.of(operator);
+    return operator == null ? Proposal.nothing("no peer id is available") : Proposal.of(operator);
   }
 }

@@ -45,7 +45,7 @@ public final class ShuffleLeaderScheduler implements Scheduler {
     }
     RegionInfo region = RandomRegion.pick(planning, ranges);
     if (region == null) {
-      return Proposal.nothing("no region at hand");
+      return Proposal.nothing("no eligible region");
     }
     Safeguard safeguard = Safeguard.of(planning, region);
     List<Long> targets = new ArrayList<>();
@@ -59,7 +59,7 @@ public final class ShuffleLeaderScheduler implements Scheduler {
       }
     }
     if (targets.isEmpty()) {
-      return Proposal.nothing("nobody else can lead the region drawn");
+      return Proposal.nothing("no other peer of the selected region can become leader");
     }
     long target = targets.get(planning.random().nextInt(targets.size()));
     Operator operator =

@@ -42,12 +42,12 @@ public final class ShuffleRegionScheduler implements Scheduler {
     }
     RegionInfo region = RandomRegion.pick(planning, ranges);
     if (region == null || !Safeguard.of(planning, region).isReplicated()) {
-      return Proposal.nothing("no region at hand");
+      return Proposal.nothing("no eligible region");
     }
     Peer peer = region.peers().get(planning.random().nextInt(region.peers().size()));
     long target = RandomTarget.of(planning, region, peer.getStoreId(), store -> true);
     if (target == 0) {
-      return Proposal.nothing("no other store can take the peer drawn");
+      return Proposal.nothing("no other store can accept the selected peer");
     }
     OperatorBuilder builder =
         planning
@@ -57,6 +57,6 @@ public final class ShuffleRegionScheduler implements Scheduler {
     Operator operator =
         (RegionInfo.isLearner(peer) ? builder.addLearner(target) : builder.addVoter(target))
             .build();
-    return operator == null ? Proposal.nothing("no peer id is at hand") : Proposal.of(operator);
+    return operator == null ? Proposal.nothing("no peer id is available") : Proposal.of(operator);
   }
 }
