@@ -44,7 +44,10 @@ public final class ResponseLimit implements ServerInterceptor {
     String response = "the request was executed, but its response of " + bytes + " bytes ";
     if (bytes > limit) { // permanent, so not a status that clients retry
       return Status.INVALID_ARGUMENT.withDescription(
-          response + "exceeds the limit of " + limit + " bytes; set a limit or request a smaller range");
+          response
+              + "exceeds the limit of "
+              + limit
+              + " bytes; set a limit or request a smaller range");
     }
     if (quota.usedBytes() + bytes > limit) {
       return Status.RESOURCE_EXHAUSTED.withDescription(
