@@ -110,6 +110,7 @@ class FileEncryptionTest {
     Path upload =
         Files.writeString(
             encrypted.importDir().resolve(new UUID(1, 2) + "_2_1_1_write_2.sst"), VALUE);
+    Files.writeString(encrypted.raftLogDir().resolve("0".repeat(20) + ".recycled"), VALUE);
     Path segment = anyFile(encrypted.raftLogDir(), ".raftlog");
     Files.createSymbolicLink(segment, Files.move(segment, directory.resolve("moved")));
 
@@ -153,6 +154,15 @@ class FileEncryptionTest {
     encrypted.encryption().keys(directory.resolve("store"), Map.of(), Clock.system()).newPrefix();
     assertRefused(decrypting(), "a data key that is not in " + keys);
     Files.move(away, keys, StandardCopyOption.REPLACE_EXISTING);
+
+    // Earlier releases numbered the keys of every store alike, so the wrong one has the right id.
+    Path current = encrypted.engineDir().resolve("CURRENT");
+    byte[] intact = Files.readAllBytes(current);
+    byte[] garbled = intact.clone();
+    garbled[FileKeys.PREFIX_BYTES] ^= 1;
+    Files.write(current, garbled);
+    assertRefused(decrypting(), "the key file belongs to another store");
+    Files.write(current, intact);
 
     assertNothingIsReadable();
     assertReadable(encrypted);

@@ -77,12 +77,14 @@ class StartCacheTest {
   }
 
   /** Java would run it on any CPU, whichever instructions the training machine had. */
-  @ParameterizedTest
-  @ValueSource(strings = {"playground", "tikv-server", "pd-server", "pd-ctl"})
-  void noCommandWritesOrLoadsMachineCode(String command) throws Exception {
-    // With -version the JVM exits before it loads any of our classes.
-    assertThat(run("-XX:+PrintCommandLineFlags -version", List.of(command)).text())
-        .contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+  @Test
+  void noCommandWritesOrLoadsMachineCode() throws Exception {
+    for (String command : List.of("playground", "tikv-server", "pd-server", "pd-ctl")) {
+      // With -version the JVM exits before it loads any of our classes.
+      assertThat(run("-XX:+PrintCommandLineFlags -version", List.of(command)).text())
+          .as(command)
+          .contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+    }
   }
 
   @Test
