@@ -13,6 +13,7 @@ import io.rutile.cli.move.MoveCommand;
 import io.rutile.cli.pdctl.PdCtlCommand;
 import io.rutile.cli.tikvctl.TikvCtlCommand;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.function.Predicate;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -103,9 +105,12 @@ public final class Main implements Runnable {
     if (isCalled.test("tikv-ctl")) {
       Subcommands.add(requireNonNull(tools.get("tikv-ctl")), TikvCtlCommand.VERBS, isCalled);
     }
+    IParameterExceptionHandler usageErrors = line.getParameterExceptionHandler();
     line.setCaseInsensitiveEnumValuesAllowed(true)
+        .setParameterExceptionHandler((failure, arguments) ->
+            usageErrors.handleParseException(redacted(failure, arguments), arguments))
         .setExecutionExceptionHandler(
-            (failure, command, parsed) -> report(failure, command.getErr()))
+            (failure, command, parsed) -> report(failure, parsed.expandedArgs(), command.getErr()))
         .setExecutionStrategy(Main::run);
     requireNonNull(tools.get("pd-ctl")).setUnmatchedOptionsArePositionalParams(true);
     return line;
@@ -125,13 +130,29 @@ public final class Main implements Runnable {
     throw new ParameterException(spec.commandLine(), "no command given");
   }
 
-  private static int report(Exception failure, PrintWriter err) {
-    switch (failure) {
-      case StorageException storage -> err.println("rutile: " + storage.what());
-      case RutileException expected -> err.println("rutile: " + expected.getMessage());
-      default -> failure.printStackTrace(err);
-    }
+  private static ParameterException redacted(ParameterException failure, String[] arguments) {
+    String message = String.valueOf(failure.getMessage());
+    String redacted = ArgumentSecrets.redact(message, List.of(arguments));
+    return redacted.equals(message)
+        ? failure
+        : new ParameterException(failure.getCommandLine(), redacted);
+  }
+
+  private static int report(Exception failure, List<String> arguments, PrintWriter err) {
+    String text =
+        switch (failure) {
+          case StorageException storage -> "rutile: " + storage.what();
+          case RutileException expected -> "rutile: " + expected.getMessage();
+          default -> stackTrace(failure);
+        };
+    err.println(ArgumentSecrets.redact(text, arguments));
     err.flush();
     return 1;
+  }
+
+  private static String stackTrace(Exception failure) {
+    StringWriter trace = new StringWriter();
+    failure.printStackTrace(new PrintWriter(trace));
+    return trace.toString().stripTrailing();
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.SstWriter;
@@ -69,6 +70,22 @@ class StoredFilesTest {
     }
     files.release(List.of(record, value));
     assertThat(files.ingest(engine, List.of(record, value))).isFalse();
+  }
+
+  @Test
+  void aFileWithKeysOfAnotherRegionIsRefused() {
+    StoredFiles files = new StoredFiles(directory);
+    Region region =
+        Region.newBuilder()
+            .setStartKey(ByteString.copyFromUtf8("b"))
+            .setEndKey(ByteString.copyFromUtf8("d"))
+            .build();
+    files.requireInside(engine, stored(files, meta(1, "write", 3), "zc"), region);
+    for (String key : List.of("za", "zd", "not a data key")) {
+      SSTMeta file = stored(files, meta(2, "write", 3), key);
+      assertThatThrownBy(() -> files.requireInside(engine, file, region))
+          .isInstanceOf(RutileException.class);
+    }
   }
 
   /** An archive has no links. */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tomlj.TomlArray;
 import org.tomlj.TomlParseResult;
@@ -16,6 +17,10 @@ import org.tomlj.TomlTable;
 
 /** Reads one file; collects all that is wrong instead of stopping at the first. */
 final class TomlReader {
+  /** Keys whose values no complaint quotes, such as the KMS credentials in a file for TiKV. */
+  private static final Pattern SECRET_KEY =
+      Pattern.compile("secret|password|credential|session.token|access.key|master.key(?!\\.type$)");
+
   private final String source;
   private final Map<String, Item> items;
   private final OtherKeys others;
@@ -73,7 +78,7 @@ final class TomlReader {
       } else if (toml instanceof TomlTable nested && hasBelow(key)) {
         table(key, nested);
       } else if (items.keySet().stream().anyMatch(below -> below.startsWith(key + "."))) {
-        problem(at, key + " = " + show(toml) + ": a section is expected, [" + key + "]");
+        problem(at, assignment(key, toml) + ": a section is expected, [" + key + "]");
       } else {
         other(key, toml, at);
       }
@@ -89,7 +94,7 @@ final class TomlReader {
       Item item, String name, Object toml, @Nullable TomlPosition at, Map<String, Object> into) {
     Object value = item.read(toml);
     if (value == null) {
-      problem(at, name + " = " + show(toml) + ": expected " + item.allowed());
+      problem(at, assignment(name, toml) + ": expected " + item.allowed());
     } else {
       into.put(item.key(), value);
     }
@@ -107,7 +112,7 @@ final class TomlReader {
     } else {
       String expected = entry.complaint(toml);
       if (expected != null) {
-        problem(at, key + " = " + show(toml) + ": expected " + expected);
+        problem(at, assignment(key, toml) + ": expected " + expected);
       } else {
         leaves(key, toml).forEach(leaf -> notices.add(leaf, entry.note()));
       }
@@ -153,7 +158,7 @@ final class TomlReader {
     if (nearest != null && !nearest.isEmpty()) {
       suggestion = "; did you mean " + (table ? "[" + nearest + "]" : nearest) + "?";
     }
-    String what = table ? "unknown section [" + key + "]" : key + " = " + show(toml) + ": unknown";
+    String what = table ? "unknown section [" + key + "]" : assignment(key, toml) + ": unknown";
     unknown.add(line(at, what + suggestion));
   }
 
@@ -169,6 +174,10 @@ final class TomlReader {
 
   private static List<String> lines(List<Line> lines) {
     return lines.stream().sorted(Comparator.comparing(Line::number)).map(Line::text).toList();
+  }
+
+  private static String assignment(String key, Object toml) {
+    return key + " = " + (SECRET_KEY.matcher(key).find() ? "xxxxxx" : show(toml));
   }
 
   private static String show(Object toml) {

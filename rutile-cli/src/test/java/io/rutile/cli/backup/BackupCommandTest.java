@@ -248,6 +248,13 @@ class BackupCommandTest {
       String to = Long.toUnsignedString(moment);
       assertThat(CommandRun.of("restore", full, "--log", log, "--pd", target.endpoint()).err())
           .contains("the log is encrypted, and no key is given");
+      String wrongKey = "--log.crypter.key=" + "00".repeat(16);
+      assertThat(
+              CommandRun.of(
+                      "restore", full, "--log", log, method, wrongKey, "--pd", target.endpoint())
+                  .err())
+          .contains("another key");
+      assertThat(balances(target, last)).isEmpty();
       run(target, "restore", full, "--log", log, "--to", to, method, key);
       Map<String, Integer> restored = balances(target, last);
       assertThat(restored).isEqualTo(balances(source, moment)).isNotEqualTo(balances(source, last));

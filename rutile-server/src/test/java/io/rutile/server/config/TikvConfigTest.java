@@ -284,6 +284,8 @@ class TikvConfigTest {
         "security.encryption.data-encryption-method = 'sm4-ctr' | t.toml:1:"
             + " security.encryption.data-encryption-method = \"sm4-ctr\": expected one of"
             + " plaintext, aes128-ctr, aes192-ctr, aes256-ctr",
+        "security.encryption.master-key = 'c0ffee' | t.toml:1: security.encryption.master-key ="
+            + " xxxxxx: a section is expected, [security.encryption.master-key]",
         "security.ca-path = '/ca' | t.toml: [security]: ca-path, cert-path and key-path are set"
             + " together or not at all",
         "raftstore.raft-heartbeat-ticks = 10 | t.toml: [raftstore]: raft-election-timeout-ticks ="

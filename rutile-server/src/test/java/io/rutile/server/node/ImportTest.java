@@ -11,6 +11,9 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.backup.Local;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.debugpb.DB;
+import io.rutile.proto.debugpb.DebugGrpc;
+import io.rutile.proto.debugpb.GetRequest;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.importsstpb.DownloadRequest;
 import io.rutile.proto.importsstpb.DownloadRequestType;
@@ -230,23 +233,40 @@ class ImportTest {
     await().atMost(PATIENCE).until(() -> get("u_a", ts).equals(LONG_VALUE));
   }
 
-  /** Its replica gets a snapshot when it is back. */
+  /** Its replica gets a snapshot when it is back. The third store has its own data keys. */
   @Test
   void aStoreThatIsGoneKeepsNobodyWaiting() throws Exception {
     StoreGroup whole = stores;
-    try (StoreGroup group = new StoreGroup(directory.resolve("gone"), 3, Map.of())) {
+    Path masterKey = Files.writeString(directory.resolve("master.key"), "5a".repeat(32));
+    Map<String, String> encrypted =
+        Map.of(
+            "security.encryption.data-encryption-method", "aes128-ctr",
+            "security.encryption.master-key.type", "file",
+            "security.encryption.master-key.path", masterKey.toString());
+    try (StoreGroup group = new StoreGroup(directory.resolve("gone"), 3, encrypted)) {
       stores = group;
       byte[] key = encoded("g");
       long leader = group.leaderStore(key);
-      group.nodes().stream()
-          .filter(node -> node.storeId() != leader)
-          .findFirst()
-          .orElseThrow()
-          .close();
+      List<StoreNode> followers =
+          group.nodes().stream().filter(node -> node.storeId() != leader).toList();
+      followers.getFirst().close();
       long ts = group.pd.timestamp();
       List<SSTMeta> files = write(leader, first(meta("g", "g")), batch(ts, pair("g", "1")));
       assertThat(ingest(group.leader(key).build(), files)).isEqualTo(Error.getDefaultInstance());
       assertThat(get("g", ts)).isEqualTo("1");
+      DebugGrpc.DebugBlockingStub replica =
+          DebugGrpc.newBlockingStub(group.channel(followers.getLast().storeId()));
+      byte[] stored = KeyCodec.dataKey(KeyCodec.appendTimestamp(key, ts));
+      GetRequest record =
+          GetRequest.newBuilder()
+              .setDb(DB.KV)
+              .setCf("write")
+              .setKey(ByteString.copyFrom(stored))
+              .build();
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptions()
+          .until(() -> !replica.get(record).getValue().isEmpty());
     } finally {
       stores = whole;
     }

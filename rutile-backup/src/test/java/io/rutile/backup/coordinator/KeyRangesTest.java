@@ -1,0 +1,87 @@
+package io.rutile.backup.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.backup.File;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** No key is skipped or counted twice where the coordinator divides a range. */
+class KeyRangesTest {
+  private static KeySpan span(String start, String end) {
+    return new KeySpan(ByteString.copyFromUtf8(start), ByteString.copyFromUtf8(end));
+  }
+
+  private static File file(String start, String end) {
+    KeySpan span = span(start, end);
+    return File.newBuilder().setStartKey(span.start()).setEndKey(span.end()).build();
+  }
+
+  private static RegionInfo region(String start, String end) {
+    KeySpan span = span(start, end);
+    Region region = Region.newBuilder().setStartKey(span.start()).setEndKey(span.end()).build();
+    return new RegionInfo(region, Peer.getDefaultInstance(), List.of(), List.of(), null);
+  }
+
+  @Test
+  void coverageTakesEachKeyOnce() {
+    Coverage coverage = new Coverage(List.of(span("b", "")));
+    assertThat(coverage.cover(span("d", "f"))).isTrue();
+    assertThat(coverage.cover(span("c", "e"))).isFalse();
+    assertThat(coverage.cover(span("e", ""))).isFalse();
+    assertThat(coverage.cover(span("a", "c"))).isFalse();
+    assertThat(coverage.missing(10)).hasSize(2);
+    assertThat(coverage.cover(span("b", "d"))).isTrue();
+    assertThat(coverage.cover(span("f", ""))).isTrue();
+    assertThat(coverage.missing(10)).isEmpty();
+  }
+
+  @Test
+  void fileGroupsPartitionTheBackup() {
+    List<File> files = List.of(file("e", "f"), file("b", "c"), file("b", "c"));
+    assertThat(FileGroup.partition(span("a", ""), files))
+        .map(FileGroup::span)
+        .containsExactly(
+            span("a", "b"), span("b", "c"), span("c", "e"), span("e", "f"), span("f", ""));
+    assertThatThrownBy(
+            () -> FileGroup.partition(KeySpan.ALL, List.of(file("a", "c"), file("b", "d"))))
+        .hasMessageContaining("corrupt");
+  }
+
+  @Test
+  void aWalkWaitsForAHoleInTheRegionMap() {
+    Iterator<List<RegionInfo>> answers =
+        List.of(
+                List.of(region("", "c"), region("f", "")),
+                List.of(region("c", "f"), region("f", "")))
+            .iterator();
+    ClusterClient onlyScansRegions =
+        (ClusterClient)
+            Proxy.newProxyInstance(
+                ClusterClient.class.getClassLoader(),
+                new Class<?>[] {ClusterClient.class},
+                (_, _, _) -> answers.next());
+    List<KeySpan> visited = new ArrayList<>();
+    Optional<String> failure =
+        new RegionWalk(
+                onlyScansRegions, CoordinatorContext.system(Runnable::run, ProgressListener.NONE))
+            .run(
+                new byte[] {'a'},
+                new byte[] {'x'},
+                slice -> {
+                  visited.add(new KeySpan(slice.start(), slice.end()));
+                  return Optional.empty();
+                });
+    assertThat(failure).isEmpty();
+    assertThat(visited).containsExactly(span("a", "c"), span("c", "f"), span("f", "x"));
+  }
+}

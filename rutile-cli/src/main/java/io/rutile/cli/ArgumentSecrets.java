@@ -1,0 +1,47 @@
+package io.rutile.cli;
+
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Keeps the secrets on a command line out of error messages, which quote the arguments that they
+ * complain about. A mistyped flag turns a secret into any kind of argument, so secrets are
+ * recognized by their shape and not by their position. Stateless.
+ */
+final class ArgumentSecrets {
+  private static final String MASK = "xxxxxx";
+  private static final Set<String> COMMANDS = Set.of("backup", "restore", "log-backup");
+
+  /** The options of a URL, its user info, the value of a key flag, and an AES key by itself. */
+  private static final List<Pattern> SECRETS =
+      Stream.of(
+              "\\?([\\w-]+=.*)",
+              "//([^/?]*:[^?]*)@",
+              "(?i)(?:key|token)=(.+)",
+              "(?:^|=)(\\p{XDigit}{30,})$")
+          .map(regex -> Pattern.compile(regex, Pattern.DOTALL))
+          .toList();
+
+  private ArgumentSecrets() {}
+
+  /** Other commands take no secrets, and their errors quote user keys, which look the same. */
+  static String redact(String message, List<String> arguments) {
+    boolean applies =
+        arguments.stream()
+            .anyMatch(word ->
+                COMMANDS.contains(word) || word.contains("crypter.") || word.contains("s3://"));
+    String redacted = message;
+    for (Pattern pattern : applies ? SECRETS : List.<Pattern>of()) {
+      for (String argument : arguments) {
+        Matcher secret = pattern.matcher(argument);
+        if (secret.find()) {
+          redacted = redacted.replace(secret.group(1), MASK);
+        }
+      }
+    }
+    return redacted;
+  }
+}

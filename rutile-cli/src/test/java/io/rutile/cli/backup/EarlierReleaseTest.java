@@ -1,0 +1,82 @@
+package io.rutile.cli.backup;
+
+import static io.rutile.cli.backup.SmallCluster.patiently;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.cli.CommandRun;
+import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.client.kv.RawClient;
+import io.rutile.client.kv.TxnClient;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A full backup, an incremental backup and a log that the first release wrote still restore. */
+class EarlierReleaseTest {
+  @TempDir Path directory;
+
+  private void unpack() throws IOException {
+    try (ZipInputStream zip =
+        new ZipInputStream(
+            Objects.requireNonNull(getClass().getResourceAsStream("first-release.zip")))) {
+      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        Path file = directory.resolve(entry.getName());
+        Files.createDirectories(file.getParent());
+        Files.copy(zip, file);
+      }
+    }
+  }
+
+  private String path(String name) {
+    return directory.resolve(name).toString();
+  }
+
+  /** The files were written by a clock that may be ahead of this machine's. */
+  private void advanceTso(SmallCluster cluster) throws IOException {
+    byte[] checkpoint =
+        Files.readAllBytes(directory.resolve("log/v1/global_checkpoint/central_global.ts"));
+    long wanted = Long.reverseBytes(ByteBuffer.wrap(checkpoint).getLong()) + 1;
+    if (patiently(cluster.transactions()::timestamp) < wanted) {
+      try (PdHttp pd = new PdHttp(cluster.endpoint(), null)) {
+        pd.post(
+            "/pd/api/v1/admin/reset-ts",
+            Map.of("tso", Long.toString(wanted), "force-use-larger", true));
+      }
+    }
+  }
+
+  @Test
+  void restoresToTheEndOfTheLog() throws IOException {
+    unpack();
+    try (SmallCluster target = new SmallCluster(directory.resolve("target"), Map.of())) {
+      advanceTso(target);
+      CommandRun run =
+          CommandRun.of(
+              "restore",
+              path("full"),
+              path("incremental"),
+              "--log",
+              path("log"),
+              "--pd",
+              target.endpoint());
+      assertThat(run.err()).isEmpty();
+      assertThat(run.out()).contains("the log changed 2 keys", "3 keys are restored");
+      TxnClient client = target.transactions();
+      List<RawClient.Pair> pairs =
+          patiently(() -> client.snapshot(client.timestamp()).scan(Bytes.EMPTY, Bytes.EMPTY, 10));
+      assertThat(pairs)
+          .map(pair -> new String(Bytes.concat(pair.key(), pair.value()), StandardCharsets.UTF_8))
+          .containsExactly("a2", "d" + "y".repeat(300), "z9");
+    }
+  }
+}

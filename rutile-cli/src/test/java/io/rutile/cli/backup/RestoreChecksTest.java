@@ -1,0 +1,321 @@
+package io.rutile.cli.backup;
+
+import static io.rutile.cli.backup.SmallCluster.patiently;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.backup.log.LogArchive;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageUrl;
+import io.rutile.backup.storage.Storages;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.cli.CommandRun;
+import io.rutile.client.kv.RawClient;
+import io.rutile.client.kv.Transaction;
+import io.rutile.client.kv.TxnClient;
+import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.pd.PdClient;
+import io.rutile.proto.backup.BackupMeta;
+import io.rutile.proto.backup.File;
+import io.rutile.proto.backup.MetaFile;
+import io.rutile.proto.backup.RawRange;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A restore is right or refused. The tests share two clusters, and each uses the keys with its own
+ * prefix.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class RestoreChecksTest {
+  private static final String NOT_EMPTY = "the cluster has data in the range of the backup";
+
+  @TempDir static Path directory;
+
+  private static SmallCluster source;
+  private static SmallCluster target;
+
+  @BeforeAll
+  static void start() {
+    source = new SmallCluster(directory.resolve("source"), Map.of());
+    target =
+        new SmallCluster(
+            directory.resolve("target"),
+            Map.of("log-backup.max-flush-interval", "1s", "log-backup.min-ts-interval", "200ms"));
+  }
+
+  @AfterAll
+  static void stop() {
+    source.close();
+    target.close();
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Null deletes the key. */
+  private static void write(SmallCluster cluster, String key, @Nullable String value) {
+    long unused =
+        patiently(() -> {
+          Transaction transaction = cluster.transactions().begin(TxnOptions.DEFAULT);
+          if (value == null) {
+            transaction.delete(bytes(key));
+          } else {
+            transaction.put(bytes(key), bytes(value));
+          }
+          return transaction.commit();
+        });
+  }
+
+  private static Map<String, String> read(SmallCluster cluster, String prefix) {
+    TxnClient client = cluster.transactions();
+    Map<String, String> found = new TreeMap<>();
+    for (RawClient.Pair pair :
+        patiently(() ->
+            client
+                .snapshot(client.timestamp())
+                .scan(bytes(prefix), Bytes.prefixEnd(bytes(prefix)), 100))) {
+      found.put(
+          new String(pair.key(), StandardCharsets.UTF_8),
+          new String(pair.value(), StandardCharsets.UTF_8));
+    }
+    return found;
+  }
+
+  private static CommandRun run(SmallCluster cluster, Object... arguments) {
+    return CommandRun.of(
+        Stream.concat(Stream.of(arguments), Stream.of("--pd", cluster.endpoint()))
+            .map(Object::toString)
+            .toArray(String[]::new));
+  }
+
+  private static CommandRun tryBackup(
+      SmallCluster cluster, Path to, String prefix, Object... flags) {
+    List<Object> words =
+        new ArrayList<>(List.of("backup", to, "--start", Bytes.hex(bytes(prefix))));
+    words.addAll(List.of("--end", Bytes.hex(Bytes.prefixEnd(bytes(prefix)))));
+    words.addAll(List.of(flags));
+    return run(cluster, words.toArray());
+  }
+
+  private static Path backup(String name, String prefix, Object... flags) {
+    Path to = directory.resolve(name);
+    assertThat(tryBackup(source, to, prefix, flags).err()).isEmpty();
+    return to;
+  }
+
+  private static void assertFails(CommandRun run, String... words) {
+    assertThat(run.err()).contains(words);
+    assertThat(run.exitCode()).isOne();
+  }
+
+  private static BackupMeta meta(Path backup) throws IOException {
+    return BackupMeta.parseFrom(Files.readAllBytes(backup.resolve("backupmeta")));
+  }
+
+  /** Leaves what a restore of the first releases left when it had restored these ranges. */
+  private static void leaveOldProgress(Path backup, List<File> done) throws IOException {
+    MetaFile.Builder progress = MetaFile.newBuilder().addRawRanges(RawRange.getDefaultInstance());
+    done.forEach(file -> progress.addBackupRangesBuilder().setStartKey(file.getStartKey()));
+    String name = "checkpoints/restore-" + Long.toUnsignedString(target.pd().clusterId());
+    Files.write(backup.resolve(name), progress.build().toByteArray());
+  }
+
+  @Test
+  void aDeleteInTheTargetWouldHideTheBackup() {
+    write(source, "del1", "v");
+    Path backup = backup("del", "del");
+    write(source, "del1", null);
+    assertFails(run(source, "restore", backup), NOT_EMPTY, Bytes.hex(bytes("del1")));
+  }
+
+  @Test
+  void aLockInTheTargetIsRefusedButItsRollbackIsNot() {
+    write(source, "lock1", "v");
+    Path backup = backup("lock", "lock");
+    long lock = target.lock(bytes("lock1"));
+    assertFails(run(target, "restore", backup), NOT_EMPTY, "a lock");
+    target.rollBack(bytes("lock1"), lock);
+    assertThat(run(target, "restore", backup).out()).contains("1 keys are restored");
+    assertThat(read(target, "lock")).isEqualTo(Map.of("lock1", "v"));
+  }
+
+  @Test
+  void rawDataInTheTargetIsRefused() {
+    source.raw().put(bytes("raw1"), bytes("v"));
+    target.raw().put(bytes("raw2"), bytes("other"));
+    assertFails(run(target, "restore", backup("raw", "raw", "--raw")), NOT_EMPTY, "a raw entry");
+    assertThat(target.raw().get(bytes("raw1"))).isEmpty();
+  }
+
+  @Test
+  void aCorruptIncrementStopsTheRestoreBeforeItWrites() throws IOException {
+    write(source, "inc1", "old");
+    write(source, "inc2", "gone");
+    Path full = backup("inc-full", "inc");
+    write(source, "inc1", "new");
+    write(source, "inc2", null);
+    Path increment = backup("inc-next", "inc", "--since", full);
+    Path file = increment.resolve(meta(increment).getFiles(0).getName());
+    byte[] intact = Files.readAllBytes(file);
+    byte[] corrupt = intact.clone();
+    corrupt[10] ^= 1;
+    Files.write(file, corrupt);
+    assertFails(run(target, "restore", full, increment), "is corrupt");
+    assertThat(read(target, "inc")).isEmpty();
+    Files.write(file, intact);
+    assertThat(run(target, "restore", full, increment).out()).contains("1 keys are restored");
+    assertThat(read(target, "inc")).isEqualTo(Map.of("inc1", "new"));
+  }
+
+  @Test
+  void anIncrementNeedsABaseOfItsClusterAndRange() {
+    Path base = backup("base", "base");
+    Path to = directory.resolve("never");
+    assertFails(tryBackup(target, to, "base", "--since", base), "is from cluster");
+    assertFails(tryBackup(source, to, "bas", "--since", base), "covers keys");
+    assertFails(tryBackup(source, to, "base", "--since", base, "--at", 1), "after the new backup");
+    assertThat(to).doesNotExist();
+  }
+
+  @Test
+  void anIncrementWouldMissAnIngestOfOlderVersions() {
+    write(source, "ing1", "v");
+    Path old = backup("ing", "ing");
+    Path base = directory.resolve("ing-base");
+    assertThat(tryBackup(target, base, "ing").err()).isEmpty();
+    assertThat(run(target, "restore", old).err()).isEmpty();
+    assertFails(
+        tryBackup(target, directory.resolve("ing-next"), "ing", "--since", base),
+        "take a full backup");
+  }
+
+  @Test
+  void aWrongChecksumFailsTheRestore() throws IOException {
+    write(source, "sum1", "v");
+    Path backup = backup("sum", "sum");
+    BackupMeta.Builder meta = meta(backup).toBuilder();
+    meta.getFilesBuilder(0).setCrc64Xor(42);
+    Files.write(backup.resolve("backupmeta"), meta.build().toByteArray());
+    assertFails(run(target, "restore", backup), "checksum mismatch");
+  }
+
+  @Test
+  void aRestoreThatFailedHalfwayResumes() throws IOException {
+    write(source, "half1", "1");
+    write(source, "half2", "2");
+    source.splitAt("half2");
+    Path backup = backup("half", "half");
+    File last =
+        meta(backup).getFilesList().stream()
+            .filter(file -> file.getStartKey().toStringUtf8().equals("half2"))
+            .findAny()
+            .orElseThrow();
+    Path file = backup.resolve(last.getName());
+    byte[] intact = Files.readAllBytes(file);
+    Files.write(file, new byte[intact.length]);
+    assertFails(
+        run(target, "restore", backup, "--skip-file-checksums", "--concurrency=1"),
+        "run the command again");
+    assertThat(read(target, "half")).containsOnlyKeys("half1");
+    Files.write(file, intact);
+    assertThat(run(target, "restore", backup).out()).contains("2 keys are restored");
+    assertThat(read(target, "half")).isEqualTo(read(source, "half"));
+  }
+
+  @Test
+  void staleProgressNeitherSkipsDataNorExcusesNewerWrites() throws IOException {
+    write(source, "stale1", "v");
+    Path backup = backup("stale", "stale");
+    leaveOldProgress(backup, meta(backup).getFilesList());
+    assertThat(run(target, "restore", backup).err()).isEmpty();
+    assertThat(read(target, "stale")).isEqualTo(Map.of("stale1", "v"));
+    write(target, "stale1", null);
+    leaveOldProgress(backup, List.of());
+    assertFails(run(target, "restore", backup), NOT_EMPTY, "newer than the interrupted restore");
+  }
+
+  @Test
+  void aBackupFromTheFutureOrOfAnotherApiVersionIsRefused() throws IOException {
+    Path backup = backup("odd", "odd");
+    BackupMeta meta = meta(backup);
+    Files.write(
+        backup.resolve("backupmeta"),
+        meta.toBuilder().setEndVersion(Long.MAX_VALUE).build().toByteArray());
+    assertFails(run(target, "restore", backup), "ahead of PD's TSO");
+    Files.write(
+        backup.resolve("backupmeta"),
+        meta.toBuilder().setApiVersion(APIVersion.V2).build().toByteArray());
+    assertFails(run(target, "restore", backup), "API version V2");
+  }
+
+  /** Here the roles are swapped: the target is logged, and restored into the source. */
+  @Test
+  void aLogIsClippedToTheBackupAndRefusedAcrossAnIngest() {
+    write(source, "gap1", "v");
+    Path ingested = backup("gap", "gap");
+    Path log = directory.resolve("log");
+    Path clipped = directory.resolve("clip-base");
+    Path beforeIngest = directory.resolve("gap-base");
+    assertThat(run(target, "log-backup", "start", log).err()).isEmpty();
+    assertThat(tryBackup(target, clipped, "clip").err()).isEmpty();
+    assertThat(tryBackup(target, beforeIngest, "gap").err()).isEmpty();
+    write(target, "clip1", "v".repeat(300));
+    write(target, "clipped", "v");
+    write(target, "cliq", "outside");
+    assertThat(run(target, "restore", ingested).err()).isEmpty();
+    long last = patiently(target.transactions()::timestamp);
+    try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
+      await()
+          .atMost(Duration.ofMinutes(5))
+          .until(() -> LogArchive.open(storage).checkpoint() >= last);
+    }
+    assertThat(run(target, "log-backup", "stop").err()).isEmpty();
+    assertFails(run(source, "restore", beforeIngest, "--log", log), "SST ingest");
+    assertThat(run(source, "restore", clipped, "--log", log).out()).contains("2 keys are restored");
+    assertThat(read(source, "cli")).isEqualTo(read(target, "clip"));
+  }
+
+  @Test
+  void theRestorePointNeedsALogAndMustParse() {
+    assertFails(run(target, "restore", "any", "--to", "1"), "--to requires --log");
+    assertFails(run(target, "restore", "any", "--log", "any", "--to", "yesterday"), "invalid time");
+  }
+
+  /** The source's safe point cannot be taken back, so this runs last. */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void gcMustNotHavePassedWhatIsNeeded() {
+    write(source, "gc1", "v");
+    Path full = backup("gc-full", "gc");
+    write(source, "gc1", null);
+    Path increment = backup("gc-next", "gc", "--since", full);
+    for (SmallCluster cluster : List.of(source, target)) {
+      long unused =
+          patiently(() ->
+              PdClient.await(cluster.pd().tso().thenCompose(cluster.pd()::updateGcSafePoint)));
+    }
+    assertFails(
+        tryBackup(source, directory.resolve("gc-late"), "gc", "--since", full), "GC safe point");
+    assertFails(run(target, "restore", full, increment), "GC safe point");
+    assertThat(run(target, "restore", full).err()).isEmpty();
+  }
+}
