@@ -62,7 +62,6 @@
     <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-txn</artifactId>
-      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

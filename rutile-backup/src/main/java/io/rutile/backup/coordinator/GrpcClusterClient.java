@@ -49,6 +49,7 @@ public final class GrpcClusterClient implements ClusterClient {
   private final PdClient pd;
   private final PdHttpApi http;
   private final BulkClient stores;
+  private volatile @Nullable APIVersion apiVersion;
 
   public GrpcClusterClient(ChannelPool channels, PdClient pd, PdHttpApi http) {
     this.channels = channels;
@@ -62,9 +63,18 @@ public final class GrpcClusterClient implements ClusterClient {
     return pd.clusterId();
   }
 
-  /** Asks any store that answers: all have the same. */
   @Override
   public APIVersion apiVersion() {
+    APIVersion known = apiVersion;
+    if (known == null) {
+      known = askApiVersion();
+      apiVersion = known;
+    }
+    return known;
+  }
+
+  /** Asks any store that answers: all have the same. */
+  private APIVersion askApiVersion() {
     RutileException failure = new BackupException("the cluster has no store");
     for (long storeId : storeIds()) {
       try {
@@ -94,6 +104,9 @@ public final class GrpcClusterClient implements ClusterClient {
   @Override
   public long gcSafePoint(KeySpan span) {
     long highest = PdClient.await(pd.getGcSafePoint());
+    if (apiVersion() != APIVersion.V2) {
+      return highest;
+    }
     for (Map.Entry<Integer, Long> keyspace : PdClient.await(pd.keyspaceGcSafePoints()).entrySet()) {
       byte[] prefix = KeyMode.txnV2(keyspace.getKey()).prefix();
       if (span.overlaps(KeySpan.of(prefix, Bytes.prefixEnd(prefix)))) {

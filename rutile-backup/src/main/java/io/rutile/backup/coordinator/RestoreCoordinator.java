@@ -58,13 +58,14 @@ public final class RestoreCoordinator {
     if (!plan.hasHistory()) {
       return run(spec, plan, () -> {}); // one version per key, which GC keeps at any safe point
     }
-    // GC could drop a delete before an older put of its key is written, and so revive the key.
+    // GC could drop a delete before an older put of its key arrives, and so revive the key, or take
+    // a value for an orphan before its commit arrives. Below the safe point it can do neither.
     GcGuard guard =
         new GcGuard(
             cluster,
             leaseId + "-" + plan.first().backupTs(),
             plan.first().span(),
-            plan.first().backupTs(),
+            plan.historyStartTs(),
             "incremental backups and logs need a target cluster whose GC has not run past the full backup");
     try (Lease _ = guard.acquire(context)) {
       return run(spec, plan, guard::renew);
@@ -135,7 +136,7 @@ public final class RestoreCoordinator {
         () -> switchMode(SwitchMode.Normal));
   }
 
-  /** A store that is down does not stop the restore. */
+  /** Correctness rests on the GC guard, not on this, so a store that is down is skipped. */
   private void switchMode(SwitchMode mode) {
     for (long storeId : cluster.storeIds()) {
       try {

@@ -80,6 +80,12 @@ record RestorePlan(List<Backup> backups, Optional<LogPlan> log) {
     return log.isPresent() || backups.getLast().isIncremental();
   }
 
+  /** The oldest timestamp that anything written on top of the full backup carries. */
+  long historyStartTs() {
+    long backupTs = first().backupTs();
+    return log.map(plan -> Math.min(plan.files().valuesFromTs(), backupTs)).orElse(backupTs);
+  }
+
   /** The point in time that the restored data shows; 0 for most raw backups. */
   long restoreTs() {
     return log.map(LogPlan::restoreTs)

@@ -15,10 +15,10 @@ public final class BackupMetrics {
     this.sizes =
         metrics.histogram(
             "tikv_backup_range_size_bytes",
-            "Sizes of the files that backups wrote",
+            "Size of backup SST files in bytes",
             Histogram.exponentialBuckets(32, 2, 25),
             "cf");
-    this.errors = metrics.counter("tikv_backup_error_counter", "Ranges not backed up", "error");
+    this.errors = metrics.counter("tikv_backup_error_counter", "Number of backup errors", "error");
   }
 
   void count(BackupResponse response) {

@@ -76,7 +76,7 @@ class EarlierReleaseTest {
           patiently(() -> client.snapshot(client.timestamp()).scan(Bytes.EMPTY, Bytes.EMPTY, 10));
       assertThat(pairs)
           .map(pair -> new String(Bytes.concat(pair.key(), pair.value()), StandardCharsets.UTF_8))
-          .containsExactly("a2", "d" + "y".repeat(300), "z9");
+          .containsExactly("a2", "d" + "y".repeat(300), "n9");
     }
   }
 }

@@ -127,6 +127,11 @@ class RestoreChecksTest {
     assertThat(run.exitCode()).isOne();
   }
 
+  private static void assertRestores(int keys, CommandRun run) {
+    assertThat(run.err()).isEmpty();
+    assertThat(run.out()).contains("checksums match", keys + " keys are restored");
+  }
+
   private static BackupMeta meta(Path backup) throws IOException {
     return BackupMeta.parseFrom(Files.readAllBytes(backup.resolve("backupmeta")));
   }
@@ -154,7 +159,7 @@ class RestoreChecksTest {
     long lock = target.lock(bytes("lock1"));
     assertFails(run(target, "restore", backup), NOT_EMPTY, "a lock");
     target.rollBack(bytes("lock1"), lock);
-    assertThat(run(target, "restore", backup).out()).contains("1 keys are restored");
+    assertRestores(1, run(target, "restore", backup));
     assertThat(read(target, "lock")).isEqualTo(Map.of("lock1", "v"));
   }
 
@@ -182,7 +187,7 @@ class RestoreChecksTest {
     assertFails(run(target, "restore", full, increment), "is corrupt");
     assertThat(read(target, "inc")).isEmpty();
     Files.write(file, intact);
-    assertThat(run(target, "restore", full, increment).out()).contains("1 keys are restored");
+    assertRestores(1, run(target, "restore", full, increment));
     assertThat(read(target, "inc")).isEqualTo(Map.of("inc1", "new"));
   }
 
@@ -237,7 +242,7 @@ class RestoreChecksTest {
         "run the command again");
     assertThat(read(target, "half")).containsOnlyKeys("half1");
     Files.write(file, intact);
-    assertThat(run(target, "restore", backup).out()).contains("2 keys are restored");
+    assertRestores(2, run(target, "restore", backup));
     assertThat(read(target, "half")).isEqualTo(read(source, "half"));
   }
 
@@ -290,7 +295,7 @@ class RestoreChecksTest {
     }
     assertThat(run(target, "log-backup", "stop").err()).isEmpty();
     assertFails(run(source, "restore", beforeIngest, "--log", log), "SST ingest");
-    assertThat(run(source, "restore", clipped, "--log", log).out()).contains("2 keys are restored");
+    assertRestores(2, run(source, "restore", clipped, "--log", log));
     assertThat(read(source, "cli")).isEqualTo(read(target, "clip"));
   }
 

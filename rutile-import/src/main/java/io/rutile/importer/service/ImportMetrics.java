@@ -12,16 +12,16 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.rpc.server.ServiceMethods;
 
 /** Times the calls of the import service, under TiKV's names. Safe for use by any thread. */
-public final class ImportMetrics implements ServerInterceptor {
+final class ImportMetrics implements ServerInterceptor {
   private final Histogram durations;
   private final Clock clock;
 
-  public ImportMetrics(MetricRegistry metrics, Clock clock) {
+  ImportMetrics(MetricRegistry metrics, Clock clock) {
     this.clock = clock;
     this.durations =
         metrics.histogram(
             "tikv_import_rpc_duration",
-            "Seconds that calls of imports and restores took",
+            "Duration of import RPCs in seconds",
             Histogram.exponentialBuckets(0.001, 2, 20),
             "request",
             "result");

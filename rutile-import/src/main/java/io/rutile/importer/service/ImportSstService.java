@@ -1,6 +1,11 @@
 package io.rutile.importer.service;
 
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.metric.MetricRegistry;
 import io.rutile.importer.DuplicateScan;
 import io.rutile.importer.ImportException;
 import io.rutile.importer.Importer;
@@ -48,6 +53,7 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionErrorException;
 import io.rutile.rpc.server.ChunkStream;
 import io.rutile.rpc.server.ReadyStream;
+import io.rutile.rpc.server.ServiceMethods;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -71,6 +77,18 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   public ImportSstService(Importer importer, Executor executor) {
     this.importer = importer;
     this.executor = executor;
+  }
+
+  /** The complete service: with the streaming methods, and with TiKV's metrics. */
+  public ServerServiceDefinition bind(MetricRegistry metrics, Clock clock) {
+    MemoryQuota memory = importer.memory();
+    ServerServiceDefinition service =
+        ServiceMethods.replace(
+            bindService(),
+            ChunkStream.serve(ImportSSTGrpc.getWriteMethod(), TxnPairs::new, executor, memory),
+            ChunkStream.serve(ImportSSTGrpc.getRawWriteMethod(), RawPairs::new, executor, memory),
+            ChunkStream.serve(ImportSSTGrpc.getUploadMethod(), Receiving::new, executor, memory));
+    return ServerInterceptors.intercept(service, new ImportMetrics(metrics, clock));
   }
 
   @Override
@@ -139,57 +157,38 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     }
   }
 
-  @Override
-  public StreamObserver<WriteRequest> write(StreamObserver<WriteResponse> call) {
-    return new ChunkStream<>(
-        new Pairs<WriteRequest, WriteBatch, WriteResponse>() {
-          @Override
-          @Nullable PairWriter<WriteBatch> begin(WriteRequest first) {
-            return first.hasMeta() ? importer.write(first.getMeta(), first.getContext()) : null;
-          }
+  private final class TxnPairs extends Pairs<WriteRequest, WriteBatch, WriteResponse> {
+    @Override
+    @Nullable PairWriter<WriteBatch> begin(WriteRequest first) {
+      return first.hasMeta() ? importer.write(first.getMeta(), first.getContext()) : null;
+    }
 
-          @Override
-          @Nullable WriteBatch batch(WriteRequest chunk) {
-            return chunk.hasBatch() ? chunk.getBatch() : null;
-          }
+    @Override
+    @Nullable WriteBatch batch(WriteRequest chunk) {
+      return chunk.hasBatch() ? chunk.getBatch() : null;
+    }
 
-          @Override
-          WriteResponse response(List<SSTMeta> files) {
-            return WriteResponse.newBuilder().addAllMetas(files).build();
-          }
-        },
-        call,
-        executor,
-        importer.memory());
+    @Override
+    WriteResponse response(List<SSTMeta> files) {
+      return WriteResponse.newBuilder().addAllMetas(files).build();
+    }
   }
 
-  @Override
-  public StreamObserver<RawWriteRequest> rawWrite(StreamObserver<RawWriteResponse> call) {
-    return new ChunkStream<>(
-        new Pairs<RawWriteRequest, RawWriteBatch, RawWriteResponse>() {
-          @Override
-          @Nullable PairWriter<RawWriteBatch> begin(RawWriteRequest first) {
-            return first.hasMeta() ? importer.rawWrite(first.getMeta()) : null;
-          }
+  private final class RawPairs extends Pairs<RawWriteRequest, RawWriteBatch, RawWriteResponse> {
+    @Override
+    @Nullable PairWriter<RawWriteBatch> begin(RawWriteRequest first) {
+      return first.hasMeta() ? importer.rawWrite(first.getMeta()) : null;
+    }
 
-          @Override
-          @Nullable RawWriteBatch batch(RawWriteRequest chunk) {
-            return chunk.hasBatch() ? chunk.getBatch() : null;
-          }
+    @Override
+    @Nullable RawWriteBatch batch(RawWriteRequest chunk) {
+      return chunk.hasBatch() ? chunk.getBatch() : null;
+    }
 
-          @Override
-          RawWriteResponse response(List<SSTMeta> files) {
-            return RawWriteResponse.newBuilder().addAllMetas(files).build();
-          }
-        },
-        call,
-        executor,
-        importer.memory());
-  }
-
-  @Override
-  public StreamObserver<UploadRequest> upload(StreamObserver<UploadResponse> call) {
-    return new ChunkStream<>(new Receiving(), call, executor, importer.memory());
+    @Override
+    RawWriteResponse response(List<SSTMeta> files) {
+      return RawWriteResponse.newBuilder().addAllMetas(files).build();
+    }
   }
 
   private final class Receiving implements ChunkStream.Taker<UploadRequest, UploadResponse> {

@@ -1,30 +1,39 @@
 package io.rutile.rpc.server;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.memory.MemoryQuota;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * Hands the chunks of a client's stream, in order, to a consumer that may block. Small chunks are
- * read ahead, a large one is not. Each counts against the memory quota until it is consumed; a
+ * read ahead, a large one is not. Each is reserved from the memory quota before it is decoded; a
  * stream whose chunk does not fit fails with {@code RESOURCE_EXHAUSTED}, which clients retry.
  * Called on the transport's thread.
  *
  * @param <Q> the chunks
  * @param <R> the one response
  */
-public final class ChunkStream<Q extends MessageLite, R> implements StreamObserver<Q> {
+public final class ChunkStream<Q extends Message, R> implements StreamObserver<byte[]> {
   private static final int WINDOW_CHUNKS = 4;
   private static final int WINDOW_BYTES = 1 << 20;
-
-  /** A parsed chunk, and the copy that its consumer makes. */
-  private static final long HEAP_FACTOR = 2;
 
   /** Takes the chunks. */
   public interface Taker<Q, R> extends AutoCloseable {
@@ -38,6 +47,7 @@ public final class ChunkStream<Q extends MessageLite, R> implements StreamObserv
     void close();
   }
 
+  private final PrototypeMarshaller<Q> type;
   private final Taker<Q, R> taker;
   private final ServerCallStreamObserver<R> call;
   private final Executor executor;
@@ -51,10 +61,55 @@ public final class ChunkStream<Q extends MessageLite, R> implements StreamObserv
   private boolean failed;
 
   /**
+   * Serves a client-streaming method with a new taker for each call.
+   *
    * @param executor runs what blocks
    */
-  public ChunkStream(
-      Taker<Q, R> taker, StreamObserver<R> call, Executor executor, MemoryQuota memory) {
+  public static <Q extends Message, R> ServerMethodDefinition<byte[], R> serve(
+      MethodDescriptor<Q, R> method,
+      Supplier<Taker<Q, R>> takers,
+      Executor executor,
+      MemoryQuota memory) {
+    PrototypeMarshaller<Q> type = (PrototypeMarshaller<Q>) method.getRequestMarshaller();
+    return ServerMethodDefinition.create(
+        method.toBuilder(new Undecoded(), method.getResponseMarshaller())
+            .setSchemaDescriptor(method.getSchemaDescriptor())
+            .build(),
+        ServerCalls.asyncClientStreamingCall(
+            call -> new ChunkStream<>(type, takers.get(), call, executor, memory)));
+  }
+
+  private static final class Undecoded implements MethodDescriptor.Marshaller<byte[]> {
+    @Override
+    public InputStream stream(byte[] message) {
+      return new ByteArrayInputStream(message);
+    }
+
+    @Override
+    public byte[] parse(InputStream message) {
+      try {
+        if (!(message instanceof KnownLength)) {
+          return message.readAllBytes();
+        }
+        byte[] encoded = new byte[message.available()];
+        new DataInputStream(message).readFully(encoded);
+        return encoded;
+      } catch (IOException e) {
+        throw Status.INTERNAL
+            .withDescription("failed to read a chunk")
+            .withCause(e)
+            .asRuntimeException();
+      }
+    }
+  }
+
+  private ChunkStream(
+      PrototypeMarshaller<Q> type,
+      Taker<Q, R> taker,
+      StreamObserver<R> call,
+      Executor executor,
+      MemoryQuota memory) {
+    this.type = type;
     this.taker = taker;
     this.call = (ServerCallStreamObserver<R>) call;
     this.executor = executor;
@@ -65,25 +120,48 @@ public final class ChunkStream<Q extends MessageLite, R> implements StreamObserv
   }
 
   @Override
-  public void onNext(Q chunk) {
-    long bytes = Math.min(HEAP_FACTOR * chunk.getSerializedSize(), memory.limitBytes() / 2);
-    if (memory.tryAcquire(bytes)) {
+  public void onNext(byte[] encoded) {
+    long bytes =
+        encoded.length < DecodedSize.ESTIMATED_FROM_BYTES
+            ? encoded.length
+            : DecodedSize.of(prototype().getDescriptorForType(), encoded, 0, encoded.length);
+    if (bytes > memory.messageLimitBytes()) {
+      refuse(Status.INVALID_ARGUMENT.withDescription(memory.tooLarge(bytes)));
+    } else if (!memory.tryAcquire(bytes)) {
+      refuse(Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
+    } else {
       onQueueChanged(1, bytes);
       work =
-          work.thenRunAsync(() -> taker.take(chunk), executor)
+          work.thenRunAsync(() -> taker.take(decode(encoded)), executor)
               .whenComplete((done, failure) -> memory.release(bytes))
               .thenRun(() -> onQueueChanged(-1, -bytes));
-    } else {
-      Status refusal = Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal());
-      work =
-          work.thenComposeAsync(
-              done -> CompletableFuture.failedFuture(refusal.asRuntimeException()), executor);
     }
     work.whenComplete((done, failure) -> {
       if (failure != null) {
         fail(failure);
       }
     });
+  }
+
+  /** Fails the stream after the chunks before this one. */
+  private void refuse(Status status) {
+    work =
+        work.thenComposeAsync(
+            _ -> CompletableFuture.failedFuture(status.asRuntimeException()), executor);
+  }
+
+  private Message prototype() {
+    return Objects.requireNonNull(type.getMessagePrototype());
+  }
+
+  private Q decode(byte[] encoded) {
+    try {
+      return type.getMessageClass().cast(prototype().getParserForType().parseFrom(encoded));
+    } catch (InvalidProtocolBufferException e) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription("malformed chunk: " + e.getMessage())
+          .asRuntimeException();
+    }
   }
 
   /** Asks for one more chunk if there is room and none is asked for. */

@@ -2,7 +2,6 @@ package io.rutile.server.service;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.rutile.backup.export.BackupEndpoint;
 import io.rutile.backup.log.LogBackup;
 import io.rutile.backup.log.UnloggedWrites;
@@ -21,7 +20,6 @@ import io.rutile.coprocessor.request.Coprocessor;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.importer.Importer;
-import io.rutile.importer.service.ImportMetrics;
 import io.rutile.importer.service.ImportSstService;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.rpc.channel.ChannelPool;
@@ -106,9 +104,8 @@ public final class StoreServices implements AutoCloseable {
                 new RaftRpcs(store, blocking, streams),
                 context),
             () ->
-                ServerInterceptors.intercept(
-                    new ImportSstService(parts.importer(), blocking),
-                    new ImportMetrics(parts.metrics(), parts.clock())),
+                new ImportSstService(parts.importer(), blocking)
+                    .bind(parts.metrics(), parts.clock()),
             new BackupService(
                 parts.backups(),
                 new VolumeSnapshots(store, streams),

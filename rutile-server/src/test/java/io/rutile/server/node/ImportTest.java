@@ -52,6 +52,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
@@ -472,6 +473,16 @@ class ImportTest {
         assertThat(left).isEmpty();
       }
     }
+  }
+
+  /** Two bytes each on the wire, but gigabytes once decoded. */
+  @Test
+  void aChunkOfTooManyPairsIsRefusedBeforeItIsDecoded() {
+    WriteBatch.Builder pairs = WriteBatch.newBuilder().setCommitTs(1);
+    pairs.addAllPairs(Collections.nCopies(10_000_000, Pair.getDefaultInstance()));
+    WriteRequest chunk = WriteRequest.newBuilder().setBatch(pairs).build();
+    assertThatThrownBy(() -> write(stores.leaderStore(encoded("x")), first(meta("x", "x")), chunk))
+        .hasMessageContaining("INVALID_ARGUMENT: request is too large");
   }
 
   @Test

@@ -22,12 +22,13 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Lists every RPC and whether it is served: it is when a service class overrides its method or the
- * store's command table names it. Notes, and RPCs that our protocol files lack, come from {@code
+ * Lists every RPC and whether it is served: it is when a service class overrides its method or a
+ * table of handlers names it. Notes, and RPCs that our protocol files lack, come from {@code
  * compatibility-notes.txt}.
  */
 final class RpcReference {
-  private static final String COMMANDS = "io.rutile.server.service.Commands";
+  private static final Set<String> TABLES =
+      Set.of("io.rutile.server.service.Commands", "io.rutile.importer.service.ImportSstService");
   private static final String PARTLY = "partly: ";
 
   /** What a client may find at a store or at PD, in the order of the page. */
@@ -103,7 +104,7 @@ final class RpcReference {
                 "io.rutile.meta",
                 "io.rutile.rpc.diagnostics")) {
       Class<?> loaded = Class.forName(type.getName(), false, RpcReference.class.getClassLoader());
-      if (type.getName().equals(COMMANDS)) {
+      if (TABLES.contains(type.getName())) {
         addNamed(type, served);
       }
       if (!BindableService.class.isAssignableFrom(loaded)) {
