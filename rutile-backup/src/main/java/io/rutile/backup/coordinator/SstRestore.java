@@ -57,7 +57,9 @@ final class SstRestore {
       if (!response.getIsEmpty()) {
         downloadToFollowers(slice, request);
         ingest.addSsts(
-            request.getSst().toBuilder().setRange(withoutTimestamps(response.getRange())));
+            request.getSst().toBuilder()
+                .setRange(withoutTimestamps(response.getRange()))
+                .setEndKeyExclusive(false));
       }
     }
     return ingest.getSstsCount() == 0
@@ -116,6 +118,7 @@ final class SstRestore {
     return ByteString.copyFrom(uuid);
   }
 
+  /** The range from the first to the last key, inclusive. */
   private Range withoutTimestamps(Range range) {
     return Range.newBuilder()
         .setStart(keys.withoutTimestamp(range.getStart()))
