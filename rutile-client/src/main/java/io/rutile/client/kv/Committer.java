@@ -39,7 +39,7 @@ final class Committer {
   private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
   private static final long LIMIT_MILLIS = 20_000;
 
-  /** Cleanup only saves others from waiting for the lock TTL, so it is not retried for long. */
+  /** A rollback delays the error that the caller waits for, so it is not retried for long. */
   static final long CLEANUP_LIMIT_MILLIS = 2_000;
 
   private static final int ASYNC_KEYS_MAX = 256;
@@ -267,7 +267,7 @@ final class Committer {
             KeyErrors.check(response.getError());
             return true;
           },
-          requests.backoff(CLEANUP_LIMIT_MILLIS));
+          requests.backoff(LIMIT_MILLIS));
     } catch (RutileException e) {
       LOG.atWarn()
           .setCause(e)
