@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the safe timestamps of the regions that this store leads moving.
+ * Advances the resolved ts of the regions that this store leads.
  *
  * <p>It hears of every applied change and so knows the open locks of each led region. Every
  * interval it draws a timestamp and runs an {@link AdvanceRound} with it. The order is what makes
@@ -96,36 +96,44 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     minTs =
         given
             .metrics()
-            .gauge("tikv_resolved_ts_min_resolved_ts", "Least safe timestamp of the led regions");
+            .gauge(
+                "tikv_resolved_ts_min_resolved_ts",
+                "Minimum resolved ts of the regions that this store leads");
     gapMillis =
         given
             .metrics()
             .gauge(
                 "tikv_resolved_ts_min_resolved_ts_gap_millis",
-                "How far the least safe timestamp of the led regions lies behind");
+                "Lag of the minimum resolved ts behind the current time, in milliseconds");
     minRegion =
         given
             .metrics()
-            .gauge("tikv_resolved_ts_min_resolved_ts_region", "The region that it belongs to");
+            .gauge(
+                "tikv_resolved_ts_min_resolved_ts_region",
+                "Id of the region with the minimum resolved ts");
     given
         .metrics()
-        .gauge("tikv_resolved_ts_min_leader_resolved_ts_gap_millis", "The same")
+        .gauge(
+            "tikv_resolved_ts_min_leader_resolved_ts_gap_millis",
+            "Lag of the minimum resolved ts of leaders, in milliseconds")
         .share(gapMillis.labels());
     given
         .metrics()
-        .gauge("tikv_resolved_ts_min_leader_resolved_ts_region", "The same")
+        .gauge(
+            "tikv_resolved_ts_min_leader_resolved_ts_region",
+            "Id of the leader region with the minimum resolved ts")
         .share(minRegion.labels());
     itemCounts =
         given
             .metrics()
             .histogram(
                 "tikv_check_leader_request_item_count",
-                "Regions in a round of leader checks",
+                "Number of regions in a round of CheckLeader requests",
                 Histogram.exponentialBuckets(1.0, 2.0, 20))
             .labels();
     given
         .metrics()
-        .gauge("tikv_resolved_ts_lock_heap_bytes", "Memory for open locks")
+        .gauge("tikv_resolved_ts_lock_heap_bytes", "Memory used to track locks for the resolved ts")
         .labels()
         .callback(this::lockBytes);
     RoundTimes rounds =
@@ -174,7 +182,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         .get()
         .whenComplete((timestamp, failure) -> {
           if (timestamp == null) {
-            LOG.debug("no timestamp to resolve to", failure);
+            LOG.debug("failed to get a timestamp from PD to advance the resolved ts", failure);
             later();
           } else if (!with.worker().offer(Priority.NORMAL, () -> advance(with, timestamp))) {
             later();
@@ -216,7 +224,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
               () -> finish(with))
           .start();
     } catch (RuntimeException | Error e) {
-      LOG.error("a round of safe timestamps failed", e);
+      LOG.error("failed to advance the resolved ts", e);
       later();
     }
   }
@@ -250,7 +258,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     try (RegionSnapshot snapshot = taken) {
       region.resolver().read(number, snapshot);
     } catch (RuntimeException | Error e) {
-      LOG.warn("the locks of region {} cannot be read", region.id(), e);
+      LOG.atWarn()
+          .setCause(e)
+          .addKeyValue("region_id", region.id())
+          .log("resolved ts failed to scan locks");
       region.resolver().reset();
     }
   }

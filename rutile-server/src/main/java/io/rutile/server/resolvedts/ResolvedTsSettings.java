@@ -9,19 +9,19 @@ import java.time.Duration;
 public record ResolvedTsSettings(
     @Setting(
             key = "enable",
-            about = "Whether safe timestamps move, so that stale reads are served.",
+            about = "Whether to advance the resolved ts, which stale reads need.",
             byDefault = "true")
         boolean enabled,
     @Setting(
             key = "advance-ts-interval",
-            about = "How often they move.",
+            about = "Interval between resolved ts updates.",
             byDefault = "20s",
             min = "10ms",
             online = true)
         Duration advanceInterval,
     @Setting(
             key = "memory-quota",
-            about = "Memory for the open locks of all regions.",
+            about = "Memory for tracking the locks of all regions for the resolved ts.",
             byDefault = "256MB",
             bytes = true,
             online = true)
