@@ -30,6 +30,9 @@ final class InitialScanner {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration MEMORY_POLL = Duration.ofMillis(20);
 
+  /** A scan that keeps failing logs the same changes each time, so it rests this much longer. */
+  private static final int FAILURE_BACKOFF = 10;
+
   private final TaskContext context;
   private boolean observing;
 
@@ -98,6 +101,7 @@ final class InitialScanner {
   /** Returns whether the observation received everything. */
   private boolean scan(Observation observation, long since) {
     RegionLog log = observation.log();
+    long startNanos = context.clock.monotonicNanos();
     try (RegionSnapshot snapshot = context.regions.snapshot(log);
         DeltaScanner changes =
             DeltaScanner.allChanges(snapshot, snapshot.startKey(), snapshot.endKey(), since)) {
@@ -110,6 +114,8 @@ final class InitialScanner {
     } catch (RegionErrorException e) {
       return false; // a split, a merge or an election, of which the observer is about to hear
     } catch (RuntimeException e) {
+      long now = context.clock.monotonicNanos();
+      log.deferScan(now + FAILURE_BACKOFF * (now - startNanos));
       failed = log;
       context.health.onFailure(Job.SCAN, log.region().getId(), e);
       return false;

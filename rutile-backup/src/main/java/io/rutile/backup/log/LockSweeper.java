@@ -85,7 +85,7 @@ final class LockSweeper {
     for (LockInfo lock : oneLockPerTransaction(log)) {
       long ageMillis =
           TimeStamp.physicalMillis(now) - TimeStamp.physicalMillis(lock.getLockVersion());
-      // A secondary's TTL says nothing once the primary is committed, so every old lock is checked.
+      // Whatever its TTL: the primary may be committed already.
       boolean resolved = ageMillis > GRACE.toMillis() && context.cluster.resolveLock(lock);
       if (!resolved && alive == null) {
         alive = lock;

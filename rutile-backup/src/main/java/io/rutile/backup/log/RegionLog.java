@@ -125,7 +125,7 @@ final class RegionLog {
   }
 
   synchronized void deferScan(long untilNanos) {
-    scanDueNanos = untilNanos;
+    scanDueNanos = Math.max(scanDueNanos, untilNanos);
   }
 
   /** One attempt to collect the region's changes. Once cancelled, its methods have no effect. */
