@@ -31,7 +31,7 @@ class MainTest {
                 + ":1: log.level = \"loud\": expected one of trace, debug, info,"
                 + " warn, warning, error, critical, fatal",
             file + ":2: log.file.max-size = 0: expected an integer from 1 to 4096",
-            file + ":3: nonsense = 1: unknown");
+            file + ":3: nonsense = 1: unknown setting");
     assertThat(run.out()).isEmpty();
   }
 
@@ -65,7 +65,7 @@ class MainTest {
     CommandRun run =
         CommandRun.of(command, "--config", config(line + "\n").toString(), "--config-check");
     assertThat(run.exitCode()).isZero();
-    assertThat(run.err()).contains("without effect: " + line.split(" ")[0]);
+    assertThat(run.err()).contains("ignored settings: " + line.split(" ")[0]);
   }
 
   @Test

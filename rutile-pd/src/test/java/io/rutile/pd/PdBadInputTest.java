@@ -106,7 +106,7 @@ class PdBadInputTest {
     assertError(
         answer.getHeader().getError(),
         ErrorType.UNKNOWN,
-        "store 9 cannot join: store 1, which runs Rutile's first release 8.5.0, has to be upgraded"
+        "store 9 cannot join: store 1, which runs Rutile's first release 8.5.0, must be upgraded"
             + " before it can share regions with TiKV");
     assertThat(stores()).isEqualTo(before);
   }

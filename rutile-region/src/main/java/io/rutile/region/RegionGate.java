@@ -76,6 +76,8 @@ public interface RegionGate {
   default CompletionStage<Void> setFlashback(RegionContext context, long startTs) {
     return CompletableFuture.failedFuture(
         RegionErrors.message(
-            "KV:Raftstore:Unknown", ErrorCategory.CALLER, "this region knows no flashback"));
+            "KV:Raftstore:Unknown",
+            ErrorCategory.CALLER,
+            "this region does not support flashback"));
   }
 }

@@ -47,15 +47,15 @@ final class StoreIdentity {
       put(LocalKeys.storeIdent(), ident.toByteArray());
     } else if (ident.getClusterId() != pd.clusterId()) {
       throw new StoreRefusedException(
-          "the data belongs to cluster "
+          "cluster ID mismatch: the data directory belongs to cluster "
               + ident.getClusterId()
-              + ", but the placement driver is of cluster "
+              + ", but PD belongs to cluster "
               + pd.clusterId());
     } else if (ident.getApiVersion() != options.apiVersion()) {
       throw new StoreRefusedException(
           "the data was written with API version "
               + ident.getApiVersion()
-              + ", but the configuration says "
+              + ", but the configured API version is "
               + options.apiVersion());
     }
     bootstrap(ident.getStoreId());
@@ -86,7 +86,9 @@ final class StoreIdentity {
     for (io.rutile.proto.metapb.Store known : answers.await(pd::allStores)) {
       if (known.getId() == storeId && known.getState() == StoreState.Tombstone) {
         throw new StoreRefusedException(
-            "store " + storeId + " was removed from the cluster; start it with an empty directory");
+            "store "
+                + storeId
+                + " was removed from the cluster; start it with an empty data directory");
       }
     }
   }
@@ -120,7 +122,7 @@ final class StoreIdentity {
     try {
       return bytes == null ? null : StoreIdent.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException("KV:Raftstore:Corruption", "store identity is damaged", e);
+      throw new CorruptionException("KV:Raftstore:Corruption", "store identity is corrupt", e);
     }
   }
 
@@ -129,7 +131,8 @@ final class StoreIdentity {
     try {
       return bytes == null ? null : Region.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException("KV:Raftstore:Corruption", "first region is damaged", e);
+      throw new CorruptionException(
+          "KV:Raftstore:Corruption", "bootstrap region record is corrupt", e);
     }
   }
 

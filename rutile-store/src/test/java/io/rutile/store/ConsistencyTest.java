@@ -64,7 +64,7 @@ class ConsistencyTest {
       CompletableFuture<Void> told = check(cluster, "a");
       assertThatThrownBy(() -> cluster.runNanos(5 * SECOND))
           .isInstanceOf(CorruptionException.class)
-          .hasMessageContaining("replicas of a region differ")
+          .hasMessageContaining("consistency check failed, replicas differ")
           .hasMessageContaining("applied")
           .hasMessageContaining("in state Normal");
       assertThat(told).isCompleted();
@@ -82,7 +82,7 @@ class ConsistencyTest {
       damage(cluster, 1, "n");
       assertThatThrownBy(() -> cluster.runNanos(60 * SECOND))
           .isInstanceOf(CorruptionException.class)
-          .hasMessageContaining("replicas of a region differ");
+          .hasMessageContaining("consistency check failed, replicas differ");
     }
   }
 

@@ -83,7 +83,7 @@ class OfflineRecoveryTest {
       StoreSurgery surgery = new StoreSurgery(records(cluster, 2));
       assertThatThrownBy(() -> surgery.tombstone(List.of(region)))
           .isInstanceOf(SurgeryException.class)
-          .hasMessageContaining("still has its peer here");
+          .hasMessageContaining("still has a peer on this store");
 
       surgery.tombstoneByForce(Set.of(region.getId()));
       assertThat(records(cluster, 2).badRegions()).isEmpty();

@@ -38,10 +38,10 @@ final class SystemClock implements Clock {
     try {
       failure = (int) clock.invokeExact(CLOCK_BOOTTIME, MemorySegment.ofArray(time));
     } catch (Throwable e) {
-      throw new IllegalStateException("the time since boot cannot be read", e);
+      throw new IllegalStateException("failed to read the time since boot", e);
     }
     if (failure != 0) {
-      throw new IllegalStateException("the time since boot cannot be read");
+      throw new IllegalStateException("failed to read the time since boot");
     }
     return TimeUnit.SECONDS.toNanos(time[0]) + time[1];
   }

@@ -35,7 +35,7 @@ public final class ThreadTimers implements Timers, AutoCloseable {
     try {
       task.run();
     } catch (RuntimeException e) {
-      LOG.error("a timer task failed", e);
+      LOG.error("timer task failed", e);
     }
   }
 

@@ -173,9 +173,9 @@ public final class ByteReader {
   private CorruptionException ended(long wanted) {
     return new CorruptionException(
         ErrorCodes.CODEC_IO,
-        "unexpected end: "
+        "unexpected end of input: "
             + wanted
-            + " bytes wanted at offset "
+            + " bytes needed at offset "
             + position
             + ", "
             + remaining()

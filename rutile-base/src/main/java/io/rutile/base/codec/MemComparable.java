@@ -65,7 +65,7 @@ public final class MemComparable {
   /** Decodes {@code encoded[from, to)}, which must be exactly one encoded string. */
   public static byte[] decode(byte[] encoded, int from, int to) {
     if (encodedEnd(encoded, from, to) != to) {
-      throw bad("bytes follow the last group", from);
+      throw bad("trailing bytes after the last group", from);
     }
     int groups = (to - from) / STEP;
     int padding = FULL - (encoded[to - 1] & 0xFF);
@@ -82,7 +82,7 @@ public final class MemComparable {
   /** The length of the string whose whole encoded form lies outside the heap. */
   public static int decodedLength(long address, int length) {
     if (length < STEP || length % STEP != 0) {
-      throw bad("no whole number of groups", length);
+      throw bad("length is not a multiple of the group size", length);
     }
     int padding = FULL - (OffHeap.getByte(address + length - 1) & 0xFF);
     if (padding == 0 || padding > GROUP) {
@@ -112,7 +112,7 @@ public final class MemComparable {
       out[target] = (byte) (last >>> (Long.SIZE - Byte.SIZE));
     }
     if (last != 0) {
-      throw bad("padding that is not zero", (int) (group - address));
+      throw bad("non-zero padding", (int) (group - address));
     }
     return end;
   }
@@ -143,11 +143,11 @@ public final class MemComparable {
       long group = Numbers.getLong(encoded, at);
       long padMask = padding == GROUP ? -1L : (1L << (padding * 8)) - 1;
       if ((group & padMask) != 0) {
-        throw bad("padding that is not zero", at);
+        throw bad("non-zero padding", at);
       }
       return at + STEP;
     }
-    throw bad("a group is cut short", at);
+    throw bad("truncated group", at);
   }
 
   /**
@@ -184,6 +184,7 @@ public final class MemComparable {
 
   private static CorruptionException bad(String what, int offset) {
     return new CorruptionException(
-        ErrorCodes.CODEC_BAD_PADDING, "memory-comparable bytes: " + what + " at offset " + offset);
+        ErrorCodes.CODEC_BAD_PADDING,
+        "invalid memcomparable encoding: " + what + " at offset " + offset);
   }
 }

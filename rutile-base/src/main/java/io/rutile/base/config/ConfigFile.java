@@ -55,8 +55,7 @@ public final class ConfigFile {
               + at.line()
               + ": "
               + key
-              + " stands in an inline table or over several lines;"
-              + " change it there by hand");
+              + " is in an inline table or spans several lines; edit the file by hand");
     }
     insert(lines, headerLine(toml, lines, path), path, assignment);
     return String.join("\n", lines) + "\n";

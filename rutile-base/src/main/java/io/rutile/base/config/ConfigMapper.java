@@ -50,7 +50,8 @@ public final class ConfigMapper<T extends Record> {
     }
     for (OtherKeys.Entry other : others.entries()) {
       if (items.containsKey(other.key()) || other.renamed() && !items.containsKey(other.note())) {
-        throw new IllegalArgumentException("an item, or another name of none: " + other.key());
+        throw new IllegalArgumentException(
+            "key is already a setting, or is an alias of an unknown setting: " + other.key());
       }
     }
   }
@@ -105,7 +106,7 @@ public final class ConfigMapper<T extends Record> {
     } catch (NoSuchFileException e) {
       throw new ConfigException(file + ": no such file");
     } catch (MalformedInputException e) {
-      throw new ConfigException(file + ": not a text in UTF-8");
+      throw new ConfigException(file + ": not valid UTF-8");
     } catch (IOException e) {
       throw new ConfigException(file + ": cannot be read: " + e);
     }
@@ -133,7 +134,7 @@ public final class ConfigMapper<T extends Record> {
   public Draft<T> parse(String source, String toml, Consumer<String> warnings) {
     List<String> unknown = new ArrayList<>();
     Draft<T> config = parse(source, toml, unknown, warnings);
-    unknown.forEach(line -> warnings.accept(line + " (passed over)"));
+    unknown.forEach(line -> warnings.accept(line + " (ignored)"));
     return config;
   }
 
@@ -179,7 +180,7 @@ public final class ConfigMapper<T extends Record> {
       Item item = items.get(key);
       if (item != null && !item.declared().online()) {
         problems.add(
-            key + " cannot change while running: set it in the configuration file and start anew");
+            key + " cannot be changed online: set it in the configuration file and restart");
       }
     }
     if (!problems.isEmpty()) {
@@ -199,7 +200,7 @@ public final class ConfigMapper<T extends Record> {
     if (item == null) {
       String nearest = Nearest.to(key, items.keySet());
       problems.add(
-          "unknown item " + key + (nearest == null ? "" : "; did you mean " + nearest + "?"));
+          "unknown setting " + key + (nearest == null ? "" : "; did you mean " + nearest + "?"));
       return;
     }
     Object value = item.parse(text);
@@ -301,10 +302,10 @@ public final class ConfigMapper<T extends Record> {
     text.append("## ").append(item.about()).append('\n');
     text.append("## ").append(Character.toUpperCase(item.allowed().charAt(0)));
     text.append(item.allowed().substring(1)).append('.');
-    text.append(item.online() ? " May change while running.\n" : "\n");
+    text.append(item.online() ? " Can be changed online.\n" : "\n");
     String value = item.defaultValue();
     if (value == null) {
-      text.append("## Derived from the machine or other items when not set.\n");
+      text.append("## Derived from the available resources or other settings if not set.\n");
       Item declared = Objects.requireNonNull(items.get(item.key()));
       Object usual = declared.initial();
       value = usual == null ? declared.type().example() : ValueType.toml(usual);

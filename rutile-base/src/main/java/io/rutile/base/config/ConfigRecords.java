@@ -35,7 +35,7 @@ public final class ConfigRecords {
       }
     }
     if (known < changes.size()) {
-      throw new IllegalArgumentException("not all are settings of " + type + ": " + changes);
+      throw new IllegalArgumentException("some keys are not settings of " + type + ": " + changes);
     }
     return create(type, values);
   }

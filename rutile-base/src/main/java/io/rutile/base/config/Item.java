@@ -25,7 +25,7 @@ record Item(
     Class<?> holder = component.getType();
     ValueType type = declared.bytes() ? ValueType.SIZE : ValueType.of(holder);
     if (type == null) {
-      throw new IllegalArgumentException(key + " has a type that no setting can have: " + holder);
+      throw new IllegalArgumentException(key + " has an unsupported setting type: " + holder);
     }
     Item item = new Item(key, type, holder, declared, null);
     boolean none = declared.derived() && byDefault.isEmpty();
@@ -103,7 +103,7 @@ record Item(
       case ReadableSize size -> size.compareTo(ReadableSize.parse(bound));
       case ReadableDuration duration -> duration.compareTo(ReadableDuration.parse(bound));
       case Number number -> Double.compare(number.doubleValue(), Double.parseDouble(bound));
-      default -> throw new IllegalArgumentException("no order among values like " + value);
+      default -> throw new IllegalArgumentException("cannot compare values like " + value);
     };
   }
 

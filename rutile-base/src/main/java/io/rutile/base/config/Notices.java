@@ -16,7 +16,7 @@ final class Notices {
   List<String> lines(String source) {
     List<String> lines = new ArrayList<>();
     keysByReason.forEach((reason, keys) ->
-        lines.add(source + ": without effect: " + String.join(", ", keys) + " (" + reason + ")"));
+        lines.add(source + ": ignored settings: " + String.join(", ", keys) + " (" + reason + ")"));
     return lines;
   }
 }

@@ -81,7 +81,7 @@ public final class OtherKeys {
         String[] parts = line.split("\\|", 3);
         String type = parts.length == 3 ? parts[1].strip() : "";
         if (!TYPES.containsKey(type) && !OTHER_TYPES.contains(type)) {
-          throw new IllegalArgumentException("not \"key | type | note\": " + line);
+          throw new IllegalArgumentException("expected \"key | type | note\": " + line);
         }
         String key = parts[0].strip();
         if (entries.put(key, new Entry(key, type, parts[2].strip())) != null) {

@@ -22,7 +22,7 @@ public record ReadableDuration(Duration duration) implements Comparable<Readable
 
   public ReadableDuration {
     if (duration.isNegative()) {
-      throw new IllegalArgumentException("a negative duration: " + duration);
+      throw new IllegalArgumentException("duration must not be negative: " + duration);
     }
   }
 
@@ -80,7 +80,7 @@ public record ReadableDuration(Duration duration) implements Comparable<Readable
 
   private static IllegalArgumentException bad(String text) {
     return new IllegalArgumentException(
-        "\"" + text + "\" is not a duration: write for example \"10ms\", \"5s\" or \"1h30m\"");
+        "\"" + text + "\" is not a duration: use a value such as \"10ms\", \"5s\" or \"1h30m\"");
   }
 
   public long toMillis() {

@@ -16,7 +16,7 @@ public record ReadableSize(long bytes) implements Comparable<ReadableSize> {
 
   public ReadableSize {
     if (bytes < 0) {
-      throw new IllegalArgumentException("a negative size: " + bytes);
+      throw new IllegalArgumentException("size must not be negative: " + bytes);
     }
   }
 
@@ -45,7 +45,7 @@ public record ReadableSize(long bytes) implements Comparable<ReadableSize> {
     Matcher matcher = SYNTAX.matcher(text);
     if (!matcher.matches()) {
       throw new IllegalArgumentException(
-          "\"" + text + "\" is not a size: write for example \"512KB\", \"8MB\" or \"1GB\"");
+          "\"" + text + "\" is not a size: use a value such as \"512KB\", \"8MB\" or \"1GB\"");
     }
     String unit = matcher.group(2);
     int shift = unit == null ? 0 : 10 * (UNITS.indexOf(unit) + 1);

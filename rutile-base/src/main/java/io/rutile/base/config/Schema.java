@@ -76,7 +76,8 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   private static Schema inner(
       String around, RecordComponent component, Map<String, String> defaults) {
     if (!component.getType().isRecord()) {
-      throw new IllegalArgumentException(component + " is neither a setting nor a record of some");
+      throw new IllegalArgumentException(
+          component + " is neither a setting nor a record of settings");
     }
     Section section = component.getAnnotation(Section.class);
     String path = join(around, section == null ? kebab(component.getName()) : section.value());

@@ -78,7 +78,7 @@ final class TomlReader {
       } else if (toml instanceof TomlTable nested && hasBelow(key)) {
         table(key, nested);
       } else if (items.keySet().stream().anyMatch(below -> below.startsWith(key + "."))) {
-        problem(at, assignment(key, toml) + ": a section is expected, [" + key + "]");
+        problem(at, assignment(key, toml) + ": expected a section, [" + key + "]");
       } else {
         other(key, toml, at);
       }
@@ -105,7 +105,7 @@ final class TomlReader {
     if (entry == null) {
       unknown(key, toml, at);
     } else if (entry.refused()) {
-      problem(at, key + " cannot be passed over: " + entry.note());
+      problem(at, key + " is not supported and cannot be ignored: " + entry.note());
     } else if (entry.renamed()) {
       // An item under a name that it had once; the name of today has precedence.
       value(Objects.requireNonNull(items.get(entry.note())), key, toml, at, renamed);
@@ -158,7 +158,8 @@ final class TomlReader {
     if (nearest != null && !nearest.isEmpty()) {
       suggestion = "; did you mean " + (table ? "[" + nearest + "]" : nearest) + "?";
     }
-    String what = table ? "unknown section [" + key + "]" : assignment(key, toml) + ": unknown";
+    String what =
+        table ? "unknown section [" + key + "]" : assignment(key, toml) + ": unknown setting";
     unknown.add(line(at, what + suggestion));
   }
 

@@ -33,7 +33,6 @@ final class TomlText {
 
   /** The complaint about a text that {@link #parse} gave up on. */
   static String unreadable(String source) {
-    return source
-        + ": not TOML: look for a control character or an inline table that is not closed";
+    return source + ": invalid TOML: check for a control character or an unclosed inline table";
   }
 }

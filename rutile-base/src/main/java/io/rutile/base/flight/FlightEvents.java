@@ -22,7 +22,7 @@ public final class FlightEvents {
   /** A client's request, from its arrival to its answer. */
   @Name("rutile.Request")
   @Label("Request")
-  @Description("A client's request was answered")
+  @Description("A client request was served")
   @Category("Rutile")
   @StackTrace(false)
   @Throttle("1000/s")
@@ -52,7 +52,7 @@ public final class FlightEvents {
   /** A write, from its proposal to its commitment by a majority. */
   @Name("rutile.RaftCommit")
   @Label("Raft Commit")
-  @Description("A majority has a write in its log")
+  @Description("A write was replicated to a quorum")
   @Category("Rutile")
   @StackTrace(false)
   @Throttle("1000/s")
@@ -78,7 +78,7 @@ public final class FlightEvents {
   /** The Raft log's write and fsync, for all regions together. */
   @Name("rutile.LogSync")
   @Label("Log Sync")
-  @Description("Entries of many regions were written to the Raft log and synced")
+  @Description("A batch of entries was written to the Raft log and synced")
   @Category("Rutile")
   @StackTrace(false)
   @Throttle("1000/s")
@@ -100,7 +100,7 @@ public final class FlightEvents {
   /** The engine merged files. */
   @Name("rutile.Compaction")
   @Label("Compaction")
-  @Description("The engine merged files of one level into another")
+  @Description("The engine compacted SST files from one level into another")
   @Category("Rutile")
   @StackTrace(false)
   private static final class Compaction extends Event {
@@ -144,7 +144,7 @@ public final class FlightEvents {
   /** A region's data as files, for a replica that lacks it. */
   @Name("rutile.Snapshot")
   @Label("Snapshot")
-  @Description("A region's snapshot was made or installed")
+  @Description("A region snapshot was generated or applied")
   @Category("Rutile")
   @StackTrace(false)
   public static final class Snapshot extends Event {
@@ -152,7 +152,7 @@ public final class FlightEvents {
     public long region;
 
     @Label("Installed")
-    @Description("Whether it was installed here, not made")
+    @Description("True if the snapshot was applied, false if it was generated")
     public boolean installed;
   }
 
@@ -181,7 +181,7 @@ public final class FlightEvents {
   /** Two regions became one. */
   @Name("rutile.Merge")
   @Label("Merge")
-  @Description("A region took a neighbour in")
+  @Description("A region was merged into an adjacent region")
   @Category("Rutile")
   @StackTrace(false)
   private static final class Merge extends Event {
@@ -189,7 +189,7 @@ public final class FlightEvents {
     long region;
 
     @Label("Source")
-    @Description("The region that is no more")
+    @Description("The source region of the merge")
     long source;
   }
 

@@ -9,18 +9,20 @@ import java.util.Map;
 @Section("log")
 public record LogConfig(
     @Setting(
-            about = "Events below this level are not logged.",
+            about = "Minimum level of the messages that are logged.",
             byDefault = "info",
             oneOf = {"trace", "debug", "info", "warn", "warning", "error", "critical", "fatal"},
             online = true)
         String level,
     @Setting(
-            about = "TiKV's line format, or an object per line.",
+            about = "Log format: TiKV's text format, or one JSON object per line.",
             byDefault = "text",
             oneOf = {"text", "json"})
         String format,
     @Setting(
-            about = "Whether events begin with the time, which a service manager may add itself.",
+            about =
+                "Whether log lines start with a timestamp. Turn it off if the service manager adds"
+                    + " its own.",
             byDefault = "true")
         boolean enableTimestamp,
     LogFile file) {
@@ -31,19 +33,23 @@ public record LogConfig(
    * @param maxSize MiB
    */
   public record LogFile(
-      @Setting(about = "Where to log; standard error when empty.") String filename,
+      @Setting(about = "Path of the log file; if empty, logs go to standard error.")
+          String filename,
       @Setting(
-              about = "Mebibytes at which a new file is begun.",
+              about = "Size, in MiB, at which the log file is rotated.",
               byDefault = "300",
               min = "1",
               max = "4096")
           int maxSize,
       @Setting(
-              about = "Days for which closed files are kept, 0 for ever.",
+              about = "Number of days to keep rotated log files; 0 keeps them forever.",
               byDefault = "0",
               min = "0")
           int maxDays,
-      @Setting(about = "Closed files that are kept, 0 for all.", byDefault = "0", min = "0")
+      @Setting(
+              about = "Maximum number of rotated log files to keep; 0 keeps all.",
+              byDefault = "0",
+              min = "0")
           int maxBackups) {}
 
   public static LogConfig defaults() {

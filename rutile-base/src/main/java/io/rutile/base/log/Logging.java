@@ -125,7 +125,10 @@ public final class Logging {
       case "error", "critical", "fatal" -> Level.ERROR;
       default ->
           throw new IllegalArgumentException(
-              "\"" + name + "\" is not a level: one of trace, debug, info, warn, error, fatal");
+              "\""
+                  + name
+                  + "\" is not a log level: expected one of trace, debug, info, warn, error,"
+                  + " fatal");
     };
   }
 

@@ -24,7 +24,7 @@ public final class Redaction {
         case "marker" -> MARKER;
         default ->
             throw new IllegalArgumentException(
-                "\"" + text + "\" is not a redaction mode: one of false, true, marker");
+                "\"" + text + "\" is not a redaction mode: expected one of false, true, marker");
       };
     }
   }

@@ -23,7 +23,8 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
     this.bounds = bounds.clone();
     for (int i = 1; i < bounds.length; i++) {
       if (bounds[i] <= bounds[i - 1]) {
-        throw new IllegalArgumentException(name + ": bounds must rise: " + Arrays.toString(bounds));
+        throw new IllegalArgumentException(
+            name + ": bucket bounds must be increasing: " + Arrays.toString(bounds));
       }
     }
   }

@@ -120,7 +120,10 @@ public final class MetricRegistry {
             });
     if (!kind.isInstance(family) || !family.labelNames.equals(Arrays.asList(labelNames))) {
       throw new IllegalStateException(
-          "metric " + name + " exists as another kind or with other labels " + family.labelNames);
+          "metric "
+              + name
+              + " is already registered with another type or other labels "
+              + family.labelNames);
     }
     return kind.cast(family);
   }

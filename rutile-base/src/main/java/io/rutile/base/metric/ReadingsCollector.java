@@ -37,7 +37,7 @@ final class ReadingsCollector implements MultiCollector {
                 .computeIfAbsent(name, ignored -> new LinkedHashMap<>())
                 .put(labelsOf(labels), value));
       } catch (RuntimeException e) {
-        LOG.debug("metrics that cannot be read are left out", e);
+        LOG.debug("failed to read metrics, skipping them", e);
       }
     }
     MetricSnapshots.Builder all = MetricSnapshots.builder();

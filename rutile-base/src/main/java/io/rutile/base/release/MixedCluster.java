@@ -23,11 +23,12 @@ public final class MixedCluster {
       return Optional.empty();
     }
     if (joining.program() == StoreProgram.FIRST_RUTILE) {
-      return Optional.of(joining + ", has to be upgraded before it can share regions with TiKV");
+      return Optional.of(joining + ", must be upgraded before it can share regions with TiKV");
     }
     return isKnown(there.version())
         ? Optional.empty()
-        : Optional.of(there + ": a cluster can be shared with TiKV " + OLDEST + " to 9.x only");
+        : Optional.of(
+            there + ": mixed clusters are supported only with TiKV " + OLDEST + " to 9.x");
   }
 
   private static boolean isKnown(String version) {

@@ -40,7 +40,7 @@ class ConfigFileTest {
   void refusesWhatItCannotChangeInPlace() {
     assertThatThrownBy(() -> ConfigFile.set("net = { a = 1 }\n", "net.a", "2"))
         .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("line 1: net.a stands in an inline table");
+        .hasMessageContaining("line 1: net.a is in an inline table");
   }
 
   @Test

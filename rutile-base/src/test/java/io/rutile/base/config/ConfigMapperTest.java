@@ -108,17 +108,19 @@ class ConfigMapperTest {
         "net.endpoints = ['a', 1] | x.toml:1: net.endpoints = [\"a\", 1]: expected a list of"
             + " strings",
         "net.labels = { zone = 1 } | x.toml:1: net.labels = a table: expected a table of strings",
-        "net = 1 | x.toml:1: net = 1: a section is expected, [net]",
-        "conter = 1 | x.toml:1: conter = 1: unknown; did you mean counter?",
-        "net.compresion = 'gzip' | x.toml:1: net.compresion = \"gzip\": unknown; did you mean"
+        "net = 1 | x.toml:1: net = 1: expected a section, [net]",
+        "conter = 1 | x.toml:1: conter = 1: unknown setting; did you mean counter?",
+        "net.compresion = 'gzip' | x.toml:1: net.compresion = \"gzip\": unknown setting; did you"
+            + " mean"
             + " net.compression?",
-        "nonsense = true | x.toml:1: nonsense = true: unknown",
+        "nonsense = true | x.toml:1: nonsense = true: unknown setting",
         "[nett] | x.toml:1: unknown section [nett]; did you mean [net]?",
-        "counter-mode = 'x' | x.toml:1: counter-mode cannot be passed over: counter counts always",
+        "counter-mode = 'x' | x.toml:1: counter-mode is not supported and cannot be ignored:"
+            + " counter counts always",
         "net.old-threads = 'x' | x.toml:1: net.old-threads = \"x\": expected an integer",
         "net.extra.depth = 'x' | x.toml:1: net.extra.depth = \"x\": expected a size such as"
             + " \"8MB\"",
-        "net.extra.width = 1 | x.toml:1: net.extra.width = 1: unknown; did you mean"
+        "net.extra.width = 1 | x.toml:1: net.extra.width = 1: unknown setting; did you mean"
             + " net.extra.depth?",
         "net.limits.low = 11 | x.toml:1: [net.limits]: low = 11 must not be above high = 10"
       })
@@ -138,7 +140,7 @@ class ConfigMapperTest {
         .containsExactly(
             "x.toml:1: counter = 0: expected an integer from 1 to 100",
             "x.toml:4: net.keep-alive = \"soon\": expected a duration such as \"10s\", at most 1h",
-            "x.toml:5: net.x = 1: unknown");
+            "x.toml:5: net.x = 1: unknown setting");
     assertThat(refused.code()).isEqualTo(ErrorCodes.SERVER_CONFIG);
   }
 
@@ -158,9 +160,9 @@ class ConfigMapperTest {
     assertThat(config.net().compression()).isEqualTo("gzip");
     assertThat(warnings)
         .containsExactly(
-            "x.toml: without effect: net.old-threads (one event loop serves all)",
-            "x.toml: without effect: backup.num-threads (there is no backup)",
-            "x.toml:2: conter = 1: unknown; did you mean counter? (passed over)");
+            "x.toml: ignored settings: net.old-threads (one event loop serves all)",
+            "x.toml: ignored settings: backup.num-threads (there is no backup)",
+            "x.toml:2: conter = 1: unknown setting; did you mean counter? (ignored)");
   }
 
   @Test
@@ -180,13 +182,13 @@ class ConfigMapperTest {
     Path open = Files.writeString(dir.resolve("open.toml"), "labels = { a = 'b',\0\n[net]\n");
     assertThatThrownBy(() -> mapper.read(open))
         .isInstanceOf(ConfigException.class)
-        .hasMessageStartingWith(open + ": not TOML");
+        .hasMessageStartingWith(open + ": invalid TOML");
     Path deep = Files.writeString(dir.resolve("deep.toml"), "counter = " + "[".repeat(100_000));
     assertThatThrownBy(() -> mapper.read(deep))
         .isInstanceOf(ConfigException.class)
         .hasMessageStartingWith(deep + ":");
     Path binary = Files.write(dir.resolve("binary"), new byte[] {(byte) 0xc3, 0x28});
-    assertThatThrownBy(() -> mapper.read(binary)).hasMessage(binary + ": not a text in UTF-8");
+    assertThatThrownBy(() -> mapper.read(binary)).hasMessage(binary + ": not valid UTF-8");
   }
 
   @Test
@@ -197,8 +199,10 @@ class ConfigMapperTest {
         .contains("\n[net]\n")
         .contains(
             "## The largest message.\n## A size such as \"8MB\" from 1KB to 1GB."
-                + " May change while running.\n# max-message = \"10MiB\"\n")
-        .contains("## Derived from the machine or other items when not set.\n# threads = 4\n")
+                + " Can be changed online.\n# max-message = \"10MiB\"\n")
+        .contains(
+            "## Derived from the available resources or other settings if not set.\n"
+                + "# threads = 4\n")
         .doesNotContain("secret");
     String active = sample.replaceAll("(?m)^# ", "").replace("threads = 4", "");
     assertThat(mapper.parse("sample", active)).isEqualTo(SampleConfig.defaults());
@@ -216,9 +220,9 @@ class ConfigMapperTest {
 
     assertRefused(
         Map.of("counter", "8", "version", "2"),
-        "version cannot change while running: set it in the configuration file and start anew");
+        "version cannot be changed online: set it in the configuration file and restart");
     assertRefused(Map.of("counter", "x"), "counter = \"x\": expected an integer from 1 to 100");
-    assertRefused(Map.of("countr", "1"), "unknown item countr; did you mean counter?");
+    assertRefused(Map.of("countr", "1"), "unknown setting countr; did you mean counter?");
     assertRefused(Map.of("net.limits.high", "1"), "low = 5 must not be above high = 1");
   }
 

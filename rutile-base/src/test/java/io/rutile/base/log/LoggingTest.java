@@ -120,7 +120,7 @@ class LoggingTest {
         .doesNotContain("unseen", "a-library-is-quiet");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Logging.setLevel("loud"))
-        .withMessageContaining("\"loud\" is not a level");
+        .withMessageContaining("\"loud\" is not a log level");
   }
 
   @Test

@@ -38,7 +38,7 @@ class MixedClusterTest {
           Optional.of(
               "store 4, which runs TiKV "
                   + version
-                  + ": a cluster can be shared with TiKV 6.5.0 to 9.x only");
+                  + ": mixed clusters are supported only with TiKV 6.5.0 to 9.x");
       assertThat(MixedCluster.refusal(RUTILE, tikv(version))).isEqualTo(why);
       assertThat(MixedCluster.refusal(tikv(version), RUTILE)).isEqualTo(why);
     }
@@ -48,7 +48,7 @@ class MixedClusterTest {
   void theFirstReleaseSharesNothingWithTikv() {
     assertThat(MixedCluster.refusal(FIRST, tikv("8.5.0")))
         .isEqualTo(MixedCluster.refusal(tikv("8.5.0"), FIRST))
-        .hasValueSatisfying(why -> assertThat(why).contains("has to be upgraded"));
+        .hasValueSatisfying(why -> assertThat(why).contains("must be upgraded"));
     assertThat(MixedCluster.refusal(RUTILE, FIRST)).isEmpty();
     assertThat(MixedCluster.refusal(FIRST, RUTILE)).isEmpty();
     assertThat(MixedCluster.refusal(tikv("5.0.0"), tikv("8.5.0"))).isEmpty();

@@ -134,7 +134,7 @@ class TikvCtlTest {
     assertThat(run("raft", "log", "-r", "2", "-i", "7").err())
         .isEqualTo("rutile: region 2 has no entry 7\n");
     assertThat(run("raft", "region", "-r", "9").err())
-        .isEqualTo("rutile: there is no region 9 on this store\n");
+        .isEqualTo("rutile: region 9 not found on this store\n");
   }
 
   @Test
@@ -231,7 +231,7 @@ class TikvCtlTest {
         .isEqualTo("region 2: its log ends where it is applied\ncut the logs of 1 regions\n");
     assertThat(done("raft", "region", "-r", "2")).contains("\"last_index\": 5", "\"commit\": 5");
     assertThat(run("unsafe-recover", "remove-fail-stores", "-s", "1", "--all-regions").err())
-        .isEqualTo("rutile: store 1 is this one: it cannot be lost\n");
+        .isEqualTo("rutile: store 1 is the local store and cannot be listed as failed\n");
     assertThat(done("tombstone", "-r", "2", "--force")).isEqualTo("made tombstones of 1 regions\n");
     assertThat(done("raft", "region", "--all-regions")).contains("\"state\": \"Tombstone\"");
     assertThat(done("raft", "region", "--all-regions", "--skip-tombstone"))

@@ -102,7 +102,7 @@ class PdFileTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "data_dir = 'x' | :1: data_dir = \"x\": unknown; did you mean data-dir?",
+        "data_dir = 'x' | :1: data_dir = \"x\": unknown setting; did you mean data-dir?",
         "schedule.leader-schedule-limit = -1 | :1: schedule.leader-schedule-limit = -1: expected an"
             + " integer, at least 0",
         "schedule.leader-schedule-policy = 'x' | :1: schedule.leader-schedule-policy = \"x\":"
@@ -111,7 +111,8 @@ class PdFileTest {
             + " 1 to 100",
         "replication.location-labels = 'zone' | :1: replication.location-labels = \"zone\":"
             + " expected a list of strings",
-        "schedule.low-space-ratio = 0.6 | :1: [schedule]: schedule.low-space-ratio must be greater than"
+        "schedule.low-space-ratio = 0.6 | :1: [schedule]: schedule.low-space-ratio must be greater"
+            + " than"
             + " schedule.high-space-ratio",
         "security.cert-path = '/cert' | :1: [security]: cacert-path, cert-path and key-path are set"
             + " together or not at all"

@@ -57,7 +57,7 @@ public final class ConfChanger {
       return leaveJoint(from);
     }
     if (from.isJoint()) {
-      throw new ConfChangeException("the configuration is joint already: " + from);
+      throw new ConfChangeException("the configuration is already joint: " + from);
     }
     return entersJoint(change) ? enterJoint(from, change) : simple(from, change.getChangesList());
   }
@@ -137,7 +137,7 @@ public final class ConfChanger {
         learners.remove(id);
         learnersNext.remove(id);
       }
-      case UNRECOGNIZED -> throw new ConfChangeException("unknown type of change for peer " + id);
+      case UNRECOGNIZED -> throw new ConfChangeException("unknown conf change type for peer " + id);
     }
   }
 

@@ -29,7 +29,7 @@ public record Configuration(
       require(
           voters.outgoing().contains(learnersNext.id(i)),
           learnersNext.id(i),
-          "is to become a learner but is no outgoing voter");
+          "is in learners_next but is not an outgoing voter");
     }
     if (!voters.isJoint() && autoLeave) {
       throw new ConfChangeException("auto_leave is set outside a joint configuration");

@@ -31,7 +31,9 @@ final class Following {
       case MsgAppend -> onAppend(message);
       case MsgHeartbeat -> onHeartbeat(message);
       case MsgSnapshot -> onSnapshot(message);
-      default -> throw new IllegalArgumentException("not a leader's: " + message.getMsgType());
+      default ->
+          throw new IllegalArgumentException(
+              "not a message that a leader sends: " + message.getMsgType());
     }
   }
 
@@ -140,13 +142,13 @@ final class Following {
   void requestSnapshot() {
     long leader = peer.leaderId();
     if (leader == 0 || leader == peer.id) {
-      throw RaftException.requestSnapshotDropped("there is no leader to ask");
+      throw RaftException.requestSnapshotDropped("the leader is unknown");
     }
     if (peer.log.hasPendingSnapshot() || peer.requestedSnapshot != 0) {
-      throw RaftException.requestSnapshotDropped("a snapshot is on its way");
+      throw RaftException.requestSnapshotDropped("a snapshot is already pending");
     }
     if (peer.log.lastTerm() != peer.term()) {
-      throw RaftException.requestSnapshotDropped("the log has no entry of this term yet");
+      throw RaftException.requestSnapshotDropped("the log has no entry of the current term yet");
     }
     peer.requestedSnapshot = peer.log.lastIndex();
     sendSnapshotRequest(leader);

@@ -167,7 +167,9 @@ final class Inbox {
         reads.onHeartbeatResponse(leader, from, message);
       }
       case MsgTransferLeader -> transfers.begin(leader, message.getFrom());
-      default -> throw new IllegalArgumentException("not for a leader: " + message.getMsgType());
+      default ->
+          throw new IllegalArgumentException(
+              "not a message that a leader handles: " + message.getMsgType());
     }
   }
 }

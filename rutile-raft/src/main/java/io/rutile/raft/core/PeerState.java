@@ -96,7 +96,7 @@ final class PeerState {
   /** Enters a term, without a vote in it. */
   void enterTerm(long newTerm) {
     if (newTerm < term) {
-      throw new RaftInvariantException("term goes back from " + term + " to " + newTerm);
+      throw new RaftInvariantException("term regressed from " + term + " to " + newTerm);
     }
     if (newTerm > term) {
       term = newTerm;

@@ -281,7 +281,7 @@ final class Replication {
     }
     long index = snapshot.getMetadata().getIndex();
     if (index == 0) {
-      throw new RaftInvariantException("storage gave an empty snapshot for peer " + to.id());
+      throw new RaftInvariantException("storage returned an empty snapshot for peer " + to.id());
     }
     to.becomeSnapshot(index);
     peer.outbox.send(peer.message(MessageType.MsgSnapshot, to.id()).setSnapshot(snapshot).build());

@@ -45,7 +45,7 @@ public final class Inflights {
   /** An append up to {@code lastIndex} was sent. */
   public void add(long lastIndex, long size) {
     if (isFull()) {
-      throw new IllegalStateException("the window of appends in flight is full");
+      throw new IllegalStateException("the in-flight append window is full");
     }
     if (2 * count == ring.length) {
       grow();

@@ -49,7 +49,7 @@ class ConfChangerTest {
   @Test
   void whatDoesNotFitIsRefused() {
     Configuration joint = apply(THREE, "v4", "r1");
-    assertRefused(joint, change(ConfChangeTransition.Auto, "v5"), "joint already");
+    assertRefused(joint, change(ConfChangeTransition.Auto, "v5"), "already joint");
     assertRefused(THREE, ConfChangeV2.getDefaultInstance(), "not joint");
     assertRefused(
         Configuration.from(ConfState.newBuilder().addVoters(1).build()),

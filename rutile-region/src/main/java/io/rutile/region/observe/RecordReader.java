@@ -68,7 +68,9 @@ public interface RecordReader {
         }
 
         private CorruptionException none() {
-          return new CorruptionException("KV:Storage:Corruption", "a store without transactions");
+          return new CorruptionException(
+              "KV:Storage:Corruption",
+              "cannot read a transactional record: this store has no transaction layer");
         }
       };
 }

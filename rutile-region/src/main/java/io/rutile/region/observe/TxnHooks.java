@@ -64,7 +64,7 @@ public interface TxnHooks {
 
         @Override
         public RuntimeException blocked(LockInfo lock) {
-          return new IllegalStateException("a lock in a store without transactions");
+          return new IllegalStateException("found a lock, but this store has no transaction layer");
         }
 
         @Override

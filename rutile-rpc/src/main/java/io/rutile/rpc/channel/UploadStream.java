@@ -82,7 +82,7 @@ public final class UploadStream<Q> implements AutoCloseable {
   @Override
   public void close() {
     if (!done.isDone()) {
-      call.cancel("the sender gave up", null);
+      call.cancel("cancelled by the sender", null);
     }
   }
 }

@@ -49,7 +49,8 @@ public final class LogPage implements HttpHandler {
         logFile
             .get()
             .orElseThrow(() ->
-                new HttpException(404, "this process logs to no file: see log.file.filename"));
+                new HttpException(
+                    404, "this process does not log to a file: set log.file.filename"));
     LogSearch search = new LogSearch(search(request));
     Deque<LogMessage> newest = new ArrayDeque<>();
     for (Path one : LogSearch.files(file)) {
@@ -77,7 +78,7 @@ public final class LogPage implements HttpHandler {
     int lowest = 0;
     while (!RISING.get(lowest).name().toLowerCase(Locale.ROOT).equals(level)) {
       if (++lowest == RISING.size()) {
-        throw new HttpException(400, "level: there is no " + level);
+        throw new HttpException(400, "level: unknown log level " + level);
       }
     }
     search.addAllLevels(RISING.subList(lowest, RISING.size()));

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
   private static final HttpResponse REFUSED =
-      HttpResponse.text(403, "the client's certificate is not one of those allowed by this server");
+      HttpResponse.text(403, "the client certificate is not allowed by this server");
 
   private final Router router;
   private final boolean admitted;

@@ -71,7 +71,7 @@ public record HttpRequest(
     try {
       return Long.parseLong(value);
     } catch (NumberFormatException e) {
-      throw new HttpException(400, name + ": \"" + value + "\" is not a whole number");
+      throw new HttpException(400, name + ": \"" + value + "\" is not an integer");
     }
   }
 }

@@ -127,9 +127,13 @@ public final class Router {
       return HttpResponse.text(e.status(), text(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return HttpResponse.text(503, "the server is stopping");
+      return HttpResponse.text(503, "the server is shutting down");
     } catch (Exception e) {
-      LOG.warn("{} {} failed", request.method(), request.path(), e);
+      LOG.atWarn()
+          .addKeyValue("method", request.method())
+          .addKeyValue("path", request.path())
+          .setCause(e)
+          .log("HTTP request failed");
       return HttpResponse.text(500, text(e));
     }
   }

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 public record GrpcServerConfig(
     @Setting(
             key = "grpc-concurrent-stream",
-            about = "Calls under way on one connection at most.",
+            about = "Maximum number of concurrent gRPC streams on one connection.",
             byDefault = "1024",
             min = "1")
         int concurrentStreams,
     @Setting(
             key = "grpc-stream-initial-window-size",
-            about = "Flow-control window of a stream.",
+            about = "Initial flow-control window size of a gRPC stream.",
             byDefault = "2MB",
             min = "64KB",
             max = "1GB",
@@ -28,7 +28,8 @@ public record GrpcServerConfig(
     @Setting(
             key = QUOTA,
             about =
-                "Memory for requests in flight: their messages, working memory and responses. A request that needs more on its own fails.",
+                "Memory for requests in flight: their messages, working memory and responses. A"
+                    + " request that needs more on its own fails.",
             byDefault = "32MB",
             derived = true,
             min = "1MB",
@@ -37,25 +38,27 @@ public record GrpcServerConfig(
         long memoryQuotaBytes,
     @Setting(
             key = "grpc-keepalive-time",
-            about = "When an idle connection is pinged.",
+            about = "Idle time after which a gRPC keepalive ping is sent.",
             byDefault = "10s",
             min = "1s")
         Duration keepAlive,
     @Setting(
             key = "grpc-keepalive-timeout",
-            about = "When a ping without answer closes the connection.",
+            about =
+                "Time to wait for the reply to a keepalive ping before the connection is closed.",
             byDefault = "3s",
             min = "100ms")
         Duration keepAliveTimeout,
     @Setting(
             key = "grpc-compression-type",
-            about = "Compression of answers, and of what goes to the Raft of other stores.",
+            about =
+                "Compression algorithm for gRPC responses and for Raft messages to other stores.",
             byDefault = "none",
             oneOf = {"none", "gzip"})
         String compression,
     @Setting(
             key = "grpc-min-message-size-to-compress",
-            about = "Bytes below which a message is not compressed.",
+            about = "Minimum size, in bytes, of a gRPC message that is compressed.",
             byDefault = "4096",
             min = "0")
         int compressedFromBytes) {

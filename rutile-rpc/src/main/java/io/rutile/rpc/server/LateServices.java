@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LateServices extends HandlerRegistry {
   private static final Status NOT_YET =
-      Status.UNAVAILABLE.withDescription("the server does not serve yet");
+      Status.UNAVAILABLE.withDescription("the server is not ready yet");
 
   private final MutableHandlerRegistry services = new MutableHandlerRegistry();
   private volatile boolean serving;

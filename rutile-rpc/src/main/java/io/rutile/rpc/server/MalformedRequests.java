@@ -66,8 +66,8 @@ final class MalformedRequests implements Filter {
       untold++;
       return;
     }
-    String others = untold == 0 ? "" : ", and " + untold + " others since the last such line";
-    line.accept("a request was no message and is refused: " + reason.getMessage() + others);
+    String others = untold == 0 ? "" : " (" + untold + " similar messages suppressed)";
+    line.accept("rejected malformed gRPC request: " + reason.getMessage() + others);
     begun = true;
     lastNanos = now;
     untold = 0;

@@ -25,7 +25,7 @@ final class PeerNameInterceptor implements ServerInterceptor {
     if (session == null || !PeerNames.admitted(session, allowedNames)) {
       call.close(
           Status.PERMISSION_DENIED.withDescription(
-              "the certificate's name is not one of those allowed by this server"),
+              "the name in the client certificate is not allowed by this server"),
           new Metadata());
       return new ServerCall.Listener<>() {};
     }

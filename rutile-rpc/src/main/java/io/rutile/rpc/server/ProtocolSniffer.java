@@ -105,7 +105,7 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
   private void toGrpc(ChannelHandlerContext ctx) {
     ProtocolNegotiationEvent event = held;
     if (event == null) {
-      throw new IllegalStateException("bytes came before the start of negotiation");
+      throw new IllegalStateException("received data before protocol negotiation started");
     }
     SSLSession session = session(ctx);
     if (session != null) {

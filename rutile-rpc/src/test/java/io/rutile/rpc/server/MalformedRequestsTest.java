@@ -21,14 +21,14 @@ class MalformedRequestsTest {
     for (int i = 0; i < 4; i++) {
       assertThat(filter.isLoggable(malformed())).isFalse();
     }
-    assertThat(lines).containsExactly("a request was no message and is refused: cut off");
+    assertThat(lines).containsExactly("rejected malformed gRPC request: cut off");
     clock.advanceNanos(MalformedRequests.QUIET_NANOS);
     assertThat(filter.isLoggable(malformed())).isFalse();
     assertThat(lines)
         .hasSize(2)
         .last()
         .asString()
-        .endsWith("cut off, and 3 others since the last such line");
+        .endsWith("cut off (3 similar messages suppressed)");
   }
 
   @Test

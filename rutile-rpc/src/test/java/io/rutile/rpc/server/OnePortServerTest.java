@@ -241,7 +241,7 @@ class OnePortServerTest {
     try (OnePortServer server = start(OnePortServer.builder().notServingYet())) {
       ManagedChannel channel = channel(server);
       assertThatThrownBy(() -> call(channel, 1).get(10, TimeUnit.SECONDS))
-          .hasMessageContaining("UNAVAILABLE: the server does not serve yet");
+          .hasMessageContaining("UNAVAILABLE: the server is not ready yet");
       server.addService(EchoService::echo);
       server.setServing(true);
       assertThat(call(channel, 3).join()).hasSize(3);

@@ -34,9 +34,9 @@ final class Addresses {
           item
               + " = \""
               + address
-              + "\": nobody can connect to this host from elsewhere; set "
+              + "\": a wildcard address cannot be advertised; set "
               + remedy
-              + " to an address of this machine that others reach");
+              + " to an address of this machine that other nodes can reach");
     }
   }
 }

@@ -104,8 +104,8 @@ public final class LiveConfig implements OnlineConfig {
         publish(before);
         throw new ConfigException(
             e.getMessage()
-                + "; nothing was changed. POST /config?persist=false changes it until the next"
-                + " start");
+                + "; nothing was changed. Use POST /config?persist=false to change it until the"
+                + " next restart");
       }
     }
     log(before, changed, persist);
@@ -128,7 +128,7 @@ public final class LiveConfig implements OnlineConfig {
           .addKeyValue("item", key)
           .addKeyValue("from", old.get(key))
           .addKeyValue("to", now.get(key))
-          .log(lasts ? "setting changed" : "setting changed until the next start");
+          .log(lasts ? "setting changed" : "setting changed until the next restart");
     }
   }
 

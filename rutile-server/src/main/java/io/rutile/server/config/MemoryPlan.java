@@ -104,8 +104,8 @@ public record MemoryPlan(
   public String toString() {
     return String.format(
         Locale.ROOT,
-        "up to %d of %d MiB of memory: heap %d, connections %d, memtables %d, block cache %d,"
-            + " Java %d",
+        "up to %d of %d MiB of memory: heap %d, network buffers %d, memtables %d, block cache %d,"
+            + " JVM overhead %d",
         totalBytes() >> 20,
         memoryBytes >> 20,
         heapBytes >> 20,

@@ -10,15 +10,23 @@ import java.util.Set;
 
 /** Section {@code [security]}. TLS is on when the three files are set. */
 public record SecuritySection(
-    @Setting(about = "Certificates that are trusted, in PEM.") String caPath,
-    @Setting(about = "This store's certificate chain, in PEM.") String certPath,
-    @Setting(about = "Its private key, in PEM.") String keyPath,
-    @Setting(about = "Common names that are admitted, whole or in part; any when empty.")
+    @Setting(about = "Path of the PEM file with the trusted CA certificates.") String caPath,
+    @Setting(about = "Path of the PEM file with this store's certificate chain.") String certPath,
+    @Setting(about = "Path of the PEM file with this store's private key.") String keyPath,
+    @Setting(
+            about =
+                "Common Names allowed in client certificates, matched in whole or in part; empty"
+                    + " allows any.")
         List<String> certAllowedCn,
-    @Setting(about = "Alternative names that are admitted, whole or in part; any when empty.")
+    @Setting(
+            about =
+                "Subject Alternative Names allowed in client certificates, matched in whole or in"
+                    + " part; empty allows any.")
         List<String> certAllowedSan,
     @Setting(
-            about = "Whether keys and values are left out of the log, or marked in it.",
+            about =
+                "Whether user keys and values are redacted from the log (true) or enclosed in"
+                    + " markers (marker).",
             byDefault = "false",
             oneOf = {"false", "true", "marker"},
             online = true)
@@ -27,8 +35,7 @@ public record SecuritySection(
   public SecuritySection {
     long set = List.of(caPath, certPath, keyPath).stream().filter(path -> !path.isEmpty()).count();
     if (set != 0 && set != 3) {
-      throw new IllegalArgumentException(
-          "ca-path, cert-path and key-path are set together or not at all");
+      throw new IllegalArgumentException("ca-path, cert-path and key-path must be set together");
     }
   }
 

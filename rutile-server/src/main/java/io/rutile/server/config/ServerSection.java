@@ -10,41 +10,51 @@ import java.util.regex.Pattern;
 /** Of section {@code [server]}, where the store is found and how it ends. */
 @Section("server")
 public record ServerSection(
-    @Setting(about = "Where clients and other stores connect.", byDefault = "127.0.0.1:20160")
+    @Setting(
+            about = "Address to listen on for clients and other stores.",
+            byDefault = "127.0.0.1:20160")
         String addr,
-    @Setting(about = "What they are told to connect to; addr when empty.") String advertiseAddr,
+    @Setting(about = "Address advertised to clients and other stores; defaults to addr.")
+        String advertiseAddr,
     @Setting(
             about =
-                "Where metrics, configuration and profiles are served over HTTP; none when empty.",
+                "Address of the HTTP status server for metrics, configuration and profiles; empty"
+                    + " disables it.",
             byDefault = "127.0.0.1:20180")
         String statusAddr,
-    @Setting(about = "What PD tells others of the status address; status-addr when empty.")
+    @Setting(about = "Status address advertised through PD; defaults to status-addr.")
         String advertiseStatusAddr,
     @Setting(
             key = "grpc-concurrency",
-            about = "Threads that move bytes of gRPC and HTTP.",
+            about = "Number of network I/O threads for gRPC and HTTP.",
             byDefault = "2",
             derived = true,
             min = "1",
             max = "256")
         int transportThreads,
     @Setting(
-            about = "Pushed-down queries that take longer are logged; none when 0.",
+            about =
+                "Coprocessor requests that take longer than this go to the slow log; 0 disables"
+                    + " this.",
             byDefault = "1s",
             online = true)
         Duration endPointSlowLogThreshold,
     @Setting(
             about =
-                "At a stop: time for other stores to take over, and then for requests under way.",
+                "Time allowed at shutdown for transferring leaders to other stores, and then for"
+                    + " requests in flight.",
             byDefault = "20s",
             online = true)
         Duration gracefulShutdownTimeout,
     @Setting(
-            about = "Whether metrics leave out what has not happened yet.",
+            about = "Whether the metrics page omits series that have no samples yet.",
             byDefault = "false",
             online = true)
         boolean simplifyMetrics,
-    @Setting(about = "Where this store stands, for PD's placement: zone, rack, host.")
+    @Setting(
+            about =
+                "Labels that describe this store's location for PD's replica placement, such as"
+                    + " zone, rack and host.")
         Map<String, String> labels) {
   private static final Pattern LABEL_KEY = Pattern.compile("\\$?[A-Za-z0-9]([-A-Za-z0-9_./]*\\w)?");
   private static final Pattern LABEL_VALUE = Pattern.compile("[-A-Za-z0-9_./]*");
@@ -67,8 +77,8 @@ public record ServerSection(
                 + key
                 + " = \""
                 + value
-                + "\": letters, digits and - _ . / are allowed, the key not beginning or"
-                + " ending with a sign");
+                + "\": only letters, digits and - _ . / are allowed, and the key must not start or"
+                + " end with punctuation");
       }
     });
   }

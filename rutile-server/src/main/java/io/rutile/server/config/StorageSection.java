@@ -8,33 +8,45 @@ import java.time.Duration;
 /** Where and in which format data is stored. */
 @Section("storage")
 public record StorageSection(
-    @Setting(about = "Where data lives; one process at a time.", byDefault = "./") String dataDir,
+    @Setting(
+            about = "Path of the data directory, which only one process may use at a time.",
+            byDefault = "./")
+        String dataDir,
     @Setting(
             key = "raft-engine.dir",
-            about = "Where the Raft log lives; in the data directory when empty.")
+            about =
+                "Path of the Raft log directory; if empty, the log is kept in the data directory.")
         String raftLogDir,
-    @Setting(about = "The engine.", byDefault = "raft-kv", oneOf = "raft-kv") String engine,
     @Setting(
-            about = "Version of the stored format; data of one is not read as another.",
+            about = "Storage engine type; only raft-kv is supported.",
+            byDefault = "raft-kv",
+            oneOf = "raft-kv")
+        String engine,
+    @Setting(
+            about =
+                "API version, which determines the storage format. Data written with one version"
+                    + " cannot be read with another.",
             byDefault = "1",
             oneOf = {"1", "2"})
         int apiVersion,
-    @Setting(about = "Whether raw keys may expire; always so with version 2.", byDefault = "false")
+    @Setting(
+            about = "Whether RawKV keys can have a TTL; always enabled with API V2.",
+            byDefault = "false")
         boolean enableTtl,
     @Setting(
             key = "raftstore.capacity",
-            about = "What PD is told this store can hold; the disk when 0.",
+            about = "Store capacity reported to PD; 0 means the size of the disk.",
             byDefault = "0",
             bytes = true)
         long capacityBytes,
     @Setting(
             key = "reserve-space",
-            about = "Disk space that is kept free, so that there is room to clean up.",
+            about = "Disk space held in reserve so that the store can recover from a full disk.",
             byDefault = "5GB",
             bytes = true)
         long reservedBytes,
     @Setting(
-            about = "How often expired raw keys are deleted (version 1 with TTL).",
+            about = "Interval between scans that delete expired RawKV keys (API V1 with TTL).",
             byDefault = "12h",
             min = "1s",
             online = true)
@@ -42,7 +54,8 @@ public record StorageSection(
     @Setting(
             key = "storage.io-rate-limit.max-bytes-per-sec",
             about =
-                "Bytes that flushes and compactions write per second; 0 for no limit but rocksdb's.",
+                "Maximum bytes per second written by flushes and compactions; 0 leaves only"
+                    + " RocksDB's own rate limit.",
             byDefault = "0",
             bytes = true,
             online = true)

@@ -52,14 +52,14 @@ public record TikvConfig(
     @Setting(
             key = MEMORY,
             about =
-                "Memory that this store may use; all of the machine's or the container's when not"
-                    + " set.",
+                "Maximum memory that this store may use; defaults to all the memory of the machine"
+                    + " or container.",
             derived = true)
         @Nullable ReadableSize memoryUsageLimit,
-    @Setting(about = "Where slow requests are logged; with the rest when empty.")
+    @Setting(about = "Path of the slow log file; if empty, slow requests go to the main log.")
         String slowLogFile,
     @Setting(
-            about = "Requests that take longer are logged; none when 0.",
+            about = "Requests that take longer than this go to the slow log; 0 disables this.",
             byDefault = "1s",
             online = true)
         Duration slowLogThreshold,
@@ -82,7 +82,7 @@ public record TikvConfig(
     ResolvedTsSettings resolvedTs,
     @Setting(
             key = "resource-control.enabled",
-            about = "Whether requests run by the priority of their resource group.",
+            about = "Whether requests are scheduled by the priority of their resource group.",
             byDefault = "true")
         boolean resourceControl,
     BackupSettings backup,
@@ -102,7 +102,8 @@ public record TikvConfig(
           List<String> endpoints) {
     public Pd {
       if (endpoints.isEmpty()) {
-        throw new IllegalArgumentException("endpoints is empty: a store needs a PD");
+        throw new IllegalArgumentException(
+            "endpoints is empty: at least one PD address is required");
       }
       endpoints.forEach(
           endpoint -> Addresses.check("pd.endpoints", endpoint.replaceFirst("^https?://", "")));

@@ -109,7 +109,7 @@ public final class JoinCheck {
     if (!timing.fits(usual.timing())) {
       advice.add(
           "raftstore.raft-base-tick-interval, raft-election-timeout-ticks and"
-              + " raft-store-max-leader-lease as TiKV has them");
+              + " raft-store-max-leader-lease set to TiKV's values");
     }
     return fewest == null ? List.of() : fewest;
   }
@@ -127,7 +127,7 @@ public final class JoinCheck {
             settings.obstacles(own).forEach(one -> obstacles.add("store " + id + " " + one)));
     if (told().isEmpty() && !silent.isEmpty()) {
       obstacles.add(
-          "no store of TiKV says on its status port how it keeps its data: "
+          "failed to read the configuration of any TiKV store from its status port: "
               + String.join("; ", silent));
     }
     return obstacles;

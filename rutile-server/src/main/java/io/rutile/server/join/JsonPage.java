@@ -36,13 +36,13 @@ final class JsonPage {
       HttpRequest request = HttpRequest.newBuilder(URI.create(url)).timeout(PATIENCE).build();
       HttpResponse<String> page = client.send(request, BodyHandlers.ofString());
       if (page.statusCode() != OK) {
-        throw new IOException("it answers with status " + page.statusCode());
+        throw new IOException("unexpected HTTP status " + page.statusCode());
       }
       return JsonMapper.shared().readTree(page.body());
     } catch (IllegalArgumentException e) {
-      throw new IOException("it is no address", e);
+      throw new IOException("invalid address", e);
     } catch (JacksonException e) {
-      throw new IOException("its answer cannot be read", e);
+      throw new IOException("failed to parse the response", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);

@@ -41,7 +41,10 @@ public final class PdRelease {
           }
           return lowest(versions);
         } catch (IOException e) {
-          LOG.info("PD at {} does not say which release it is: {}", url, e.toString());
+          LOG.atInfo()
+              .addKeyValue("url", url)
+              .addKeyValue("error", e.toString())
+              .log("failed to get the PD version");
         }
       }
     }

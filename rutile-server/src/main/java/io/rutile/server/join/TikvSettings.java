@@ -31,21 +31,21 @@ final class TikvSettings {
     List<String> obstacles = new ArrayList<>();
     String engine = text("/storage/engine", "raft-kv");
     if (!engine.equals("raft-kv")) {
-      obstacles.add("keeps each region in an engine of its own (storage.engine = " + engine + ")");
+      obstacles.add("uses a separate engine for each region (storage.engine = " + engine + ")");
     }
     String encryption = text("/security/encryption/data-encryption-method", "plaintext");
     if (!encryption.equals("plaintext")) {
       obstacles.add(
           "encrypts its data (security.encryption.data-encryption-method = "
               + encryption
-              + "), which would lie open here");
+              + "), which this store would keep unencrypted");
     }
     int version = settings.at("/storage/api-version").asInt(1);
     int wanted = own.api() == APIVersion.V2 ? 2 : 1;
     boolean ttl = settings.at("/storage/enable-ttl").asBoolean(false);
     if (version != wanted || (version == 1 && ttl != (own.api() == APIVersion.V1TTL))) {
       obstacles.add(
-          "keeps data of another API version (storage.api-version = "
+          "uses a different API version (storage.api-version = "
               + version
               + ", enable-ttl = "
               + ttl
@@ -54,22 +54,22 @@ final class TikvSettings {
     String method = text("/coprocessor/consistency-check-method", "mvcc");
     if (!method.equals(own.consistencyMethod())) {
       obstacles.add(
-          "compares replicas in another way (coprocessor.consistency-check-method = "
+          "uses a different consistency check method (coprocessor.consistency-check-method = "
               + method
-              + "), and would end when it is asked to compare them in the other");
+              + ") and would crash if asked to use this store's");
     }
     LeaderTiming timing = timing();
     if (!timing.fits(own.timing())) {
       obstacles.add(
-          "has leaders that read for "
+          "has a leader lease of "
               + new ReadableDuration(timing.lease())
-              + " without asking and elects others after "
+              + " and an election timeout of "
               + new ReadableDuration(timing.election())
-              + ", which does not fit "
+              + ", which are incompatible with this store's "
               + new ReadableDuration(own.timing().lease())
               + " and "
               + new ReadableDuration(own.timing().election())
-              + " here (raftstore.raft-base-tick-interval, raft-election-timeout-ticks,"
+              + " (raftstore.raft-base-tick-interval, raft-election-timeout-ticks,"
               + " raft-store-max-leader-lease)");
     }
     return obstacles;

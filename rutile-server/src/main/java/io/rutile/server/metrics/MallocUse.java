@@ -47,7 +47,7 @@ record MallocUse(long usedBytes, long freeBytes) {
           ((MemorySegment) mallinfo.invokeExact((SegmentAllocator) arena)).toArray(JAVA_LONG);
       return new MallocUse(info[MAPPED] + info[USED], info[FREE]);
     } catch (Throwable e) {
-      throw new IllegalStateException("the allocator does not tell what it holds", e);
+      throw new IllegalStateException("failed to read allocator statistics", e);
     }
   }
 }

@@ -31,12 +31,14 @@ public final class PdMetrics {
     calls =
         registry.histogram(
             "tikv_pd_request_duration_seconds",
-            "Calls to the placement driver.",
+            "Duration of requests to PD.",
             Histogram.exponentialBuckets(0.00001, 2, 26),
             "type");
     CompatCounter messages =
         registry.counter(
-            "tikv_pd_heartbeat_message_total", "Messages of region heartbeats.", "type");
+            "tikv_pd_heartbeat_message_total",
+            "Region heartbeat messages exchanged with PD, by type.",
+            "type");
     heartbeats = messages.labels("send");
     answers = messages.labels("recv");
     orders = messages.labels("order");
@@ -45,34 +47,32 @@ public final class PdMetrics {
         registry
             .counter(
                 "tikv_pd_reconnect_total",
-                "Streams of heartbeats that were opened after another had ended.",
+                "Reconnections of the region heartbeat stream to PD.",
                 "type")
             .labels("success");
     unsent =
         registry
-            .gauge(
-                "tikv_pd_pending_heartbeat_total",
-                "Regions whose report waits for the placement driver.")
+            .gauge("tikv_pd_pending_heartbeat_total", "Region heartbeats waiting to be sent to PD.")
             .labels();
     regionBytes =
         registry
             .histogram(
                 "tikv_raftstore_region_size",
-                "Approximate sizes of regions, as they report themselves.",
+                "Approximate region sizes reported in heartbeats, in bytes.",
                 Histogram.exponentialBuckets(1 << 20, 2, 20))
             .labels();
     writtenBytes =
         registry
             .histogram(
                 "tikv_region_written_bytes",
-                "Bytes written to a region between two reports.",
+                "Bytes written to a region between two heartbeats.",
                 Histogram.exponentialBuckets(256, 2, 20))
             .labels();
     writtenKeys =
         registry
             .histogram(
                 "tikv_region_written_keys",
-                "Keys written to a region between two reports.",
+                "Keys written to a region between two heartbeats.",
                 Histogram.exponentialBuckets(1, 2, 20))
             .labels();
   }

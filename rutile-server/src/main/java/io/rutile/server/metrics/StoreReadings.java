@@ -13,10 +13,10 @@ public final class StoreReadings {
   public static void register(MetricRegistry metrics, LiveConfig live, DiskMetrics disk) {
     Machine machine = Machine.here();
     metrics
-        .gauge("tikv_server_cpu_cores_quota", "Processors that this store may use")
+        .gauge("tikv_server_cpu_cores_quota", "CPU cores available to this store")
         .set(machine.cores());
     metrics
-        .gauge("tikv_server_memory_quota_bytes", "Memory that this store may use")
+        .gauge("tikv_server_memory_quota_bytes", "Memory available to this store, in bytes")
         .set(machine.memoryBytes());
     metrics.readings(new ProcessMetrics());
     metrics.readings(new MemoryMetrics());

@@ -184,7 +184,7 @@ final class DataMovement implements AutoCloseable {
       try {
         started.pop().close();
       } catch (Exception e) {
-        LOG.warn("a part that moves data did not stop cleanly", e);
+        LOG.warn("failed to stop a backup, import or CDC component cleanly", e);
       }
     }
   }

@@ -91,7 +91,7 @@ final class FileDiskSpace implements DiskSpace {
       reading = fresh;
       return fresh;
     } catch (IOException e) {
-      LOG.warn("cannot ask how full the disk is", e);
+      LOG.warn("failed to get disk usage", e);
       return last;
     }
   }
@@ -100,7 +100,7 @@ final class FileDiskSpace implements DiskSpace {
     long total = directory.getTotalSpace();
     long free = directory.getUsableSpace();
     if (total == 0) {
-      throw new IOException("the file system does not say how large it is");
+      throw new IOException("the file system does not report its capacity");
     }
     Use taken = use.get();
     long used = taken.usedBytes;

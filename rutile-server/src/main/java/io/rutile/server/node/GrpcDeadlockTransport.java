@@ -53,7 +53,7 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
             storeId -> addresses.of(storeId).thenApply(address -> stream.connect(storeId, address)))
         .whenComplete((connected, failure) -> {
           if (failure != null) {
-            LOG.debug("the store that finds deadlocks is not known", failure);
+            LOG.debug("failed to find the deadlock detector leader", failure);
             stream.end();
           }
         });
@@ -132,7 +132,10 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
 
     @Override
     public void onError(Throwable failure) {
-      LOG.debug("the stream to store {} for deadlocks ended", storeId, failure);
+      LOG.atDebug()
+          .addKeyValue("store_id", storeId)
+          .setCause(failure)
+          .log("stream to the deadlock detector leader closed");
       addresses.suspect(storeId);
       end();
     }

@@ -49,7 +49,7 @@ final class LogBackupWiring implements AutoCloseable {
     }
     with.metrics().readings(log.readings());
     with.metrics()
-        .gauge("tikv_log_backup_enabled", "Whether this store takes part in log backups")
+        .gauge("tikv_log_backup_enabled", "Whether log backup is enabled on this store")
         .labels()
         .callback(() -> log.isEnabled() ? 1 : 0);
   }

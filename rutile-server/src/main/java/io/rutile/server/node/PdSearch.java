@@ -33,7 +33,7 @@ final class PdSearch {
         if (e.kind() != PdException.Kind.UNAVAILABLE) {
           throw e;
         }
-        log.accept("PD at " + endpoints + " does not answer yet: " + e.getMessage());
+        log.accept("PD at " + endpoints + " is not reachable yet, retrying: " + e.getMessage());
       }
     }
   }

@@ -46,7 +46,10 @@ final class SpaceReserve {
     Path file = dataDirectory.resolve(FILE);
     if (dataDirectory.toFile().getUsableSpace() <= reservedBytes || !allocate(file, bytes)) {
       Files.deleteIfExists(file);
-      LOG.warn("the disk is nearly full: {} of {} bytes is not kept", file, bytes);
+      LOG.atWarn()
+          .addKeyValue("path", file)
+          .addKeyValue("bytes", bytes)
+          .log("failed to allocate the space placeholder file, disk may be almost full");
     }
   }
 
@@ -88,7 +91,7 @@ final class SpaceReserve {
       int closed = (int) close.invokeExact(descriptor);
       return failure == 0 && closed == 0;
     } catch (Throwable e) {
-      LOG.warn("this system cannot reserve disk space", e);
+      LOG.warn("failed to reserve disk space: fallocate is unavailable", e);
       return false;
     }
   }

@@ -24,12 +24,12 @@ final class StartReport {
         .addKeyValue("cores", machine.cores())
         .addKeyValue("memory_bytes", machine.memoryBytes())
         .addKeyValue("heap_bytes", machine.heapBytes())
-        .log("Rutile store starts");
+        .log("starting Rutile store");
     LoggingEventBuilder settings = LOG.atInfo();
     for (Map.Entry<String, @Nullable Object> setting : live.unusual().entrySet()) {
       settings = settings.addKeyValue(setting.getKey(), setting.getValue());
     }
-    settings.log("settings other than the defaults");
+    settings.log("non-default settings");
   }
 
   /** Of the jar; none when run from class files. */

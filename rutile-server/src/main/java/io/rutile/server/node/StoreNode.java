@@ -262,7 +262,9 @@ public final class StoreNode implements AutoCloseable {
         .addKeyValue("status_addr", statusAddress)
         .addKeyValue("data_dir", directory.toAbsolutePath())
         .addKeyValue("pd", config.pd().endpoints())
-        .log("store {} serves at {}", storeId, address());
+        .addKeyValue("store_id", storeId)
+        .addKeyValue("address", address())
+        .log("store is ready to serve");
   }
 
   private PdClient connectToPd(Wire wire) {
@@ -305,7 +307,7 @@ public final class StoreNode implements AutoCloseable {
     live.onChange(changed -> rocks.configure(changed.rocks()));
     KvEngine engine = new RowCachingEngine(rocks, rows);
     metrics
-        .gauge("rutile_row_cache_bytes", "Memory that kept rows take")
+        .gauge("rutile_row_cache_bytes", "Memory used by the row cache, in bytes")
         .labels()
         .callback(rows::sizeBytes);
     SegmentRaftLog log = opened(StoreDirectories.openRaftLog(config, engine, keys));
@@ -559,7 +561,11 @@ public final class StoreNode implements AutoCloseable {
     try {
       store.leaveLeadership().toCompletableFuture().get(patienceMillis, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      LOG.warn("store {} stops while it leads regions: their peers will elect", storeId);
+      LOG.atWarn()
+          .addKeyValue("store_id", storeId)
+          .log(
+              "timed out transferring leaders before shutdown, the remaining regions will hold"
+                  + " elections");
     }
   }
 
@@ -590,14 +596,14 @@ public final class StoreNode implements AutoCloseable {
     if (started.isEmpty()) {
       return;
     }
-    LOG.info("store {} stops", storeId);
+    LOG.atInfo().addKeyValue("store_id", storeId).log("stopping store");
     while (!started.isEmpty()) {
       try {
         started.pop().close();
       } catch (Exception e) {
-        LOG.warn("a part of the store did not stop cleanly", e);
+        LOG.warn("failed to stop a store component cleanly", e);
       }
     }
-    LOG.info("store {} has stopped", storeId);
+    LOG.atInfo().addKeyValue("store_id", storeId).log("store stopped");
   }
 }

@@ -25,7 +25,7 @@ public final class StoreStartException extends RutileException {
     return new StoreStartException(
         cause.code(),
         ErrorCategory.CORRUPTION,
-        "the data in " + directory + " is damaged: " + cause.getMessage(),
+        "the data in " + directory + " is corrupt: " + cause.getMessage(),
         cause);
   }
 }

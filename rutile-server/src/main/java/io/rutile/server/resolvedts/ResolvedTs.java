@@ -110,7 +110,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             .metrics()
             .gauge(
                 "tikv_resolved_ts_min_resolved_ts_region",
-                "Id of the region with the minimum resolved ts");
+                "ID of the region with the minimum resolved ts");
     given
         .metrics()
         .gauge(
@@ -121,7 +121,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         .metrics()
         .gauge(
             "tikv_resolved_ts_min_leader_resolved_ts_region",
-            "Id of the leader region with the minimum resolved ts")
+            "ID of the leader region with the minimum resolved ts")
         .share(minRegion.labels());
     itemCounts =
         given
@@ -261,7 +261,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       LOG.atWarn()
           .setCause(e)
           .addKeyValue("region_id", region.id())
-          .log("resolved ts failed to scan locks");
+          .log("failed to scan locks for the resolved ts");
       region.resolver().reset();
     }
   }

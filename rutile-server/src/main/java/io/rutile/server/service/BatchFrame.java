@@ -281,7 +281,7 @@ final class BatchFrame {
    */
   private static void passOver(CodedInputStream in, int tag) throws IOException {
     if (!UnknownFieldSet.newBuilder().mergeFieldFrom(tag, in)) {
-      throw new InvalidProtocolBufferException("an end of a group that did not begin");
+      throw new InvalidProtocolBufferException("unmatched protobuf end-group tag");
     }
   }
 

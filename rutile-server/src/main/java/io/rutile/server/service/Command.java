@@ -143,7 +143,7 @@ final class Command<Q extends Message, R> {
     if (cause instanceof RegionErrorException expected) {
       return expected.error();
     }
-    String text = name + " failed in the server: " + cause;
+    String text = name + " failed with an internal error: " + cause;
     return writes
         ? RegionErrors.undeterminedResult(text).error()
         : Error.newBuilder().setMessage(text).build();

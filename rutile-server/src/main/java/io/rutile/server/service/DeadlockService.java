@@ -50,7 +50,7 @@ final class DeadlockService extends DeadlockGrpc.DeadlockImplBase {
     return new StreamObserver<>() {
       private volatile boolean ended;
       private final Runnable gone =
-          streams.add(() -> end(Status.UNAVAILABLE.withDescription("the store stops")));
+          streams.add(() -> end(Status.UNAVAILABLE.withDescription("the store is shutting down")));
 
       /** Reads no further report while the reporter does not take the answers. */
       private void readOn() {
@@ -72,7 +72,7 @@ final class DeadlockService extends DeadlockGrpc.DeadlockImplBase {
         } else {
           end(
               Status.FAILED_PRECONDITION.withDescription(
-                  "this store does not lead the first region"));
+                  "this store is not the deadlock detector leader"));
         }
       }
 

@@ -331,19 +331,19 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   }
 
   private static StatusRuntimeException unknownRegion(long id) {
-    return Status.NOT_FOUND.withDescription("region " + id).asRuntimeException();
+    return Status.NOT_FOUND.withDescription("region " + id + " not found").asRuntimeException();
   }
 
   private static Cf family(DB db, String name) {
     if (db != DB.KV) {
       throw Status.INVALID_ARGUMENT
-          .withDescription("only the kv engine can be looked into, not " + db)
+          .withDescription("only the kv engine can be inspected, not " + db)
           .asRuntimeException();
     }
     return Cf.ofWireName(name)
         .orElseThrow(() ->
             Status.INVALID_ARGUMENT
-                .withDescription("no column family \"" + name + "\"")
+                .withDescription("unknown column family \"" + name + "\"")
                 .asRuntimeException());
   }
 

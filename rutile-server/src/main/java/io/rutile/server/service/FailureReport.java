@@ -40,7 +40,10 @@ final class FailureReport {
     long now = clock.monotonicNanos();
     long last = lastLogged.get();
     if (worthALine && now - last >= LOG_NANOS && lastLogged.compareAndSet(last, now)) {
-      LOG.error("a request of type {} failed", type, cause);
+      LOG.atError()
+          .addKeyValue("type", type)
+          .setCause(cause)
+          .log("request failed with an internal error");
     }
   }
 }

@@ -27,10 +27,10 @@ final class MvccStream {
     byte[] from = request.getFromKey().toByteArray();
     byte[] to = request.getToKey().toByteArray();
     if (!ofData(from) || (to.length > 0 && !ofData(to))) {
-      throw refusal("from_key and to_key must begin with \"z\", as all keys of data do");
+      throw refusal("from_key and to_key must begin with \"z\", the data key prefix");
     }
     if (to.length == 0 && request.getLimit() == 0) {
-      throw refusal("to_key or limit is needed");
+      throw refusal("to_key or limit is required");
     }
     long[] sent = {0};
     MvccInfos.scan(

@@ -98,7 +98,8 @@ final class RaftRpcs {
 
     Messages(StreamObserver<Done> call) {
       this.call = call;
-      this.ended = streams.add(() -> end(Status.UNAVAILABLE.withDescription("the store stops")));
+      this.ended =
+          streams.add(() -> end(Status.UNAVAILABLE.withDescription("the store is shutting down")));
     }
 
     abstract void deliver(M message);
@@ -115,7 +116,10 @@ final class RaftRpcs {
     }
 
     private void refuse(long wanted) {
-      LOG.warn("raft message for store {} came to store {}", wanted, store.storeId());
+      LOG.atWarn()
+          .addKeyValue("to_store_id", wanted)
+          .addKeyValue("store_id", store.storeId())
+          .log("rejected Raft message addressed to another store");
       end(
           Status.INVALID_ARGUMENT.withDescription(
               "to store id " + wanted + ", mine " + store.storeId()));
@@ -135,7 +139,7 @@ final class RaftRpcs {
 
     @Override
     public void onError(Throwable failure) {
-      LOG.debug("a raft stream ended", failure);
+      LOG.debug("incoming Raft stream closed", failure);
       ended.run();
     }
 
@@ -162,6 +166,7 @@ final class RaftRpcs {
 
     // Of the tasks, of which one runs at a time.
     private @Nullable SnapshotSink sink;
+    private long regionId;
     private boolean ended;
 
     Snapshot(ServerCallStreamObserver<Done> call) {
@@ -177,6 +182,7 @@ final class RaftRpcs {
           step(() -> {
             SnapshotSink open = sink;
             if (open == null) {
+              regionId = chunk.getMessage().getRegionId();
               sink = store.receiveSnapshot(chunk.getMessage());
             } else {
               open.write(chunk.getData().toByteArray());
@@ -196,7 +202,7 @@ final class RaftRpcs {
           step(() -> {
             SnapshotSink open = sink;
             if (open == null) {
-              throw new IllegalStateException("a snapshot stream without a first chunk");
+              throw new IllegalStateException("snapshot stream has no first chunk");
             }
             open.complete();
             ended = true;
@@ -210,7 +216,7 @@ final class RaftRpcs {
           newest.handleAsync(
               (done, failure) -> {
                 if (failure != null) {
-                  LOG.warn("a snapshot could not be put away", failure);
+                  LOG.warn("failed to clean up after receiving a snapshot", failure);
                 }
                 task.run();
                 return done;
@@ -225,7 +231,10 @@ final class RaftRpcs {
       try {
         action.run();
       } catch (RuntimeException e) {
-        LOG.warn("a snapshot is not taken", e);
+        LOG.atWarn()
+            .addKeyValue("region_id", regionId)
+            .setCause(e)
+            .log("failed to receive snapshot");
         abort();
         Status status = e instanceof RutileException ? Status.UNAVAILABLE : Status.INTERNAL;
         call.onError(status.withDescription(e.getMessage()).asRuntimeException());

@@ -48,25 +48,26 @@ final class RpcMetrics {
             "type",
             "priority");
     this.failures =
-        registry.counter("tikv_grpc_msg_fail_total", "Requests that failed in the server.", "type");
+        registry.counter(
+            "tikv_grpc_msg_fail_total", "Requests that failed with an internal error.", "type");
     this.requestBatch =
         registry
             .histogram(
                 "tikv_server_grpc_req_batch_size",
-                "Requests of one BatchCommands frame.",
+                "Requests per BatchCommands message.",
                 BATCH_SIZES)
             .labels();
     this.responseBatch =
         registry
             .histogram(
                 "tikv_server_grpc_resp_batch_size",
-                "Responses of one BatchCommands frame.",
+                "Responses per BatchCommands message.",
                 BATCH_SIZES)
             .labels();
     Histogram together =
         registry.histogram(
             "tikv_server_request_batch_size",
-            "Gets of one BatchCommands frame, which are served together.",
+            "Get requests of one BatchCommands message that are served as a batch.",
             GETS,
             "type");
     gets = together.labels("kv_get");
@@ -74,12 +75,12 @@ final class RpcMetrics {
     sources =
         registry.counter(
             "tikv_grpc_request_source_counter_vec",
-            "Requests by what they are for, where the client says so.",
+            "Requests by the request source that the client declares.",
             "source");
     groups =
         registry.counter(
             "tikv_grpc_resource_group_total",
-            "Requests by their resource group.",
+            "Requests by resource group.",
             "name",
             "resource_group");
   }

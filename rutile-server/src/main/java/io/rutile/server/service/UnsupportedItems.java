@@ -24,7 +24,7 @@ final class UnsupportedItems {
           answer.setGC(GCResponse.newBuilder().setError(KeyError.newBuilder().setAbort(text)));
       case RAWCOPROCESSOR ->
           answer.setRawCoprocessor(RawCoprocessorResponse.newBuilder().setError(text));
-      default -> throw new IllegalArgumentException(item + " is served elsewhere");
+      default -> throw new IllegalArgumentException(item + " has its own handler");
     }
     return answer.build();
   }

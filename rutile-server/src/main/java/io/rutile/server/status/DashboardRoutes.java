@@ -43,8 +43,8 @@ public final class DashboardRoutes {
 
   public void addTo(Router router) {
     Map<String, String> links = new LinkedHashMap<>();
-    links.put("/metrics", "Metrics for Prometheus");
-    links.put("/ready?verbose", "Whether the store serves");
+    links.put("/metrics", "Prometheus metrics");
+    links.put("/ready?verbose", "Readiness checks");
     links.put("/config", "Settings, as JSON");
     DashboardFiles.addTo(router, links);
     router

@@ -16,7 +16,7 @@ final class HttpMetrics implements Router.Around {
     this.seconds =
         registry.histogram(
             "tikv_status_server_request_duration_seconds",
-            "Requests to the status port.",
+            "Duration of requests to the status server.",
             Histogram.exponentialBuckets(0.0001, 2.0, 24),
             "method",
             "path");

@@ -57,7 +57,7 @@ class LiveConfigTest {
     String soft = "storage.flow-control.soft-pending-compaction-bytes-limit";
     assertThatThrownBy(() -> live.change(Map.of(soft, "2048GB"), false))
         .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("soft limit");
+        .hasMessageContaining("must be greater than soft-pending-compaction-bytes-limit");
   }
 
   /**
@@ -154,9 +154,9 @@ class LiveConfigTest {
     assertThatThrownBy(
             () -> live.change(Map.of("log.level", "debug", "storage.data-dir", "/x"), true))
         .isInstanceOf(ConfigException.class)
-        .hasMessageStartingWith("storage.data-dir cannot change while running");
+        .hasMessageStartingWith("storage.data-dir cannot be changed online");
     assertThatThrownBy(() -> live.change(Map.of("log.levle", "debug"), true))
-        .hasMessage("unknown item log.levle; did you mean log.level?");
+        .hasMessage("unknown setting log.levle; did you mean log.level?");
     assertThat(live.current().log().level()).isEqualTo("info");
     assertThat(file).isEmptyFile();
   }

@@ -140,7 +140,7 @@ class TikvConfigTest {
         new LiveConfig(load("coprocessor.region-max-size", "300MB"), null, level -> {});
 
     assertThatThrownBy(() -> live.change(Map.of("coprocessor.region-split-size", "301MB"), false))
-        .hasMessageContaining("region-max-size = \"300MiB\" must not be below");
+        .hasMessageContaining("region-max-size = \"300MiB\" must be at least");
   }
 
   @Test
@@ -164,13 +164,13 @@ class TikvConfigTest {
   void partsGreaterThanTheirRegionAreRefusedAtTheStartAndLater() {
     assertThatThrownBy(() -> load("coprocessor.region-max-size", "100MB"))
         .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("must not be below coprocessor.region-split-size");
+        .hasMessageContaining("must be at least coprocessor.region-split-size");
 
     TikvConfig started = load("coprocessor.region-split-size", "96MB");
     LiveConfig live = new LiveConfig(started, null, level -> {});
     assertThatThrownBy(() -> live.change(Map.of("coprocessor.region-max-keys", "10"), false))
         .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("must not be below coprocessor.region-split-keys = 960000");
+        .hasMessageContaining("must be at least coprocessor.region-split-keys = 960000");
     assertThat(live.current()).isEqualTo(started);
   }
 
@@ -273,7 +273,8 @@ class TikvConfigTest {
       value = {
         "server.addr = 'here' | t.toml: [server]: server.addr = \"here\": expected host:port, for"
             + " example \"127.0.0.1:20160\"",
-        "server.grpc-concurency = 4 | t.toml:1: server.grpc-concurency = 4: unknown; did you mean"
+        "server.grpc-concurency = 4 | t.toml:1: server.grpc-concurency = 4: unknown setting; did"
+            + " you mean"
             + " server.grpc-concurrency?",
         "storage.engine = 'partitioned-raft-kv' | t.toml:1: storage.engine ="
             + " \"partitioned-raft-kv\": expected one of raft-kv",
@@ -285,16 +286,16 @@ class TikvConfigTest {
             + " security.encryption.data-encryption-method = \"sm4-ctr\": expected one of"
             + " plaintext, aes128-ctr, aes192-ctr, aes256-ctr",
         "security.encryption.master-key = 'c0ffee' | t.toml:1: security.encryption.master-key ="
-            + " xxxxxx: a section is expected, [security.encryption.master-key]",
-        "security.ca-path = '/ca' | t.toml: [security]: ca-path, cert-path and key-path are set"
-            + " together or not at all",
+            + " xxxxxx: expected a section, [security.encryption.master-key]",
+        "security.ca-path = '/ca' | t.toml: [security]: ca-path, cert-path and key-path must be set"
+            + " together",
         "raftstore.raft-heartbeat-ticks = 10 | t.toml: [raftstore]: raft-election-timeout-ticks ="
-            + " 10 must be above raft-heartbeat-ticks = 10",
+            + " 10 must be greater than raft-heartbeat-ticks = 10",
         "raftstore.hibernate-regions = 1 | t.toml:1: raftstore.hibernate-regions = 1: expected true"
             + " or false",
         "raftstore.region-compact-check-step = 'x' | t.toml:1: raftstore.region-compact-check-step"
             + " = \"x\": expected an integer",
-        "pd.endpoints = [] | t.toml: [pd]: endpoints is empty: a store needs a PD"
+        "pd.endpoints = [] | t.toml: [pd]: endpoints is empty: at least one PD address is required"
       })
   void refusesWhatCannotBe(String toml, String message) {
     assertThatThrownBy(() -> mapper.parse("t.toml", toml))

@@ -88,7 +88,7 @@ class JoinCheckTest {
     assertThat(obstacles(APIVersion.V1))
         .containsExactly(
             "store 4 encrypts its data (security.encryption.data-encryption-method = aes128-ctr),"
-                + " which would lie open here");
+                + " which this store would keep unencrypted");
     page = PLAIN.replace("raft-kv", "partitioned-raft-kv");
     assertThat(obstacles(APIVersion.V1))
         .singleElement()
@@ -110,12 +110,15 @@ class JoinCheckTest {
     assertThat(obstacles(APIVersion.V1))
         .singleElement()
         .asString()
-        .contains("elects others after 5s");
+        .contains("an election timeout of 5s");
     page =
         """
         {"raftstore": {"raft-election-timeout-ticks": 30, "raft-store-max-leader-lease": "25s"}}
         """;
-    assertThat(obstacles(APIVersion.V1)).singleElement().asString().contains("read for 25s");
+    assertThat(obstacles(APIVersion.V1))
+        .singleElement()
+        .asString()
+        .contains("a leader lease of 25s");
     List<String> advice = new ArrayList<>();
     assertThat(new JoinCheck(List.of(tikv("8.5.0").build()), null).fewestObstacles(advice))
         .isEmpty();
@@ -132,7 +135,10 @@ class JoinCheckTest {
         .asString()
         .startsWith("store 4 at 127.0.0.1:4, which runs TiKV 5.4.0");
     page = "no settings";
-    assertThat(obstacles(APIVersion.V1)).singleElement().asString().startsWith("no store of TiKV");
+    assertThat(obstacles(APIVersion.V1))
+        .singleElement()
+        .asString()
+        .startsWith("failed to read the configuration of any TiKV store");
     Store gone = tikv("5.4.0").setState(StoreState.Tombstone).build();
     assertThat(new JoinCheck(List.of(gone), null).obstacles(PLAIN_ONES)).isEmpty();
   }

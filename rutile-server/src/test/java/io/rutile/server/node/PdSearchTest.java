@@ -31,7 +31,8 @@ class PdSearchTest {
                   Duration.ofMillis(1),
                   log::add));
       for (int i = 0; i < 2; i++) {
-        assertThat(log.take()).startsWith("PD at [" + pd.endpoint() + "] does not answer yet: ");
+        assertThat(log.take())
+            .startsWith("PD at [" + pd.endpoint() + "] is not reachable yet, retrying: ");
       }
       assertThat(found).isNotDone();
       pd.away = false;

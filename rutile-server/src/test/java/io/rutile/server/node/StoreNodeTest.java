@@ -288,7 +288,7 @@ class StoreNodeTest {
     pd.stores.replaceAll((id, store) -> store.toBuilder().setState(StoreState.Tombstone).build());
     assertThatThrownBy(() -> start(APIVersion.V1))
         .isInstanceOf(RutileException.class)
-        .hasMessageContaining("start it with an empty directory");
+        .hasMessageContaining("start it with an empty data directory");
   }
 
   @Test

@@ -107,9 +107,9 @@ class StatusRoutesTest {
     HttpResponse<String> fixed = send("POST", "/config", "{\"storage.api-version\": 2}");
     assertThat(fixed.statusCode()).isEqualTo(500);
     assertThat(fixed.body())
-        .startsWith("failed to update, error: storage.api-version cannot change while running");
+        .startsWith("failed to update, error: storage.api-version cannot be changed online");
     assertThat(send("POST", "/config", "{\"log.levle\": \"warn\"}").body())
-        .contains("unknown item log.levle; did you mean log.level?");
+        .contains("unknown setting log.levle; did you mean log.level?");
     assertThat(send("POST", "/config", "{\"log.level\": 3}").body())
         .contains("log.level = \"3\": expected one of trace, debug");
     assertThat(send("POST", "/config", "[").statusCode()).isEqualTo(400);

@@ -77,7 +77,9 @@ public final class Crew {
     while (thread.isAlive() && thread != Thread.currentThread()) {
       long rest = deadline - clock.monotonicNanos();
       if (rest <= 0) {
-        LOG.warn("{} does not end and is left behind", thread.getName());
+        LOG.atWarn()
+            .addKeyValue("thread_name", thread.getName())
+            .log("thread did not stop in time, abandoning it");
         break;
       }
       try {

@@ -71,7 +71,7 @@ final class AdminExecutor {
         case UpdateGcPeer, InvalidAdmin ->
             refused(entry, RegionErrors.staleCommand()); // everywhere
         case ChangePeer, ChangePeerV2, BatchSwitchWitness, CommitMerge, UNRECOGNIZED ->
-            throw new UnknownEntryException("an admin command of type " + admin.getCmdTypeValue());
+            throw new UnknownEntryException("admin command type " + admin.getCmdTypeValue());
       };
     } catch (RegionErrorException e) {
       return refused(entry, e);
@@ -99,7 +99,7 @@ final class AdminExecutor {
       Entry entry, RaftRequestHeader header, AdminRequest admin, ConfChangeV2 change) {
     for (ChangePeerRequest asked : PeerChanges.of(admin)) {
       if (asked.getPeer().getIsWitness()) {
-        throw new UnknownEntryException("a witness, which is a peer without data");
+        throw new UnknownEntryException("witness peers are not supported");
       }
     }
     RegionErrorException error = refusal(header, admin.getCmdType());
@@ -176,7 +176,11 @@ final class AdminExecutor {
     if (!gone.equals(request.getSource())
         || source.getMergeState().getCommit() != request.getCommit()) {
       throw new IllegalStateException(
-          region.image() + " takes in " + request.getSource() + ", but the peer here is " + source);
+          region.image()
+              + " is merging source region "
+              + request.getSource()
+              + ", but the local source peer is "
+              + source);
     }
     RegionImage before = region.image();
     RegionImage image = before.with(MergePlan.merged(before.region(), gone));

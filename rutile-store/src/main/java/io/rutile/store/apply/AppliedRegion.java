@@ -185,7 +185,11 @@ final class AppliedRegion implements EntryReader.Visitor {
                     services.hooks().recordReader(),
                     services.hooks()::collectedUpTo);
             if (hash == null) {
-              LOG.debug("{} is not compared: what others still have may be collected here", hashed);
+              LOG.atDebug()
+                  .addKeyValue("region_id", hashed.id())
+                  .log(
+                      "consistency check skipped: GC may have removed versions that other replicas"
+                          + " still have");
               return;
             }
             services.listener().hashComputed(hashed.id(), hashed.self().getId(), index, hash);
@@ -195,11 +199,11 @@ final class AppliedRegion implements EntryReader.Visitor {
 
   /** Nothing is applied any more until a snapshot, which needs no entry, replaces the data. */
   private void standStill(Entry entry, UnknownEntryException why) {
-    LOG.error(
-        "{} stands still here until its data comes anew: entry {} asks for {}",
-        image,
-        entry.getIndex(),
-        why.getMessage());
+    LOG.atError()
+        .addKeyValue("region_id", image.id())
+        .addKeyValue("index", entry.getIndex())
+        .addKeyValue("reason", why.getMessage())
+        .log("cannot apply Raft entry, apply paused until a snapshot arrives");
     incomplete = true;
     abandon();
     touch();
@@ -221,7 +225,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   void absorb(RegionLocalState source) {
     Absorbing merge = absorbing;
     if (merge == null) {
-      throw new IllegalStateException(image + " does not wait for " + source);
+      throw new IllegalStateException(image + " is not waiting for merge source " + source);
     }
     absorbing = null;
     outcomes.add(admin.commitMerge(merge.entry(), merge.request(), source));
@@ -245,13 +249,14 @@ final class AppliedRegion implements EntryReader.Visitor {
   void ingested(boolean done) {
     Ingesting files = ingesting;
     if (files == null) {
-      throw new IllegalStateException(image + " takes in no files");
+      throw new IllegalStateException(image + " has no pending SST ingestion");
     }
     ingesting = null;
     List<Entry> waited = List.copyOf(backlog);
     backlog.clear();
     if (!done) {
-      standStill(files.entry(), new UnknownEntryException("a file that is lost here"));
+      standStill(
+          files.entry(), new UnknownEntryException("the SST to ingest is missing on this store"));
       return;
     }
     for (SSTMeta file : files.files()) {

@@ -88,7 +88,9 @@ public final class ApplyWorker implements Agent {
         AppliedRegion region = regions.get(commit.regionId());
         if (region == null) {
           throw new IllegalStateException(
-              "entries for region " + commit.regionId() + ", which is not registered");
+              "received committed entries for region "
+                  + commit.regionId()
+                  + ", which is not registered");
         }
         region.apply(commit);
       }

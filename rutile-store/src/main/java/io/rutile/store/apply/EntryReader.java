@@ -169,19 +169,19 @@ final class EntryReader {
         case 9 -> visitor.ingest(in.readBytes());
         default -> {
           if (type != CmdType.Get_VALUE && type != CmdType.Snap_VALUE) {
-            throw unknown("request of type", type);
+            throw unknown("request type", type);
           }
           in.skipField(tag);
         }
       }
     }
     if (!visited && type != CmdType.Get_VALUE && type != CmdType.Snap_VALUE) {
-      throw unknown("request of type", type);
+      throw unknown("request type", type);
     }
   }
 
   private static UnknownEntryException unknown(String kind, long number) {
-    return new UnknownEntryException("something unknown, " + kind + " " + number);
+    return new UnknownEntryException("unknown " + kind + " " + number);
   }
 
   private void visitPut(CodedInputStream in, Visitor visitor) throws IOException {
@@ -194,7 +194,7 @@ final class EntryReader {
         case 1 -> cf = cf(in.readString());
         case 2 -> key = readDataKey(in);
         case 3 -> value = in.readByteArray();
-        default -> throw unknown("field of a request", tag >>> 3);
+        default -> throw unknown("request field", tag >>> 3);
       }
     }
     in.popLimit(limit);
@@ -209,7 +209,7 @@ final class EntryReader {
       switch (tag >>> 3) {
         case 1 -> cf = cf(in.readString());
         case 2 -> key = readDataKey(in);
-        default -> throw unknown("field of a request", tag >>> 3);
+        default -> throw unknown("request field", tag >>> 3);
       }
     }
     in.popLimit(limit);
@@ -228,7 +228,7 @@ final class EntryReader {
         case 2 -> start = in.readByteArray();
         case 3 -> end = in.readByteArray();
         case 4 -> notifyOnly = in.readBool();
-        default -> throw unknown("field of a request", tag >>> 3);
+        default -> throw unknown("request field", tag >>> 3);
       }
     }
     in.popLimit(limit);
@@ -253,6 +253,6 @@ final class EntryReader {
 
   private static CorruptionException corrupt(IOException cause) {
     return new CorruptionException(
-        "KV:Raftstore:Protobuf", "a committed entry cannot be decoded", cause);
+        "KV:Raftstore:Protobuf", "failed to decode committed Raft entry", cause);
   }
 }

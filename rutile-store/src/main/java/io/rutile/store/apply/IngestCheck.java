@@ -28,7 +28,7 @@ final class IngestCheck {
       return IngestSSTRequest.parseFrom(request).getSst();
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
-          "KV:Raftstore:Protobuf", "a committed entry cannot be decoded", e);
+          "KV:Raftstore:Protobuf", "failed to decode committed Raft entry", e);
     }
   }
 
@@ -41,11 +41,11 @@ final class IngestCheck {
   /** Why the region does not take the file, null when it does; the epoch is looked at elsewhere. */
   static @Nullable RegionErrorException refusal(SSTMeta file, RegionImage image) {
     if (file.getUuid().size() != UUID_BYTES) {
-      return invalid("the uuid of a file has " + file.getUuid().size() + " bytes");
+      return invalid("invalid SST UUID length: " + file.getUuid().size() + " bytes");
     }
     Cf cf = Cf.ofWireName(file.getCfName()).orElse(Cf.RAFT);
     if (cf != Cf.DEFAULT && cf != Cf.WRITE) {
-      return invalid("no file can be ingested into the column family " + file.getCfName());
+      return invalid("cannot ingest an SST into column family " + file.getCfName());
     }
     if (file.getRegionId() != image.id()) {
       return RegionErrors.regionNotFound(file.getRegionId());

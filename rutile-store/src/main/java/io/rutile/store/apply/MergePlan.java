@@ -51,7 +51,7 @@ public final class MergePlan {
       throw RegionErrors.message(
           "KV:Raftstore:Unknown",
           ErrorCategory.CALLER,
-          "regions " + source.getId() + " and " + target.getId() + " are not neighbours");
+          "regions " + source.getId() + " and " + target.getId() + " are not adjacent");
     }
     long version =
         Math.max(target.getRegionEpoch().getVersion(), source.getRegionEpoch().getVersion()) + 1;

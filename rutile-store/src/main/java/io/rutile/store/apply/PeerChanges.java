@@ -38,7 +38,8 @@ public final class PeerChanges {
     if (!admin.hasChangePeerV2()
         && single.getChangeType() == ConfChangeType.AddLearnerNode
         && indexOfStore(region.getPeersList(), single.getPeer().getStoreId()) >= 0) {
-      throw refused(region, "store " + single.getPeer().getStoreId() + " has a peer of it already");
+      throw refused(
+          region, "store " + single.getPeer().getStoreId() + " already has a peer of this region");
     }
     return apply(region, of(admin));
   }
@@ -55,7 +56,7 @@ public final class PeerChanges {
       steps = leaveJoint(region, peers);
     } else {
       if (isJoint(region)) {
-        throw refused(region, "it is in a joint state, which must be left first");
+        throw refused(region, "the region must leave its joint state first");
       }
       boolean joint = changes.size() > 1;
       for (ChangePeerRequest change : changes) {
@@ -99,7 +100,7 @@ public final class PeerChanges {
       }
     }
     if (steps == 0) {
-      throw refused(region, "it is not in a joint state, so there is none to leave");
+      throw refused(region, "cannot leave the joint state: the region is not in one");
     }
     return steps;
   }
@@ -118,7 +119,8 @@ public final class PeerChanges {
             && peers.get(at).getRole() == PeerRole.Learner) {
           peers.set(at, peers.get(at).toBuilder().setRole(role).build());
         } else {
-          throw refused(region, "store " + wanted.getStoreId() + " has a voter of it already");
+          throw refused(
+              region, "store " + wanted.getStoreId() + " already has a voter of this region");
         }
       }
       case AddLearnerNode -> {
@@ -130,25 +132,27 @@ public final class PeerChanges {
           PeerRole role = joint ? PeerRole.DemotingVoter : PeerRole.Learner;
           peers.set(at, peers.get(at).toBuilder().setRole(role).build());
         } else {
-          throw refused(region, "store " + wanted.getStoreId() + " has a peer of it already");
+          throw refused(
+              region, "store " + wanted.getStoreId() + " already has a peer of this region");
         }
       }
       case RemoveNode -> {
         if (at < 0 || !peers.get(at).equals(wanted)) { // in another role, TiKV keeps it
-          throw refused(region, "it has no peer " + wanted.getId() + " in that role to remove");
+          throw refused(
+              region, "the region has no peer " + wanted.getId() + " in that role to remove");
         }
         if (joint && peers.get(at).getRole() == PeerRole.Voter) {
           throw refused(region, "a joint change must demote voter " + wanted.getId() + " first");
         }
         peers.remove(at);
       }
-      case UNRECOGNIZED -> throw refused(region, "the type of change is unknown");
+      case UNRECOGNIZED -> throw refused(region, "unknown change type");
     }
   }
 
   private static void refuseWitness(Region region, Peer wanted) {
     if (wanted.getIsWitness()) {
-      throw refused(region, "witnesses, which keep a log and no data, are not supported");
+      throw refused(region, "witness peers are not supported");
     }
   }
 
@@ -165,6 +169,6 @@ public final class PeerChanges {
     return RegionErrors.message(
         "KV:Raftstore:Unknown",
         ErrorCategory.CALLER,
-        "peers of region " + region.getId() + " cannot change so: " + why);
+        "invalid conf change for region " + region.getId() + ": " + why);
   }
 }

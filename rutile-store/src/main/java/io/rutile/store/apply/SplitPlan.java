@@ -70,7 +70,12 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
       }
       if (Bytes.compare(key, last) <= 0) {
         throw refused(
-            "split key " + Bytes.hex(key) + " is not above " + Bytes.hex(last) + " in " + image);
+            "split key "
+                + Bytes.hex(key)
+                + " must be greater than "
+                + Bytes.hex(last)
+                + " in "
+                + image);
       }
       last = key;
     }

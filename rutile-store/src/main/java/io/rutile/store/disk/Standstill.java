@@ -56,7 +56,8 @@ public final class Standstill {
         ? null
         : RegionErrors.serverIsBusy(
             ServerIsBusy.newBuilder()
-                .setReason("regions stay as they are while a snapshot of the volumes is prepared")
+                .setReason(
+                    "region changes are suspended while a volume snapshot backup is being prepared")
                 .setBackoffMs(TimeUnit.NANOSECONDS.toMillis(left) + 1)
                 .build());
   }

@@ -53,7 +53,8 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
 
   private void persistLater(Runnable write, EngineException full) {
     if (waiting.getAndIncrement() == 0) {
-      LOG.error("the disk is full: reads go on, writes wait for room", full);
+      LOG.error(
+          "disk is full: writes are blocked until space is freed, reads are still served", full);
     }
     try {
       EngineException failure = full;
@@ -71,7 +72,7 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
       throw failure;
     } finally {
       if (waiting.decrementAndGet() == 0) {
-        LOG.info("nobody waits for room on the disk any more");
+        LOG.info("writes are no longer blocked on disk space");
       }
     }
   }

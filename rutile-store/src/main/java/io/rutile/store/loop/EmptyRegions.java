@@ -31,7 +31,10 @@ public final class EmptyRegions {
       StoreContext store, StoreCommand.FoundEmpty order, boolean free, Mailbox<StoreCommand> loop) {
     Region region = order.region();
     if (!free || !claim(store, region)) {
-      LOG.warn("region {} cannot be founded: its keys or its id are taken", region);
+      LOG.atWarn()
+          .addKeyValue("region_id", region.getId())
+          .addKeyValue("region", region)
+          .log("unsafe recovery: failed to create empty region, its ID or key range is in use");
       order.done().run();
       return;
     }

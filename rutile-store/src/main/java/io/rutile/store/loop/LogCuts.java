@@ -73,7 +73,7 @@ final class LogCuts {
       if (!StoreDisk.isFull(e)) {
         throw e;
       }
-      LOG.warn("no room to free files of the Raft log", e);
+      LOG.warn("failed to purge Raft log files: disk is full", e);
     }
   }
 }

@@ -34,7 +34,8 @@ final class LogWrites {
           try {
             entry.writeTo(CodedOutputStream.newInstance(target, offset, size(entry)));
           } catch (IOException e) {
-            throw new IllegalStateException("an array has no input or output errors", e);
+            throw new IllegalStateException(
+                "unexpected I/O error while writing to a byte array", e);
           }
         }
       };

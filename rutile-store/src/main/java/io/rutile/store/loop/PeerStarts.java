@@ -108,7 +108,7 @@ public final class PeerStarts {
     }
     throw new CorruptionException(
         "KV:Raftstore:Corruption",
-        "region " + region.getId() + " is stored here but has no peer on store " + storeId);
+        "region " + region.getId() + " exists locally but has no peer on store " + storeId);
   }
 
   private RaftApplyState applyState(long regionId) {

@@ -61,7 +61,10 @@ final class RecoveryPlans {
     }
     List<Consumer<Runnable>> parts = known ? List.of() : parts(plan);
     if (!parts.isEmpty()) {
-      LOG.warn("step {} of a recovery: {}", plan.getStep(), plan);
+      LOG.atWarn()
+          .addKeyValue("step", plan.getStep())
+          .addKeyValue("plan", plan)
+          .log("unsafe recovery: executing plan from PD");
     }
     boolean empty = parts.isEmpty() && !plan.hasForceLeader();
     Countdown all = new Countdown(parts.size(), () -> collect(plan, empty && !known));

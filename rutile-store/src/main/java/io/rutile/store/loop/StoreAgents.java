@@ -179,7 +179,7 @@ public final class StoreAgents implements AutoCloseable {
     switch (command) {
       case PeerCommand forPeer -> loopOf(forPeer.regionId()).offer(forPeer);
       case StoreCommand.CatchUp catchUp -> loopOf(catchUp.regionId()).offer(catchUp);
-      default -> throw new IllegalArgumentException("not for one region: " + command);
+      default -> throw new IllegalArgumentException("not a region command: " + command);
     }
   }
 
@@ -249,10 +249,13 @@ public final class StoreAgents implements AutoCloseable {
 
   private void onFailure(Throwable cause) {
     if (closed) {
-      LOG.warn("store {} closes in the midst of something", context.storeId(), cause);
+      LOG.atWarn()
+          .addKeyValue("store_id", context.storeId())
+          .setCause(cause)
+          .log("store thread failed during shutdown");
     } else if (failure.compareAndSet(null, cause.toString())) {
       try {
-        fatal.stop("store " + context.storeId() + " cannot go on safely", cause);
+        fatal.stop("store " + context.storeId() + " cannot continue safely", cause);
       } finally {
         Thread.ofPlatform().name("store-stop").daemon().start(this::close);
       }

@@ -43,7 +43,7 @@ public final class PdAnswers {
         if (!isSilence(cause)) {
           throw cause;
         }
-        LOG.warn("the store waits for PD: {}", cause.getMessage());
+        LOG.atWarn().addKeyValue("error", cause.getMessage()).log("PD is unavailable, retrying");
         if (!clock.awaitMonotonic(clock.monotonicNanos() + PAUSE_NANOS)) {
           throw cause; // interrupted
         }

@@ -100,7 +100,7 @@ final class AdminProposer {
       return RegionErrors.recoveryInProgress(region.getId());
     }
     if ((rule.changesVersion() || rule.changesConfVer()) && admin.epochChanging()) {
-      return RegionErrors.serverIsBusy("another change of the region is under way");
+      return RegionErrors.serverIsBusy("another admin command is pending on the region");
     }
     return replica.state() == PeerState.Merging && type != AdminCmdType.RollbackMerge
         ? RegionErrors.proposalInMergingMode(replica.regionId())

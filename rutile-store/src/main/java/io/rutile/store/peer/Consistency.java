@@ -73,7 +73,8 @@ final class Consistency {
             boolean mixed = !stores.stream().allMatch(Consistency::isRutile);
             host.post(regionId, new PeerCommand.AskHashes(regionId, mixed, done));
           } else {
-            done.completeExceptionally(RegionErrors.serverIsBusy("PD does not name the stores"));
+            done.completeExceptionally(
+                RegionErrors.serverIsBusy("the store list is not available from PD"));
           }
         });
   }
@@ -86,7 +87,7 @@ final class Consistency {
     CompletableFuture<Void> done = ask.done();
     OptionalLong collected = replica.store().hooks().collectedUpTo();
     if (collected.isEmpty()) {
-      done.completeExceptionally(RegionErrors.serverIsBusy("the safe point is not known yet"));
+      done.completeExceptionally(RegionErrors.serverIsBusy("the GC safe point is not known yet"));
       return;
     }
     String tikvs = replica.store().config().peers().consistencyMethod();
@@ -119,7 +120,11 @@ final class Consistency {
                   .build(),
               null);
       if (error != null) {
-        LOG.info("{}: the hash at {} is not compared: {}", replica.image(), mine.index(), error);
+        LOG.atInfo()
+            .addKeyValue("region_id", replica.regionId())
+            .addKeyValue("index", mine.index())
+            .addKeyValue("error", error)
+            .log("consistency check skipped: failed to propose VerifyHash");
       }
     }
   }
@@ -139,13 +144,13 @@ final class Consistency {
     if (!mine.hash().matches(theirs.hash())) {
       throw new CorruptionException(
           "KV:Raftstore:Inconsistent",
-          "replicas of a region differ: after entry "
+          "consistency check failed, replicas differ: at index "
               + mine.index()
-              + " the data here hashes to "
+              + " the local hash is "
               + mine.hash()
-              + ", the leader's to "
+              + ", the leader's is "
               + Bytes.hex(theirs.hash())
-              + "; here is "
+              + "; local peer: "
               + replica.image()
               + " in state "
               + replica.state()
@@ -154,7 +159,10 @@ final class Consistency {
               + ", "
               + replica.node().status());
     }
-    LOG.info("{}: equals the leader's replica after entry {}", replica.image(), mine.index());
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("index", mine.index())
+        .log("consistency check passed");
     own = null;
     told = null;
   }

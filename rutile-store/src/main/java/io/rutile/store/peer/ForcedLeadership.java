@@ -67,11 +67,19 @@ final class ForcedLeadership {
       }
     }
     if (failed.isEmpty() || failed.contains(replica.peerId()) || !replica.node().promotable()) {
-      LOG.warn("{}: cannot lead without stores {}", replica.image(), failedStores);
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("failed_stores", failedStores)
+          .log(
+              "unsafe recovery: cannot enter force leader state, this peer is not a surviving voter"
+                  + " or no voter has failed");
       done.run();
       return;
     }
-    LOG.warn("{}: gives up the voters {} and means to lead without them", replica.image(), failed);
+    LOG.atWarn()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("failed_voters", failed)
+        .log("unsafe recovery: entering force leader state");
     demoting = Set.of();
     replica.setRecovering(true);
     standForElection(failed);
@@ -80,7 +88,9 @@ final class ForcedLeadership {
 
   void demote(List<Peer> failedVoters, Runnable done) {
     if (!leads()) {
-      LOG.warn("{}: does not lead, so no voters are demoted", replica.image());
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: cannot demote failed voters, peer is not the force leader");
       done.run();
       return;
     }
@@ -110,12 +120,16 @@ final class ForcedLeadership {
       return;
     }
     if (waiting != null && ++ticks > maxTicks) {
-      LOG.warn("{}: the recovery does not get on, the region is left as it is", replica.image());
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: step timed out, skipping region");
       demoting = Set.of();
       finish();
     }
     if (++idleTicks > maxTicks / PATIENCE * FORGOTTEN) {
-      LOG.warn("{}: the recovery was forgotten, all voters count again", replica.image());
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: no further plan from PD, exiting force leader state");
       resign();
       return;
     }
@@ -146,7 +160,9 @@ final class ForcedLeadership {
       }
     }
     if (changes.isEmpty()) {
-      LOG.warn("{}: has lost its lost voters and goes on", region);
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: failed voters demoted, exiting force leader state");
       resign();
       finish();
     } else {

@@ -71,7 +71,12 @@ final class LeaderWatch {
     }
     askMembers();
     if (missingTicks >= replica.ticksOf(config.maxLeaderMissing())) {
-      LOG.warn("{}: has had no leader for long, the placement driver is asked", replica.image());
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("peer_id", replica.peerId())
+          .log(
+              "leader missing longer than max-leader-missing-duration, asking PD whether this peer"
+                  + " is stale");
       askDriver();
     }
   }
@@ -159,7 +164,10 @@ final class LeaderWatch {
     boolean member =
         region.getPeersList().stream().anyMatch(other -> other.getId() == replica.peerId());
     if (missingTicks > 0 && !member && region.getRegionEpoch().getConfVer() > image.confVer()) {
-      LOG.info("{}: was removed while it could not hear of it", image);
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("peer_id", replica.peerId())
+          .log("peer is no longer a member of the region, destroying stale peer");
       replica.destroy();
     }
   }
@@ -181,7 +189,10 @@ final class LeaderWatch {
         into = successor; // it may have yet to take this region in
       }
     }
-    LOG.info("{}: was merged, region {} has its keys", image, into.getId());
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("target_region_id", into.getId())
+        .log("peer is stale, its region has been merged");
     if (here) {
       merge.onMergedElsewhere(into);
     } else {

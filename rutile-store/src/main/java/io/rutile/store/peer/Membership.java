@@ -76,7 +76,7 @@ final class Membership {
     }
     String refusal = refusal(changes);
     if (refusal != null) {
-      LOG.info("{}: peers are not changed: {}", replica.image(), refusal);
+      logRejected(refusal);
       return;
     }
     propose(changes);
@@ -95,19 +95,19 @@ final class Membership {
 
   private @Nullable String refusal(List<ChangePeerRequest> changes) {
     if (admin.epochChanging() || replica.state() == PeerState.Merging) {
-      return "another change is under way";
+      return "another admin command is pending";
     }
     if (replica.isRecovering()) {
-      return "the region is being recovered";
+      return "unsafe recovery is in progress";
     }
     if (replica.store().standstill().holds()) {
-      return "volumes are being copied";
+      return "a volume snapshot backup is in progress";
     }
     if (replica.image().region().getIsInFlashback()) {
-      return "a flashback is under way";
+      return "a flashback is in progress";
     }
     if (replica.appliedTerm() != replica.node().term()) {
-      return "the leader has not applied an entry of its term yet";
+      return "the leader has not applied an entry of its current term yet";
     }
     Region after;
     try {
@@ -126,7 +126,7 @@ final class Membership {
         && !changes.isEmpty()) {
       return "the leader would remove itself";
     }
-    return healthy(after) ? null : "too few voters answer to make a majority afterwards";
+    return healthy(after) ? null : "too few healthy voters would remain to form a quorum";
   }
 
   private boolean healthy(Region after) {
@@ -180,8 +180,15 @@ final class Membership {
       replica.store().metrics().loops().proposed("conf_change");
       replica.markDirty();
     } catch (ProposalDroppedException e) {
-      LOG.info("{}: peers are not changed: {}", replica.image(), e.getMessage());
+      logRejected(e.getMessage());
     }
+  }
+
+  private void logRejected(@Nullable String reason) {
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("reason", reason)
+        .log("conf change rejected");
   }
 
   /** A change of members is applied. */
@@ -226,11 +233,15 @@ final class Membership {
       }
     }
     if (replica.store().standstill().holds()) {
-      LOG.info("{}: leadership stays while volumes are copied", replica.image());
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .log("leader transfer rejected: a volume snapshot backup is in progress");
       return;
     }
     if (able.isEmpty()) {
-      LOG.info("{}: leadership stays: no target is up to date and has room", replica.image());
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .log("leader transfer rejected: no target peer is up to date and has enough disk space");
       return;
     }
     RaftstoreConfig.Election election = replica.store().config().election();

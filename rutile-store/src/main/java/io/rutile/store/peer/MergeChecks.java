@@ -42,24 +42,24 @@ final class MergeChecks {
     RaftNode node = replica.node();
     Region region = replica.image().region();
     if (!node.isLeader() || replica.appliedTerm() != node.term()) {
-      return "the leader has not applied an entry of its term yet";
+      return "the leader has not applied an entry of its current term yet";
     }
     if (replica.state() != PeerState.Normal || admin.epochChanging()) {
-      return "another change is under way";
+      return "another admin command is pending";
     }
     if (node.hasPendingConf() || PeerChanges.isJoint(region) || region.getIsInFlashback()) {
-      return "a change of members or a flashback is under way";
+      return "a conf change or a flashback is in progress";
     }
     if (!MergePlan.areNeighbours(region, target)) {
-      return "they are not neighbours";
+      return "the regions are not adjacent";
     }
     if (!onSameStores(region, target)) {
-      return "their peers are not on the same stores";
+      return "the regions' peers are not on the same stores";
     }
     RegionHandle handle = replica.store().directory().handle(target.getId());
     ReadView view = handle == null ? null : handle.view();
     if (view == null || !view.image().epoch().equals(target.getRegionEpoch())) {
-      return "the target is not at the epoch that was asked for";
+      return "the target region's epoch does not match";
     }
     return lag(replica, node.status());
   }
@@ -99,18 +99,18 @@ final class MergeChecks {
       committed = Math.min(committed, progress.committed());
     }
     if (status.persisted() < last) {
-      return "the log is being written";
+      return "the leader has unpersisted log entries";
     }
     if (matched < replica.storage().firstIndex() - 1
         || committed < replica.storage().firstIndex() - 1) {
-      return "a peer lacks entries that are compacted";
+      return "a peer needs log entries that have been compacted";
     }
     if (last - matched > maxGap || last - committed > 2 * maxGap) {
       return "a peer is too far behind";
     }
     if (matched < replica.sentSnapshot()
         || replica.storage().term(matched) != replica.node().term()) {
-      return "a peer lacks entries in whose place another may have a snapshot";
+      return "a peer needs log entries that another peer may have replaced with a snapshot";
     }
     return obstacleIn(replica, committed + 1, last, matched);
   }
@@ -128,11 +128,11 @@ final class MergeChecks {
     for (Entry entry : replica.storage().entries(from, to + 1, Long.MAX_VALUE)) {
       bytes += entry.getSerializedSize();
       if (entry.getEntryType() != EntryType.EntryNormal || isObstacle(entry, matched)) {
-        return "a peer has yet to apply another change";
+        return "the log gap contains a conf change or an admin command";
       }
     }
     return bytes > replica.store().config().log().entryMaxBytes() * ENTRIES_SHARE
-        ? "too many bytes are on their way to a peer"
+        ? "the log gap is too large in bytes"
         : null;
   }
 

@@ -41,7 +41,10 @@ final class MergeTarget {
         && request.epoch().equals(replica.image().epoch())) {
       RegionErrorException error = proposer.propose(request.command(), null);
       if (error != null) {
-        LOG.info("{}: the merge is not committed yet: {}", replica.image(), error.getMessage());
+        LOG.atInfo()
+            .addKeyValue("region_id", replica.regionId())
+            .addKeyValue("error", error.getMessage())
+            .log("failed to propose CommitMerge");
       }
     }
   }

@@ -20,7 +20,7 @@ final class PeerDescription {
   static String inWords(Replica replica) {
     RaftStatus status = replica.node().status();
     return Texts.format(
-        "%s, %s of term %d in state %s, log up to %d, persisted %d, committed %d, applied %d",
+        "%s, %s of term %d in state %s, last index %d, persisted %d, committed %d, applied %d",
         replica.image(),
         status.role(),
         status.term(),

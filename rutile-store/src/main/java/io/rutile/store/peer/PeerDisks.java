@@ -82,7 +82,7 @@ final class PeerDisks {
         stores.add(member.getStoreId());
       }
     }
-    return RegionErrors.diskFull(stores, "the disks of a majority of peers are full");
+    return RegionErrors.diskFull(stores, "disk is full on a majority of peers");
   }
 
   /** Whether the peer could take writes if it led. */

@@ -111,7 +111,11 @@ final class PeerMerge {
   void onOrder(Region target) {
     String refusal = MergeChecks.refusal(replica, admin, target);
     if (refusal != null) {
-      LOG.info("{}: is not merged into region {}: {}", replica.image(), target.getId(), refusal);
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("target_region_id", target.getId())
+          .addKeyValue("reason", refusal)
+          .log("merge rejected");
       return;
     }
     AdminRequest command =
@@ -124,7 +128,10 @@ final class PeerMerge {
             .build();
     RegionErrorException error = proposer.propose(command, null);
     if (error != null) {
-      LOG.info("{}: the merge is not proposed: {}", replica.image(), error.getMessage());
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("error", error.getMessage())
+          .log("failed to propose PrepareMerge");
     }
   }
 
@@ -271,7 +278,9 @@ final class PeerMerge {
       }
     }
     if (agreed > voters / 2 && !admin.epochChanging()) {
-      LOG.info("{}: its merge cannot succeed any more and is rolled back", replica.image());
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .log("merge can no longer succeed, rolling back");
       proposer.propose(
           AdminRequest.newBuilder()
               .setCmdType(AdminCmdType.RollbackMerge)
@@ -301,7 +310,9 @@ final class PeerMerge {
       boolean taken = replica.node().catchUp(request.entries(), request.commit());
       replica.markDirty();
       if (!taken) {
-        LOG.info("{}: its log does not reach up to the merge yet", replica.image());
+        LOG.atInfo()
+            .addKeyValue("region_id", replica.regionId())
+            .log("merge is waiting for the source peer to catch up on its log");
       }
       return;
     }
@@ -365,7 +376,10 @@ final class PeerMerge {
       request.answer().accept(null);
       return;
     }
-    LOG.info("{}: gives way to region {}", replica.image(), request.over().getId());
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("overlapping_region_id", request.over().getId())
+        .log("destroying merge source peer, another region is taking over its range");
     RegionLocalState last =
         RegionLocalState.newBuilder()
             .setState(PeerState.Merging)
@@ -394,7 +408,10 @@ final class PeerMerge {
     if (!isOnThisStore(target)
         || (buried != null
             && !Epochs.isStale(buried.getRegion().getRegionEpoch(), target.getRegionEpoch()))) {
-      LOG.info("{}: was merged into region {}, which is not here", replica.image(), target.getId());
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("target_region_id", target.getId())
+          .log("destroying merge source peer, the target region has no peer on this store");
       replica.destroy();
     }
   }

@@ -83,7 +83,7 @@ final class PeerSnapshots {
       askForPlace(to);
     }
     throw new SnapshotTemporarilyUnavailableException(
-        "a snapshot of region " + replica.regionId() + " is being built");
+        "a snapshot of region " + replica.regionId() + " is being generated");
   }
 
   private void askForPlace(long to) {

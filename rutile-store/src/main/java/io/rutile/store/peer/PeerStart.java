@@ -59,8 +59,8 @@ public record PeerStart(
               + applied
               + ", but its Raft log ends at "
               + last
-              + ": the log has lost entries. Put the lost log back, or remove this store from the"
-              + " cluster and start it anew with an empty directory");
+              + ": log entries are missing. Restore the Raft log, or remove this store from the"
+              + " cluster and restart it with an empty data directory");
     }
   }
 

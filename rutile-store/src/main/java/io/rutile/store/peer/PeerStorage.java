@@ -239,7 +239,7 @@ final class PeerStorage implements RaftStorage {
     if (raw == null) {
       throw new CorruptionException(
           "KV:Raftstore:Corruption",
-          "the Raft log of region " + regionId + " has a hole at entry " + index);
+          "the Raft log of region " + regionId + " is missing entry " + index);
     }
     return parse(raw, index).getTerm();
   }
@@ -273,7 +273,7 @@ final class PeerStorage implements RaftStorage {
                 + regionId
                 + " holds entry "
                 + entry.getIndex()
-                + " in place of "
+                + " instead of "
                 + index);
       }
       return entry;

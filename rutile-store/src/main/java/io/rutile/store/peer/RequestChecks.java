@@ -44,7 +44,7 @@ public final class RequestChecks {
 
   static RegionErrorException epochNotMatch(StoreContext store, long asked, RegionImage image) {
     return RegionErrors.epochNotMatch(
-        "asked for version " + asked + ", current " + image,
+        "requested version " + asked + ", current " + image,
         store.directory().currentRegions(image, store.config().split().rightDerive()));
   }
 

@@ -44,7 +44,10 @@ final class Resupply {
       replica.node().requestSnapshot();
       replica.markDirty();
     } catch (RaftException e) {
-      LOG.debug("region {}: {}", replica.regionId(), e.getMessage());
+      LOG.atDebug()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("error", e.getMessage())
+          .log("failed to request snapshot");
     }
   }
 }

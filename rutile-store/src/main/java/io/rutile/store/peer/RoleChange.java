@@ -40,13 +40,13 @@ final class RoleChange {
     RaftNode node = replica.node();
     if (leadership.leading() && (!node.isLeader() || node.term() != leadership.term())) {
       leadership.end();
-      log("follows");
+      log("became follower");
       stepDown.accept(RequestChecks.notLeader(replica.image(), node.leaderId()));
       tellObservers(false);
     }
     if (node.isLeader() && !leadership.leading()) {
       leadership.begin(node.term());
-      log("leads");
+      log("became leader");
       maxTs.ask();
       tellObservers(true);
       reports.begin();
@@ -54,13 +54,12 @@ final class RoleChange {
     view.publish();
   }
 
-  private void log(String role) {
-    LOG.info(
-        "region {}: peer {} {} in term {}",
-        replica.regionId(),
-        replica.peerId(),
-        role,
-        replica.node().term());
+  private void log(String event) {
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("peer_id", replica.peerId())
+        .addKeyValue("term", replica.node().term())
+        .log(event);
   }
 
   /** The peer's life ends. */

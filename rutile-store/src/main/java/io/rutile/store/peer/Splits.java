@@ -191,7 +191,7 @@ final class Splits {
             host.post(regionId, new PeerCommand.SplitIds(regionId, epoch, keys, ids, done));
           } else {
             done.completeExceptionally(
-                RegionErrors.serverIsBusy("no ids for the split: " + failure));
+                RegionErrors.serverIsBusy("failed to allocate IDs for the split: " + failure));
           }
         });
   }
@@ -260,7 +260,7 @@ final class Splits {
       replica.store().pd().reportBatchSplit(split.plan().regions());
     }
     if (previous.version() >= split.image().version()) {
-      throw new IllegalStateException("a split did not raise the version of " + previous);
+      throw new IllegalStateException("split did not increase the epoch version of " + previous);
     }
   }
 }

@@ -219,7 +219,7 @@ final class WriteQueue {
   void abandonInFlight(long regionId) {
     RegionErrorException error =
         RegionErrors.undeterminedResult(
-            "the peer of region " + regionId + " cannot follow what became of the write");
+            "the peer of region " + regionId + " cannot determine the outcome of the write");
     inFlight.forEach(write -> write.fail(error));
     inFlight.clear();
   }

@@ -35,7 +35,7 @@ public final class RegionBuckets {
    */
   public RegionBuckets(long epochVersion, long version, List<byte[]> bounds) {
     if (bounds.size() < 2) {
-      throw new IllegalArgumentException("a bucket has a start and an end");
+      throw new IllegalArgumentException("buckets need at least a start key and an end key");
     }
     this.epochVersion = epochVersion;
     this.version = version;

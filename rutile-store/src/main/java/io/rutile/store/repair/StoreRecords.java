@@ -50,7 +50,7 @@ public final class StoreRecords {
   public StoreIdent ident() {
     byte[] stored = engine.get(Cf.RAFT, LocalKeys.storeIdent());
     if (stored == null) {
-      throw new SurgeryException("there is no store here: it has no identity");
+      throw new SurgeryException("no store identity found: the data directory is not bootstrapped");
     }
     return LocalRecords.parse(StoreIdent.parser(), stored, "the store's identity");
   }
@@ -103,7 +103,7 @@ public final class StoreRecords {
       String reason = damage(state, storeId);
       for (Region other : sound.values()) {
         if (reason == null && overlap(region, other)) {
-          reason = "its keys overlap with those of region " + other.getId();
+          reason = "its range overlaps region " + other.getId();
         }
       }
       if (reason == null) {
@@ -147,13 +147,16 @@ public final class StoreRecords {
       long truncated = apply.getTruncatedState().getIndex();
       long last = Math.max(log.lastIndex(id), truncated);
       if (last < apply.getAppliedIndex()) {
-        return "its log ends at entry " + last + ", before the applied " + apply.getAppliedIndex();
+        return "its Raft log ends at entry "
+            + last
+            + ", before applied index "
+            + apply.getAppliedIndex();
       }
       RaftLocalState raft = records.raft();
       if (raft != null && raft.getHardState().getCommit() > last) {
-        return "its log ends at entry "
+        return "its Raft log ends at entry "
             + last
-            + ", before the committed "
+            + ", before commit index "
             + raft.getHardState().getCommit();
       }
       readLog(id, truncated + 1, last);
@@ -174,7 +177,7 @@ public final class StoreRecords {
         if (entry.getIndex() != next) {
           throw new CorruptionException(
               "KV:Raftstore:Corruption",
-              "in place of entry " + next + " its log holds entry " + entry.getIndex());
+              "expected entry " + next + " in the Raft log, found entry " + entry.getIndex());
         }
         next++;
       }

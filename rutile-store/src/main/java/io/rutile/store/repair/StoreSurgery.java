@@ -57,7 +57,9 @@ public final class StoreSurgery {
       Set<Long> failed, @Nullable Set<Long> regionIds, boolean promoteLearner) {
     if (failed.contains(records.ident().getStoreId())) {
       throw new SurgeryException(
-          "store " + records.ident().getStoreId() + " is this one: it cannot be lost");
+          "store "
+              + records.ident().getStoreId()
+              + " is the local store and cannot be listed as failed");
     }
     List<Change> changes = new ArrayList<>();
     try (WriteBatch batch = engine.newWriteBatch()) {
@@ -101,7 +103,7 @@ public final class StoreSurgery {
     for (long id : regionIds) {
       RegionLocalState state = records.region(id).local();
       if (state == null) {
-        throw new SurgeryException("there is no region " + id + " on this store");
+        throw new SurgeryException("region " + id + " not found on this store");
       }
       if (state.getState() != PeerState.Tombstone) {
         found.add(state);
@@ -193,22 +195,22 @@ public final class StoreSurgery {
       long id = region.getId();
       RegionLocalState here = records.region(id).local();
       if (here == null) {
-        throw new SurgeryException("there is no region " + id + " on this store");
+        throw new SurgeryException("region " + id + " not found on this store");
       }
       if (here.getState() == PeerState.Tombstone) {
         continue;
       }
       if (StoreRecords.peerOn(storeId, region) != null) {
         throw new SurgeryException(
-            "region " + id + " still has its peer here: remove it by the placement driver first");
+            "region " + id + " still has a peer on this store: remove the peer through PD first");
       }
       if (region.getRegionEpoch().getConfVer() <= here.getRegion().getRegionEpoch().getConfVer()) {
         throw new SurgeryException(
-            "the placement driver knows region "
+            "PD has region "
                 + id
                 + " at conf_ver "
                 + region.getRegionEpoch().getConfVer()
-                + " only, no newer than this store: remove the peer there first");
+                + ", which is not newer than this store's: remove the peer through PD first");
       }
       buried.add(here.toBuilder().setRegion(region).build());
     }
@@ -274,15 +276,15 @@ public final class StoreSurgery {
       throw new SurgeryException("region " + id + " has no peer on this store");
     }
     if (!StoreRecords.overlap(region, region)) {
-      throw new SurgeryException("region " + id + " has no keys: it ends where it begins");
+      throw new SurgeryException("region " + id + " has an empty key range");
     }
     if (records.region(id).local() != null || records.region(id).raft() != null) {
-      throw new SurgeryException("there is a region " + id + " on this store already");
+      throw new SurgeryException("region " + id + " already exists on this store");
     }
     for (RegionLocalState other : chosen(null)) {
       if (StoreRecords.overlap(region, other.getRegion())) {
         throw new SurgeryException(
-            "region " + other.getRegion().getId() + " on this store holds keys of that range");
+            "region " + other.getRegion().getId() + " on this store overlaps that range");
       }
     }
     EmptyRegions.write(engine, region);

@@ -56,7 +56,7 @@ public final class RowCachingEngine extends ForwardingEngine {
   public void write(WriteBatch batch, boolean sync) {
     if (!(batch instanceof MarkedBatch touching)) {
       throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "not a batch of this engine");
+          EngineException.Kind.INVALID_ARGUMENT, "write batch belongs to another engine");
     }
     touching.begin(rows);
     try {

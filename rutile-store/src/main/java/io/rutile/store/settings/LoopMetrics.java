@@ -37,7 +37,7 @@ public final class LoopMetrics {
   public LoopMetrics(MetricRegistry registry) {
     CompatCounter handled =
         registry.counter(
-            "tikv_raftstore_raft_ready_handled_total", "What Raft wanted done, by kind.", TYPE);
+            "tikv_raftstore_raft_ready_handled_total", "Raft ready items handled, by type.", TYPE);
     readies = handled.labels("has_ready_region");
     messages = handled.labels("message");
     appends = handled.labels("append");
@@ -46,51 +46,61 @@ public final class LoopMetrics {
     dropped =
         registry.counter(
             "tikv_raftstore_raft_dropped_message_total",
-            "Raft messages that are for nobody here.",
+            "Raft messages dropped by this store, by reason.",
             TYPE);
-    proposals =
-        registry.counter("tikv_raftstore_proposal_total", "Total number of proposal made.", TYPE);
+    proposals = registry.counter("tikv_raftstore_proposal_total", "Raft proposals, by type.", TYPE);
     proposals.labels("conf_change");
     proposals.labels("transfer_leader");
     peers =
         registry
             .histogram(
                 "tikv_batch_system_fsm_count_per_poll",
-                "Peers with something to do in one turn.",
+                "Peers processed in one raftstore loop iteration.",
                 Histogram.exponentialBuckets(1, 2, 20),
                 TYPE)
             .labels("store");
     proposalsAtOnce =
-        sizes(registry, "tikv_raftstore_apply_proposal", "Entries that a region proposes at once.");
-    proposalBytes = sizes(registry, "tikv_raftstore_propose_log_size", "Bytes of an entry.");
-    keyBytes = sizes(registry, "tikv_raftstore_apply_key_size", "Bytes of a written key.");
-    valueBytes = sizes(registry, "tikv_raftstore_apply_value_size", "Bytes of a written value.");
+        sizes(
+            registry,
+            "tikv_raftstore_apply_proposal",
+            "Entries that a region proposes in one batch.");
+    proposalBytes =
+        sizes(
+            registry,
+            "tikv_raftstore_propose_log_size",
+            "Size of a proposed Raft entry, in bytes.");
+    keyBytes =
+        sizes(registry, "tikv_raftstore_apply_key_size", "Size of an applied key, in bytes.");
+    valueBytes =
+        sizes(registry, "tikv_raftstore_apply_value_size", "Size of an applied value, in bytes.");
     logWait =
         StoreMetrics.seconds(
             registry,
             "tikv_raftstore_store_write_task_wait_duration_secs",
-            "How long entries wait for the log writer.");
+            "Time that entries wait for the Raft log writer.");
     logGathering =
         StoreMetrics.seconds(
             registry,
             "tikv_raftstore_store_write_handle_msg_duration_secs",
-            "How long the log writer puts a write together.");
+            "Time that the Raft log writer spends building a write batch.");
     splitCheck =
         StoreMetrics.seconds(
             registry,
             "tikv_raftstore_check_split_duration_seconds",
-            "How long it takes to look for the size of a region and for keys to split it at.");
+            "Duration of a region split check.");
     splitChecks =
-        registry.counter("tikv_raftstore_check_split_total", "Looks at sizes of regions.", TYPE);
+        registry.counter("tikv_raftstore_check_split_total", "Region split checks.", TYPE);
     splitChecks.labels("success");
     loadSplits =
-        registry.counter("tikv_load_base_split_event", "Regions that are read too much.", TYPE);
+        registry.counter("tikv_load_base_split_event", "Load-based split events, by type.", TYPE);
     for (LoadEvent event : LoadEvent.values()) {
       loadSplits.labels(event.label);
     }
     cutsSkipped =
         registry.counter(
-            "tikv_raftstore_raft_log_gc_skipped", "Logs that were not cut, and why.", "reason");
+            "tikv_raftstore_raft_log_gc_skipped",
+            "Raft log GC runs that were skipped, by reason.",
+            "reason");
     cutsSkipped.labels("threshold_limit");
   }
 

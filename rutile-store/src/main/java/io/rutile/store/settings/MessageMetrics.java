@@ -22,7 +22,7 @@ public final class MessageMetrics {
     CompatCounter sent =
         registry.counter(
             "tikv_raftstore_raft_sent_message_total",
-            "Total number of raft ready sent messages.",
+            "Raft messages sent, by type and status.",
             "type",
             "status");
     accepted = byType(sent, "accept");
@@ -30,14 +30,14 @@ public final class MessageMetrics {
     failures =
         registry.counter(
             "tikv_server_report_failure_msg_total",
-            "Total number of reporting failure messages",
+            "Failures to deliver Raft messages, by type and target store.",
             "type",
             "store_id");
     flushes =
         registry
             .counter(
                 "tikv_server_raft_message_flush_total",
-                "Turns of store loops that had messages for a store, which left together",
+                "Batches of Raft messages flushed to other stores",
                 "reason")
             .labels("turn");
     received =
@@ -49,7 +49,7 @@ public final class MessageMetrics {
         registry
             .histogram(
                 "tikv_server_raft_message_batch_size",
-                "Raft messages that came together",
+                "Raft messages per received batch",
                 Histogram.exponentialBuckets(1, 2, 10))
             .labels();
   }

@@ -25,66 +25,78 @@ public record RaftstoreConfig(
   @Section("raftstore")
   public record Election(
       @Setting(
-              about = "Ask before an election, so that a peer that was away disturbs nobody.",
+              about =
+                  "Whether to run a pre-vote before an election, so that a rejoining peer does not"
+                      + " disrupt the leader.",
               byDefault = "true")
           boolean prevote,
       @Setting(
               key = "raft-base-tick-interval",
-              about = "The unit of elections and leases.",
+              about = "Interval of the Raft tick, the unit of heartbeat and election timeouts.",
               byDefault = "1s",
               min = "1ms")
           Duration baseTick,
       @Setting(
               key = "raft-heartbeat-ticks",
-              about = "Ticks between a leader's heartbeats.",
+              about = "Number of Raft ticks between leader heartbeats.",
               byDefault = "2",
               min = "1")
           int heartbeatTicks,
       @Setting(
               key = "raft-election-timeout-ticks",
-              about = "Ticks without a heartbeat after which a peer elects.",
+              about =
+                  "Number of Raft ticks without a heartbeat before a follower starts an election.",
               byDefault = "10",
               min = "2")
           int electionTicks,
       @Setting(
               key = "raft-min-election-timeout-ticks",
-              about = "The least of such ticks; raft-election-timeout-ticks when 0.",
+              about =
+                  "Lower bound of the randomized election timeout, in ticks; 0 means"
+                      + " raft-election-timeout-ticks.",
               byDefault = "0",
               min = "0")
           int minElectionTicks,
       @Setting(
               key = "raft-max-election-timeout-ticks",
-              about = "Their limit; twice raft-election-timeout-ticks when 0.",
+              about =
+                  "Upper bound of the randomized election timeout, in ticks; 0 means twice"
+                      + " raft-election-timeout-ticks.",
               byDefault = "0",
               min = "0")
           int maxElectionTicks,
       @Setting(
               key = "raft-store-max-leader-lease",
               about =
-                  "How long a leader may read without asking; cut to what the election timeout"
-                      + " allows.",
+                  "Maximum duration of the leader lease for local reads; shortened to what the"
+                      + " election timeout allows.",
               byDefault = "9s",
               online = true)
           Duration maxLeaderLease,
       @Setting(
-              about = "Vote at once after a restart, although a lease may still be valid.",
+              about =
+                  "Whether a peer may vote right after a restart, while a leader lease may still be"
+                      + " valid.",
               byDefault = "false")
           boolean allowUnsafeVoteAfterStart,
       @Setting(
               key = "raft-read-index-retry-interval-ticks",
-              about = "Ticks after which a leader is asked again for a read index.",
+              about = "Number of Raft ticks before an unanswered read index request is retried.",
               byDefault = "4",
               min = "1")
           int readIndexRetryTicks,
       @Setting(
               key = "raft-election-priority",
               about =
-                  "Of peers that know as much, one on a store of the greatest priority is elected:"
-                      + " give less to a distant data centre.",
+                  "Election priority of this store's peers. Among equally up-to-date peers the"
+                      + " highest priority wins; use a lower value in a remote data center.",
               byDefault = "0",
               min = "0")
           int priority,
-      @Setting(about = "Whether idle regions stop ticking.", byDefault = "true")
+      @Setting(
+              about =
+                  "Whether idle regions hibernate, which stops their Raft ticks and heartbeats.",
+              byDefault = "true")
           boolean hibernateRegions) {
 
     public Election {
@@ -92,22 +104,22 @@ public record RaftstoreConfig(
         throw new IllegalArgumentException(
             "raft-election-timeout-ticks = "
                 + electionTicks
-                + " must be above raft-heartbeat-ticks = "
+                + " must be greater than raft-heartbeat-ticks = "
                 + heartbeatTicks);
       }
       if (maxLeaderLease.compareTo(baseTick.multipliedBy(electionTicks)) > 0) {
         throw new IllegalArgumentException(
             "raft-store-max-leader-lease = \""
                 + new ReadableDuration(maxLeaderLease)
-                + "\" must not be above the election timeout, raft-base-tick-interval *"
+                + "\" must not exceed the election timeout, raft-base-tick-interval *"
                 + " raft-election-timeout-ticks");
       }
       int min = minElectionTicks;
       int max = maxElectionTicks;
       if (min != 0 && min < electionTicks || max != 0 && max <= Math.max(min, 1)) {
         throw new IllegalArgumentException(
-            "raft-min-election-timeout-ticks must not be below raft-election-timeout-ticks, and"
-                + " raft-max-election-timeout-ticks must be above it");
+            "raft-min-election-timeout-ticks must be at least raft-election-timeout-ticks and less"
+                + " than raft-max-election-timeout-ticks");
       }
     }
 
@@ -123,7 +135,7 @@ public record RaftstoreConfig(
   public record Log(
       @Setting(
               key = "raft-max-size-per-msg",
-              about = "Bytes of one message of entries.",
+              about = "Maximum size of the entries in one Raft append message.",
               byDefault = "1MB",
               min = "1KB",
               max = "3GB",
@@ -132,7 +144,7 @@ public record RaftstoreConfig(
           long maxSizePerMessageBytes,
       @Setting(
               key = "raft-max-inflight-msgs",
-              about = "Messages on their way to one follower.",
+              about = "Maximum number of Raft append messages in flight to one follower.",
               byDefault = "256",
               min = "1",
               max = "16384",
@@ -140,7 +152,7 @@ public record RaftstoreConfig(
           int maxInflightMessages,
       @Setting(
               key = "raft-entry-max-size",
-              about = "The largest entry, and so the largest write.",
+              about = "Maximum size of a Raft entry, which also limits the size of a write.",
               byDefault = "8MB",
               min = "1KB",
               max = "3GB",
@@ -149,21 +161,23 @@ public record RaftstoreConfig(
           long entryMaxBytes,
       @Setting(
               key = "raft-log-gc-tick-interval",
-              about = "How often logs are looked at for compaction.",
+              about = "Interval between checks for Raft logs to compact.",
               byDefault = "3s",
               min = "1ms",
               online = true)
           Duration gcTick,
       @Setting(
               key = "raft-log-gc-threshold",
-              about = "Entries that are not worth a compaction.",
+              about = "Minimum number of entries that makes a Raft log worth compacting.",
               byDefault = "50",
               min = "1",
               online = true)
           long gcThreshold,
       @Setting(
               key = "raft-log-gc-count-limit",
-              about = "Entries beyond which a slow follower is not waited for.",
+              about =
+                  "Number of entries above which a Raft log is compacted even if a follower still"
+                      + " needs them.",
               byDefault = "196608",
               derived = true,
               min = "1",
@@ -171,7 +185,9 @@ public record RaftstoreConfig(
           long gcCountLimit,
       @Setting(
               key = "raft-log-gc-size-limit",
-              about = "Bytes beyond which a slow follower is not waited for.",
+              about =
+                  "Size above which a Raft log is compacted even if a follower still needs its"
+                      + " entries.",
               byDefault = "192MB",
               derived = true,
               bytes = true,
@@ -179,18 +195,20 @@ public record RaftstoreConfig(
           long gcSizeLimitBytes,
       @Setting(
               key = "raft-log-reserve-max-ticks",
-              about = "Checks after which few entries are compacted too.",
+              about =
+                  "Number of Raft log GC ticks after which a log below raft-log-gc-threshold is"
+                      + " compacted anyway.",
               byDefault = "6",
               min = "0")
           int reserveMaxTicks,
       @Setting(
-              about = "Bytes of entries kept in memory, over all regions.",
+              about = "Size of the Raft entry cache, shared by all regions.",
               byDefault = "64MB",
               bytes = true,
               internal = true)
           long entryCacheBytes,
       @Setting(
-              about = "Whether several writes may share an entry.",
+              about = "Whether multiple writes may be batched into one Raft entry.",
               byDefault = "true",
               online = true)
           boolean cmdBatch) {}
@@ -199,14 +217,16 @@ public record RaftstoreConfig(
   public record Split(
       @Setting(
               key = "raftstore.split-region-check-tick-interval",
-              about = "How often regions are looked at for splits.",
+              about = "Interval between checks for regions that need to split.",
               byDefault = "10s",
               min = "1ms",
               online = true)
           Duration checkTick,
       @Setting(
               key = "raftstore.region-split-check-diff",
-              about = "Bytes written to a region since its last check that make it worth one.",
+              about =
+                  "Bytes written to a region since its last split check that trigger another"
+                      + " check.",
               byDefault = "16MB",
               derived = true,
               bytes = true,
@@ -214,7 +234,7 @@ public record RaftstoreConfig(
           long checkDiffBytes,
       @Setting(
               key = RegionLimits.MAX_SIZE,
-              about = "Bytes above which a region splits; by default 1.5 times those of the parts.",
+              about = "Size above which a region splits; defaults to 1.5 times region-split-size.",
               byDefault = "384MB",
               derived = true,
               min = "1KB",
@@ -223,7 +243,7 @@ public record RaftstoreConfig(
           long regionMaxBytes,
       @Setting(
               key = "coprocessor.region-split-size",
-              about = "Bytes of the parts.",
+              about = "Target size of the regions that a split creates.",
               byDefault = "256MB",
               min = "1KB",
               bytes = true,
@@ -232,8 +252,8 @@ public record RaftstoreConfig(
       @Setting(
               key = RegionLimits.MAX_KEYS,
               about =
-                  "Committed versions above which a region splits, by default 1.5 times those of"
-                      + " the parts; raw keys do not count.",
+                  "Number of keys (committed MVCC versions, not RawKV keys) above which a region"
+                      + " splits; defaults to 1.5 times region-split-keys.",
               byDefault = "3840000",
               derived = true,
               min = "1",
@@ -241,7 +261,9 @@ public record RaftstoreConfig(
           long regionMaxKeys,
       @Setting(
               key = RegionLimits.SPLIT_KEYS,
-              about = "Keys of the parts; by default 10,000 for each MB of their size.",
+              about =
+                  "Target number of keys in the regions that a split creates; defaults to 10,000"
+                      + " per MB of region-split-size.",
               byDefault = "2560000",
               derived = true,
               min = "1",
@@ -249,7 +271,7 @@ public record RaftstoreConfig(
           long regionSplitKeys,
       @Setting(
               key = "coprocessor.batch-split-limit",
-              about = "Parts that one split makes at most.",
+              about = "Maximum number of new regions that one batch split creates.",
               byDefault = "10",
               min = "1",
               max = "1000",
@@ -257,7 +279,7 @@ public record RaftstoreConfig(
           int batchSplitLimit,
       @Setting(
               key = "raftstore.right-derive-when-split",
-              about = "After a split, the last part keeps the region's id.",
+              about = "Whether the rightmost region keeps the original region ID after a split.",
               byDefault = "true")
           boolean rightDerive,
       LoadSplit load,
@@ -268,13 +290,13 @@ public record RaftstoreConfig(
   public record Buckets(
       @Setting(
               key = "enable-region-bucket",
-              about = "Regions are divided into buckets, whose traffic PD hears of.",
+              about = "Whether regions are divided into buckets, whose traffic is reported to PD.",
               byDefault = "false",
               online = true)
           boolean enabled,
       @Setting(
               key = "region-bucket-size",
-              about = "Bytes of a bucket.",
+              about = "Target size of a region bucket.",
               byDefault = "50MB",
               min = "1KB",
               bytes = true,
@@ -282,7 +304,7 @@ public record RaftstoreConfig(
           long bytes,
       @Setting(
               key = "raftstore.report-region-buckets-tick-interval",
-              about = "How often a leader reports its region's buckets to PD.",
+              about = "Interval at which a leader reports its region's buckets to PD.",
               byDefault = "10s",
               min = "1ms",
               online = true)
@@ -292,26 +314,31 @@ public record RaftstoreConfig(
   @Section("split")
   public record LoadSplit(
       @Setting(
-              about = "Reads of a region a second above which it splits; 0 for never.",
+              about =
+                  "Read QPS above which a region is split by load; 0 disables load-based"
+                      + " splitting.",
               byDefault = "3000",
               online = true)
           long qpsThreshold,
       @Setting(
-              about = "Bytes read of it a second above which it splits.",
+              about =
+                  "Read throughput, in bytes per second, above which a region is split by load.",
               byDefault = "30MB",
               min = "1B",
               bytes = true,
               online = true)
           long byteThreshold,
       @Setting(
-              about = "Seconds on end for which it is above.",
+              about =
+                  "Number of consecutive seconds that a region must exceed a load threshold before"
+                      + " it is split.",
               byDefault = "10",
               min = "1",
               max = "10000",
               online = true)
           int detectTimes,
       @Setting(
-              about = "Reads that have to be sampled to choose a key.",
+              about = "Minimum number of sampled reads needed to choose a load-based split key.",
               byDefault = "100",
               min = "1",
               max = "600",
@@ -319,13 +346,15 @@ public record RaftstoreConfig(
           int sampleThreshold,
       @Setting(
               key = "split-balance-score",
-              about = "Share by which the reads of both parts may differ.",
+              about =
+                  "Maximum imbalance of reads between the two sides of a load-based split key, from"
+                      + " 0 to 1.",
               byDefault = "0.8",
               online = true)
           double balanceScore,
       @Setting(
               key = "split-contained-score",
-              about = "Share of the reads that may reach over the key.",
+              about = "Maximum fraction of reads that may span a load-based split key.",
               byDefault = "0.5",
               online = true)
           double containedScore) {}
@@ -335,22 +364,21 @@ public record RaftstoreConfig(
   public record Heartbeat(
       @Setting(
               key = "pd-heartbeat-tick-interval",
-              about = "How often a leader reports its region to PD.",
+              about = "Interval between region heartbeats to PD.",
               byDefault = "1m",
               min = "1ms",
               online = true)
           Duration region,
       @Setting(
               key = "pd-store-heartbeat-tick-interval",
-              about = "How often the store reports itself to PD.",
+              about = "Interval between store heartbeats to PD.",
               byDefault = "10s",
               min = "1ms",
               online = true)
           Duration store,
       @Setting(
               key = "inspect-interval",
-              about =
-                  "A write of the Raft log that takes longer makes the store's slow score rise.",
+              about = "Raft log write latency above which the store's slow score rises.",
               byDefault = "100ms",
               min = "1ms")
           Duration inspect) {}
@@ -360,50 +388,57 @@ public record RaftstoreConfig(
   public record Peers(
       @Setting(
               key = "max-peer-down-duration",
-              about = "Silence after which a peer is reported as down.",
+              about = "Time without a response after which a peer is reported to PD as down.",
               byDefault = "10m",
               online = true)
           Duration maxPeerDown,
       @Setting(
               key = "max-leader-missing-duration",
-              about = "Time without a leader after which a peer asks PD whether it still belongs.",
+              about =
+                  "Time without a leader after which a peer asks PD whether it is still a member of"
+                      + " its region.",
               byDefault = "2h",
               online = true)
           Duration maxLeaderMissing,
       @Setting(
               key = "peer-stale-state-check-interval",
-              about = "How often peers look whether they have a leader.",
+              about = "Interval at which a peer checks whether its leader is missing.",
               byDefault = "5m",
               min = "1ms",
               online = true)
           Duration staleCheck,
       @Setting(
-              about = "Entries that a follower may lack to become leader by transfer.",
+              about =
+                  "Maximum number of log entries that the target of a leader transfer may lag"
+                      + " behind.",
               byDefault = "128",
               min = "10")
           long leaderTransferMaxLogLag,
       @Setting(
-              about = "Entries that a peer may lack when its region merges.",
+              about =
+                  "Maximum number of log entries that a peer may lag behind when its region is"
+                      + " merged.",
               byDefault = "10",
               min = "0")
           long mergeMaxLogGap,
       @Setting(
               key = "merge-check-tick-interval",
-              about = "How often a merge is driven on.",
+              about = "Interval between progress checks of a pending merge.",
               byDefault = "2s",
               min = "1ms",
               online = true)
           Duration mergeCheck,
       @Setting(
               key = "consistency-check-interval",
-              about = "How often replicas are compared; never when 0.",
+              about = "Interval between replica consistency checks; 0 disables them.",
               byDefault = "0s",
               online = true)
           Duration consistencyCheck,
       @Setting(
               key = "coprocessor.consistency-check-method",
               about =
-                  "What stores of TiKV compare that share the cluster; it must be the same there.",
+                  "Method of the replica consistency check; must match any TiKV stores in the"
+                      + " cluster.",
               byDefault = "mvcc",
               oneOf = {"mvcc", "raw"})
           String consistencyMethod) {}
@@ -413,7 +448,7 @@ public record RaftstoreConfig(
   public record Snapshots(
       @Setting(
               key = "snap-mgr-gc-tick-interval",
-              about = "How often snapshot files are looked at for deletion.",
+              about = "Interval between checks for stale snapshot files.",
               byDefault = "1m",
               min = "1ms",
               online = true)
@@ -426,21 +461,21 @@ public record RaftstoreConfig(
           Duration gcTimeout,
       @Setting(
               key = "server.snap-io-max-bytes-per-sec",
-              about = "Bytes of snapshots per second; no limit when 0.",
+              about = "Maximum snapshot throughput, in bytes per second; 0 means no limit.",
               byDefault = "100MB",
               bytes = true,
               online = true)
           long ioMaxBytesPerSecond,
       @Setting(
               key = "server.concurrent-send-snap-limit",
-              about = "Snapshots that are sent at once.",
+              about = "Maximum number of snapshots sent concurrently.",
               byDefault = "32",
               min = "1",
               online = true)
           int maxConcurrentSend,
       @Setting(
               key = "server.concurrent-recv-snap-limit",
-              about = "Snapshots that are received at once.",
+              about = "Maximum number of snapshots received concurrently.",
               byDefault = "32",
               min = "1",
               online = true)
@@ -451,7 +486,7 @@ public record RaftstoreConfig(
   public record Pools(
       @Setting(
               key = "store-pool-size",
-              about = "Threads that drive regions.",
+              about = "Number of raftstore threads, which run Raft for the regions.",
               byDefault = "2",
               min = "1",
               max = "256")
@@ -459,45 +494,49 @@ public record RaftstoreConfig(
       @Setting(
               key = "store-io-pool-size",
               about =
-                  "Threads that write the Raft log: with 0 those that drive regions do, otherwise"
-                      + " one.",
+                  "Number of Raft log writer threads: 0 writes on the raftstore threads, any other"
+                      + " value uses one dedicated thread.",
               byDefault = "1",
               min = "0",
               max = "256")
           int logWriters,
       @Setting(
               key = "apply-pool-size",
-              about = "Threads that apply writes.",
+              about = "Number of threads that apply committed Raft entries.",
               byDefault = "2",
               min = "1",
               max = "256")
           int applyWorkers,
       @Setting(
               key = "snap-generator-pool-size",
-              about = "Threads that make snapshots.",
+              about = "Number of threads that generate snapshots.",
               byDefault = "2",
               min = "1",
               max = "16")
           int snapshotBuilders,
-      @Setting(about = "Commands that may wait at one thread.", byDefault = "40960", min = "1")
+      @Setting(
+              about = "Maximum number of messages queued for one raftstore thread.",
+              byDefault = "40960",
+              min = "1")
           int notifyCapacity,
       @Setting(
-              about = "Commands that a thread handles in one turn.",
+              about =
+                  "Maximum number of messages that a raftstore thread handles per loop iteration.",
               byDefault = "4096",
               min = "1",
               online = true)
           int messagesPerTick,
       @Setting(
               key = "server.raft-msg-max-batch-size",
-              about = "Raft messages that are sent to a store together.",
+              about = "Maximum number of Raft messages sent to a store in one batch.",
               byDefault = "256",
               min = "1",
               online = true)
           int messagesPerFrame,
       @Setting(
               about =
-                  "Regions with something to do in one turn of a loop that make a crowd, in which"
-                      + " the writes of a region gather behind its earlier ones.",
+                  "Number of active regions in one loop iteration at which a region's new writes"
+                      + " are batched behind its in-flight ones.",
               byDefault = "16",
               internal = true)
           int crowd) {}

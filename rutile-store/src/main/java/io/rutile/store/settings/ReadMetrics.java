@@ -21,19 +21,26 @@ public final class ReadMetrics {
 
   ReadMetrics(MetricRegistry registry) {
     CompatCounter proposed =
-        registry.counter("tikv_raftstore_proposal_total", "Total number of proposal made.", "type");
+        registry.counter("tikv_raftstore_proposal_total", "Raft proposals, by type.", "type");
     local = proposed.labels("local_read");
     indexes = proposed.labels("read_index");
-    registry.counter(PREFIX + "executed_requests", "Reads under a lease.").share(local);
+    registry
+        .counter(PREFIX + "executed_requests", "Reads served locally under the leader lease.")
+        .share(local);
     registry.readings(
         sink -> sink.put(PREFIX + "received_requests", Map.of(), local.get() + indexes.get()));
-    staleAsked = count(registry, "received_stale_read_requests", "Stale reads.");
-    staleGiven = count(registry, "executed_stale_read_requests", "Stale reads served at once.");
-    followerAsked = count(registry, "received_follower_read_requests", "Reads of followers.");
+    staleAsked = count(registry, "received_stale_read_requests", "Stale read requests received.");
+    staleGiven =
+        count(registry, "executed_stale_read_requests", "Stale read requests served locally.");
+    followerAsked =
+        count(registry, "received_follower_read_requests", "Follower read requests received.");
     followerGiven =
-        count(registry, "executed_follower_read_requests", "Reads that a follower served.");
+        count(registry, "executed_follower_read_requests", "Follower read requests served.");
     waits =
-        registry.counter(PREFIX + "reject_total", "Reads that cannot be served at once.", "reason");
+        registry.counter(
+            PREFIX + "reject_total",
+            "Reads that could not be served locally, by reason.",
+            "reason");
     waits.labels("lease_expire");
   }
 

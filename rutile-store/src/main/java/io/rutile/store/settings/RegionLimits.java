@@ -65,7 +65,7 @@ public final class RegionLimits {
       throw new ConfigException(
           "coprocessor.region-max-size = \""
               + ReadableSize.bytes(split.regionMaxBytes())
-              + "\" must not be below coprocessor.region-split-size = \""
+              + "\" must be at least coprocessor.region-split-size = \""
               + ReadableSize.bytes(split.regionSplitBytes())
               + "\"");
     }
@@ -73,7 +73,7 @@ public final class RegionLimits {
       throw new ConfigException(
           "coprocessor.region-max-keys = "
               + split.regionMaxKeys()
-              + " must not be below coprocessor.region-split-keys = "
+              + " must be at least coprocessor.region-split-keys = "
               + split.regionSplitKeys());
     }
   }

@@ -25,7 +25,7 @@ public final class SnapshotMetrics {
     Histogram seconds =
         registry.histogram(
             "tikv_raftstore_snapshot_duration_seconds",
-            "Time to make a snapshot of a region, and to take one in.",
+            "Time to generate or apply a region snapshot.",
             Histogram.exponentialBuckets(0.0005, 2.0, 20),
             "type");
     making = seconds.labels(GENERATE);
@@ -34,7 +34,7 @@ public final class SnapshotMetrics {
         StoreMetrics.seconds(
             registry,
             "tikv_raftstore_snapshot_generation_wait_duration_seconds",
-            "From the wish for a snapshot to its beginning.");
+            "Time that a snapshot request waits before generation starts.");
     sending =
         registry
             .histogram(
@@ -46,27 +46,31 @@ public final class SnapshotMetrics {
         registry
             .histogram(
                 "tikv_snapshot_size",
-                "Bytes of the snapshots that are sent.",
+                "Size of sent snapshots, in bytes.",
                 Histogram.exponentialBuckets(1024.0, 2.0, 31))
             .labels();
     underWay =
         registry.gauge(
-            "tikv_raftstore_snapshot_traffic_total", "Snapshots that are under way.", "type");
+            "tikv_raftstore_snapshot_traffic_total", "Snapshots being sent or received.", "type");
     toInstall =
         registry
             .gauge(
                 "tikv_raftstore_snapshot_pending_applies",
-                "Snapshots that came and are not taken in yet.")
+                "Snapshots received and waiting to be applied.")
             .labels();
     made =
         registry.counter(
-            "tikv_raftstore_snapshot_total", "Snapshots that were worked on.", "type", "status");
+            "tikv_raftstore_snapshot_total",
+            "Snapshots processed, by type and status.",
+            "type",
+            "status");
     for (String type : new String[] {GENERATE, APPLY}) {
       made.labels(type, "success");
       made.labels(type, "fail");
     }
     CompatCounter tasks =
-        registry.counter("tikv_server_snapshot_task_total", "Snapshots that were moved.", "type");
+        registry.counter(
+            "tikv_server_snapshot_task_total", "Snapshot send and receive tasks.", "type");
     sent = tasks.labels("send");
     received = tasks.labels("recv");
   }

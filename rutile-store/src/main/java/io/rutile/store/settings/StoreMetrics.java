@@ -73,12 +73,18 @@ public final class StoreMetrics {
     loops = new LoopMetrics(registry);
     snapshots = new SnapshotMetrics(registry);
     reads = new ReadMetrics(registry);
-    storeTurn = seconds(registry, "tikv_raftstore_store_duration_secs", "Turns of store loops.");
-    applyTurn = seconds(registry, "tikv_raftstore_apply_duration_secs", "Turns of apply workers.");
+    storeTurn =
+        seconds(
+            registry,
+            "tikv_raftstore_store_duration_secs",
+            "Duration of a raftstore loop iteration.");
+    applyTurn =
+        seconds(
+            registry, "tikv_raftstore_apply_duration_secs", "Duration of an apply loop iteration.");
     Histogram process =
         registry.histogram(
             "tikv_raftstore_raft_process_duration_secs",
-            "Bucketed histogram of peer processing raft duration.",
+            "Time spent processing Raft ready states.",
             LOG_SECONDS,
             "type");
     ready = process.labels("ready");
@@ -87,31 +93,34 @@ public final class StoreMetrics {
         seconds(
             registry,
             "tikv_raftstore_request_wait_time_duration_secs",
-            "From the arrival of a write to its proposal.");
+            "Time from the arrival of a write to its proposal.");
     applyWait =
         seconds(
             registry,
             "tikv_raftstore_apply_wait_time_duration_secs",
-            "From the commit of entries to their application.");
+            "Time that committed entries wait to be applied.");
     logBytes =
         registry
-            .histogram("raft_engine_write_size", "Bytes of one write to the Raft log.", LOG_BYTES)
+            .histogram("raft_engine_write_size", "Size of a Raft log write, in bytes.", LOG_BYTES)
             .labels();
     engineWrite =
         registry
             .histogram(
                 "raft_engine_write_duration_seconds",
-                "Writes to the Raft log, with their sync.",
+                "Duration of a Raft log write, including sync.",
                 Histogram.exponentialBuckets(0.00005, 1.8, 26))
             .labels();
     logLag =
         registry
-            .histogram("tikv_raftstore_log_lag", "Entries that the slowest follower lacks.", LAG)
+            .histogram(
+                "tikv_raftstore_log_lag",
+                "Number of log entries that the slowest follower lags behind.",
+                LAG)
             .labels();
     Histogram async =
         registry.histogram(
             "tikv_storage_engine_async_request_duration_seconds",
-            "From a request for a write or a snapshot to its answer.",
+            "Duration of asynchronous engine write and snapshot requests.",
             ASYNC_SECONDS,
             "type");
     asyncWrite = async.labels("write");
@@ -121,66 +130,71 @@ public final class StoreMetrics {
     asyncRequests =
         registry.counter(
             "tikv_storage_engine_async_request_total",
-            "Requests for writes and snapshots; of snapshots, those that failed.",
+            "Asynchronous engine requests: all writes, and failed snapshot requests.",
             "type",
             "status");
     writesDone = asyncRequests.labels("write", "success");
     channelFull =
         registry
-            .counter("tikv_channel_full_total", "Requests refused by a full mailbox.", "type")
+            .counter(
+                "tikv_channel_full_total",
+                "Requests rejected because a raftstore queue was full.",
+                "type")
             .labels("store");
     Gauge heartbeats =
         registry.gauge(
-            "tikv_pd_heartbeat_tick_total", "Peers that tell the placement driver.", "type");
+            "tikv_pd_heartbeat_tick_total", "Peers that send region heartbeats to PD.", "type");
     leaderTicks = heartbeats.labels("leader");
     regionTicks = heartbeats.labels("region");
     leaderless =
         registry
-            .gauge("tikv_raftstore_leader_missing", "Regions that know no leader here.")
+            .gauge("tikv_raftstore_leader_missing", "Regions on this store with no known leader.")
             .labels();
     appendLog =
         registry
             .histogram(
                 "tikv_raftstore_append_log_duration_seconds",
-                "Bucketed histogram of peer appending log duration.",
+                "Time to append entries to the Raft log.",
                 LOG_SECONDS)
             .labels();
     commitLog =
         registry
             .histogram(
                 "tikv_raftstore_commit_log_duration_seconds",
-                "Bucketed histogram of peer commits logs duration.",
+                "Time to commit Raft log entries.",
                 LOG_SECONDS)
             .labels();
     commitDurable =
         seconds(
             registry,
             "tikv_raftstore_store_wf_commit_log_duration_seconds",
-            "From the proposal of a write to its commit, when it is in this store's log by then.");
+            "Time from proposal to commit, for writes that were persisted locally before they"
+                + " committed.");
     commitAhead =
         seconds(
             registry,
             "tikv_raftstore_store_wf_commit_not_persist_log_duration_seconds",
-            "The same, when a majority of others was faster than this store's disk.");
+            "Time from proposal to commit, for writes that committed before they were persisted"
+                + " locally.");
     applyLog =
         registry
             .histogram(
                 "tikv_raftstore_apply_log_duration_seconds",
-                "Bucketed histogram of peer applying log duration.",
+                "Time to apply Raft log entries.",
                 LOG_SECONDS)
             .labels();
     CompatCounter proposed =
-        registry.counter("tikv_raftstore_proposal_total", "Total number of proposal made.", "type");
+        registry.counter("tikv_raftstore_proposal_total", "Raft proposals, by type.", "type");
     proposals = proposed.labels("normal");
     Gauge counts =
         registry.gauge(
-            "tikv_raftstore_region_count", "Number of regions collected in store.", "type");
+            "tikv_raftstore_region_count", "Number of regions and leaders on this store.", "type");
     regions = counts.labels("region");
     leaders = counts.labels("leader");
     buckets = counts.labels("buckets");
     flashbacks =
         registry
-            .gauge("tikv_raftstore_peer_in_flashback_state", "Regions that are being taken back.")
+            .gauge("tikv_raftstore_peer_in_flashback_state", "Peers in the flashback state.")
             .labels();
     Gauge sleep =
         registry.gauge(
@@ -191,18 +205,21 @@ public final class StoreMetrics {
     hibernated = sleep.labels("hibernated");
     slowScore =
         registry
-            .gauge("tikv_raftstore_slow_score", "How slow the disk is, from 1 to 100.", "type")
+            .gauge(
+                "tikv_raftstore_slow_score",
+                "Slow score of this store's disk, from 1 (healthy) to 100.",
+                "type")
             .labels("raftkv");
     adminCommands =
         registry.counter(
             "tikv_raftstore_admin_cmd_total",
-            "Splits, changes of peers and other changes of regions.",
+            "Admin commands such as splits and conf changes, by type and status.",
             "type",
             "status");
     regionLoad =
         registry.histogram(
             "tikv_load_base_split_region_load",
-            "Reads of the regions that are looked at for splits by load, a second.",
+            "Read load per second of the regions checked for load-based splitting.",
             Histogram.exponentialBuckets(1.0, 2.0, 20),
             "type");
     share(registry);
@@ -212,26 +229,29 @@ public final class StoreMetrics {
   private void share(MetricRegistry registry) {
     Histogram polls =
         registry.histogram(
-            "tikv_batch_system_fsm_poll_seconds", "Turns of threads.", LOG_SECONDS, "type");
+            "tikv_batch_system_fsm_poll_seconds",
+            "Duration of a raftstore or apply loop iteration.",
+            LOG_SECONDS,
+            "type");
     polls.share(storeTurn, "store");
     polls.share(applyTurn, "apply");
     registry
         .histogram(
             "tikv_raftstore_store_write_loop_duration_seconds",
-            "Writes to the Raft log, with their sync.",
+            "Duration of a Raft log write, including sync.",
             LOG_SECONDS)
         .share(appendLog);
     registry
         .histogram(
             "tikv_raftstore_inspect_duration_seconds",
-            "Writes to the Raft log, by which the disk is judged.",
+            "Duration of the Raft log writes that determine the slow score.",
             LOG_SECONDS,
             "type")
         .share(appendLog, "store_write");
     Histogram waits =
         registry.histogram(
             "tikv_batch_system_fsm_schedule_wait_seconds",
-            "How long what a thread is given waits.",
+            "Time that tasks wait for a raftstore or apply thread.",
             LOG_SECONDS,
             "type");
     waits.share(requestWait, "store");
@@ -239,13 +259,13 @@ public final class StoreMetrics {
     registry
         .histogram(
             "tikv_raftstore_store_wf_batch_wait_duration_seconds",
-            "From the arrival of a write to its proposal.",
+            "Time from the arrival of a write to its proposal.",
             LOG_SECONDS)
         .share(requestWait);
     registry
         .histogram(
             "tikv_raftstore_store_write_trigger_wb_bytes",
-            "Bytes of one write to the Raft log.",
+            "Size of a Raft log write, in bytes.",
             LOG_BYTES)
         .share(logBytes);
   }

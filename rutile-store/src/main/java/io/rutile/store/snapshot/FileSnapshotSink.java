@@ -63,7 +63,8 @@ public final class FileSnapshotSink implements SnapshotSink {
       finishFile();
       at++;
       if (at >= files.size()) {
-        throw new SnapshotFiles.SnapshotException("snapshot " + key + " is longer than announced");
+        throw new SnapshotFiles.SnapshotException(
+            "snapshot " + key + " is larger than its declared size");
       }
       left = files.get(at).described().getSize();
       open = storage.write(files.get(at).path());
@@ -88,7 +89,7 @@ public final class FileSnapshotSink implements SnapshotSink {
     try {
       finishFile();
       if (left != 0 || at < files.size() - 1) {
-        throw new SnapshotFiles.SnapshotException("snapshot " + key + " ended too early");
+        throw new SnapshotFiles.SnapshotException("snapshot " + key + " is truncated");
       }
       for (SnapshotFiles.Part file : files) {
         SnapshotFiles.verify(storage, file.path(), file.described());

@@ -75,7 +75,7 @@ final class PlainFile {
     try (InputStream in = new BufferedInputStream(files.read(file))) {
       for (byte[] key = next(in); key.length > 0; key = next(in)) {
         if (key[0] != DataKeys.PREFIX) {
-          throw new IOException("a key is none of a region");
+          throw new IOException("snapshot file contains a key that is not a data key");
         }
         each.accept(key, next(in));
       }
@@ -91,7 +91,7 @@ final class PlainFile {
     do {
       part = in.read();
       if (part < 0 || bits >= VARINT_BITS_MAX) {
-        throw new EOFException("it ends within a record");
+        throw new EOFException("snapshot file is truncated in the middle of a record");
       }
       zigzag |= (part & 0x7FL) << bits;
       bits += 7;
@@ -99,7 +99,7 @@ final class PlainFile {
     long length = (zigzag >>> 1) ^ -(zigzag & 1);
     byte[] bytes = length < 0 || length > Integer.MAX_VALUE ? null : in.readNBytes((int) length);
     if (bytes == null || bytes.length < length) {
-      throw new EOFException("it ends within a record");
+      throw new EOFException("snapshot file is truncated in the middle of a record");
     }
     return bytes;
   }

@@ -96,7 +96,10 @@ public final class SnapshotBuilder {
       if (!StoreDisk.isFull(e)) {
         throw e;
       }
-      LOG.warn("no room for a snapshot of region {}", region.getId(), e);
+      LOG.atWarn()
+          .addKeyValue("region_id", region.getId())
+          .setCause(e)
+          .log("failed to generate snapshot: disk is full");
       SnapshotFiles.delete(directory, SnapshotFiles.Kind.OUTGOING, key);
       return null;
     }

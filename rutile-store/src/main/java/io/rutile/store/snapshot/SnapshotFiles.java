@@ -108,7 +108,7 @@ public final class SnapshotFiles {
       return RaftSnapshotData.parseFrom(snapshot.getData());
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
-          "KV:Raftstore:Snapshot", "the description of a snapshot cannot be decoded", e);
+          "KV:Raftstore:Snapshot", "failed to decode snapshot metadata", e);
     }
   }
 
@@ -141,7 +141,7 @@ public final class SnapshotFiles {
               + found.getSize()
               + " bytes and checksum "
               + Integer.toUnsignedString(found.getChecksum())
-              + ", but was announced with "
+              + ", but the snapshot metadata declares "
               + wanted.getSize()
               + " and "
               + Integer.toUnsignedString(wanted.getChecksum()));
@@ -151,8 +151,8 @@ public final class SnapshotFiles {
   static Cf familyOf(SnapshotCFFile file) {
     return Cf.ofWireName(file.getCf())
         .filter(cf -> cf != Cf.RAFT)
-        .orElseThrow(
-            () -> new SnapshotException("a snapshot names the unknown family " + file.getCf()));
+        .orElseThrow(() ->
+            new SnapshotException("snapshot metadata lists unknown column family " + file.getCf()));
   }
 
   /**
@@ -167,14 +167,15 @@ public final class SnapshotFiles {
     for (SnapshotCFFile file : data.getMeta().getCfFilesList()) {
       Cf cf = familyOf(file);
       if (!families.add(cf) && cf != last) {
-        throw new SnapshotException("a snapshot names the family " + file.getCf() + " twice");
+        throw new SnapshotException(
+            "snapshot metadata lists column family " + file.getCf() + " twice");
       }
       last = cf;
       if (file.getSize() < 0) {
         throw new SnapshotException(
-            "a snapshot announces "
+            "snapshot metadata declares an invalid size of "
                 + Long.toUnsignedString(file.getSize())
-                + " bytes of family "
+                + " bytes for column family "
                 + file.getCf());
       }
     }
@@ -225,7 +226,9 @@ public final class SnapshotFiles {
       }
     } catch (IOException e) {
       throw new CorruptionException(
-          "KV:Raftstore:Snapshot", e.getMessage() + " is part of a received snapshot, lost", e);
+          "KV:Raftstore:Snapshot",
+          e.getMessage() + ": a file of a received snapshot is missing",
+          e);
     }
     return files;
   }

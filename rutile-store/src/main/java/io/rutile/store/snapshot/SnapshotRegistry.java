@@ -87,7 +87,7 @@ public final class SnapshotRegistry {
         throw new SnapshotFiles.SnapshotException("too many snapshots are being received");
       }
       if (!incoming.add(key)) {
-        throw new SnapshotFiles.SnapshotException("snapshot " + key + " is here already");
+        throw new SnapshotFiles.SnapshotException("snapshot " + key + " already exists");
       }
     }
     FileSnapshotSink sink =

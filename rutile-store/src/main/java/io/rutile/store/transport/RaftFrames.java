@@ -126,7 +126,7 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
         }
       }
       if (in.getBytesUntilLimit() != 0) {
-        throw new EOFException("a message is cut short");
+        throw new EOFException("Raft message is truncated");
       }
       in.popLimit(limit);
       return envelope.build();
@@ -134,7 +134,7 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
 
     private static void skip(CodedInputStream in, int tag) throws IOException {
       if (!in.skipField(tag)) {
-        throw new IOException("a group ends that has not begun");
+        throw new IOException("unmatched protobuf end-group tag");
       }
     }
 

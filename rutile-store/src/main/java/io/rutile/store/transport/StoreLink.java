@@ -112,7 +112,7 @@ final class StoreLink {
   private synchronized void heal(Frames lasting) {
     if (brokenTold && frames == lasting) {
       brokenTold = false;
-      LOG.info("link to store {} is whole again", storeId);
+      LOG.atInfo().addKeyValue("store_id", storeId).log("Raft connection to store restored");
     }
   }
 
@@ -156,7 +156,7 @@ final class StoreLink {
     queue.clear();
     queuedBytes = 0;
     if (frames != null) {
-      frames.requests().cancel("store closes", null);
+      frames.requests().cancel("store is shutting down", null);
       frames = null;
     }
   }
@@ -166,7 +166,7 @@ final class StoreLink {
     store()
         .whenComplete((store, failure) -> {
           if (failure != null) {
-            broken(null, "PD does not know its address: " + failure.getMessage());
+            broken(null, "failed to resolve the store address through PD: " + failure.getMessage());
           } else {
             open(addressOf(store), StoreProgram.of(store.getGitHash(), "") == StoreProgram.TIKV);
           }
@@ -201,7 +201,10 @@ final class StoreLink {
       waitingToRetry = true;
       if (!brokenTold) {
         brokenTold = true;
-        LOG.info("link to store {} broke: {}", storeId, reason);
+        LOG.atInfo()
+            .addKeyValue("store_id", storeId)
+            .addKeyValue("reason", reason)
+            .log("Raft connection to store lost");
       }
     }
     unreachable.accept(storeId);
@@ -248,7 +251,7 @@ final class StoreLink {
     @Override
     public void onCompleted() {
       ended = true;
-      broken(this, address + " ended the stream");
+      broken(this, address + " closed the stream");
     }
   }
 }

@@ -145,10 +145,10 @@ class StoreSurgeryTest {
     store(region, 5, 8, 8);
     assertThatThrownBy(() -> surgery.removeFailedStores(Set.of(HERE), null, false))
         .isInstanceOf(SurgeryException.class)
-        .hasMessage("store 1 is this one: it cannot be lost");
+        .hasMessage("store 1 is the local store and cannot be listed as failed");
     assertThatThrownBy(() -> surgery.removeFailedStores(Set.of(LOST), Set.of(10L, 99L), false))
         .isInstanceOf(SurgeryException.class)
-        .hasMessage("there is no region 99 on this store");
+        .hasMessage("region 99 not found on this store");
     assertThat(stored(10)).isEqualTo(region);
   }
 
@@ -200,7 +200,7 @@ class StoreSurgeryTest {
     Region without = region(10, "a", "c", peer(12, LOST, PeerRole.Voter));
     assertThatThrownBy(() -> surgery.tombstone(List.of(without)))
         .isInstanceOf(SurgeryException.class)
-        .hasMessageContaining("conf_ver 4 only");
+        .hasMessageContaining("conf_ver 4, which is not newer");
     Region newer =
         without.toBuilder()
             .setRegionEpoch(without.getRegionEpoch().toBuilder().setConfVer(5))
@@ -225,11 +225,11 @@ class StoreSurgeryTest {
     store(region(10, "a", "c", peer(11, HERE, PeerRole.Voter)), 5, 8, 8);
     Peer here = peer(41, HERE, PeerRole.Voter);
     assertThatThrownBy(() -> surgery.recreate(region(40, "b", "d", here)))
-        .hasMessage("region 10 on this store holds keys of that range");
+        .hasMessage("region 10 on this store overlaps that range");
     assertThatThrownBy(() -> surgery.recreate(region(10, "c", "d", here)))
-        .hasMessage("there is a region 10 on this store already");
+        .hasMessage("region 10 already exists on this store");
     assertThatThrownBy(() -> surgery.recreate(region(40, "d", "d", here)))
-        .hasMessage("region 40 has no keys: it ends where it begins");
+        .hasMessage("region 40 has an empty key range");
     assertThatThrownBy(() -> surgery.recreate(region(40, "c", "", peer(42, LOST, PeerRole.Voter))))
         .hasMessage("region 40 has no peer on this store");
     assertThat(records.region(40).local()).isNull();
@@ -252,10 +252,10 @@ class StoreSurgeryTest {
     batch.append(40, 9, List.of(Entry.newBuilder().setIndex(4).build().toByteArray()));
     log.write(batch, true);
     assertThat(records.badRegions())
-        .containsEntry(10L, "its log ends at entry 7, before the applied 8")
+        .containsEntry(10L, "its Raft log ends at entry 7, before applied index 8")
         .containsEntry(20L, "it has no peer on this store")
         .containsEntry(30L, "it has no apply state")
-        .containsEntry(40L, "in place of entry 9 its log holds entry 4")
+        .containsEntry(40L, "expected entry 9 in the Raft log, found entry 4")
         .hasSize(4);
   }
 }

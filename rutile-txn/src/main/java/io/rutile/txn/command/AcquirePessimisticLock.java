@@ -120,14 +120,14 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
       throw Requests.bad("for_update_ts must not be 0");
     }
     if (isForceLock() && latchKeys().size() > 1) {
-      throw Requests.bad("lock with conflict allowed on one key at a time only");
+      throw Requests.bad("lock with conflict is only allowed for a single key");
     }
     List<Key> keys = new ArrayList<>(latchKeys().size());
     for (int i = 0; i < latchKeys().size(); i++) {
       Mutation mutation = request.getMutations(i);
       Op op = mutation.getOp();
       if (op != Op.PessimisticLock && op != Op.SharedPessimisticLock) {
-        throw Requests.bad("mutation op " + op + " is no pessimistic lock");
+        throw Requests.bad("mutation op " + op + " is not a pessimistic lock");
       }
       keys.add(
           new Key(

@@ -49,7 +49,7 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   public void check() {
     Requests.checkStartTs(request.getStartTs());
     if (Long.compareUnsigned(request.getVersion(), request.getStartTs()) >= 0) {
-      throw Requests.bad("flashback to a version that is not before its start_ts");
+      throw Requests.bad("flashback version must be less than start_ts");
     }
   }
 

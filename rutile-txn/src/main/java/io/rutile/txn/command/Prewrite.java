@@ -166,7 +166,8 @@ public final class Prewrite extends Command<PrewriteResponse> {
     for (ForUpdateTSConstraint constraint : request.getForUpdateTsConstraintsList()) {
       int index = constraint.getIndex();
       if (index < 0 || index >= expected.length) {
-        throw Requests.bad("for_update_ts constraint on a mutation that is not there");
+        throw Requests.bad(
+            "for_update_ts constraint refers to a mutation index that is out of range");
       }
       expected[index] = constraint.getExpectedForUpdateTs();
     }
@@ -178,10 +179,10 @@ public final class Prewrite extends Command<PrewriteResponse> {
     Op op = mutation.getOp();
     boolean pessimistic = request.getForUpdateTs() != 0;
     if (op == Op.CheckNotExists && pessimistic) {
-      throw Requests.bad("CheckNotExists in a pessimistic transaction");
+      throw Requests.bad("CheckNotExists is not allowed in a pessimistic transaction");
     }
     if (op == Op.SharedLock && (!pessimistic || commitKind() != CommitKind.TWO_PHASES)) {
-      throw Requests.bad("SharedLock needs a pessimistic transaction committed in two phases");
+      throw Requests.bad("SharedLock requires a pessimistic transaction with two-phase commit");
     }
     if (action == PessimisticAction.UNRECOGNIZED) {
       throw Requests.bad("unknown pessimistic action");

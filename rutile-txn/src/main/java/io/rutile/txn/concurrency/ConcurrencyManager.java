@@ -65,7 +65,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
    */
   public void raiseMaxTs(long timestamp) {
     if (TimeStamp.isMax(timestamp)) {
-      throw new IllegalArgumentException("max_ts cannot be the largest number");
+      throw new IllegalArgumentException("max_ts cannot be set to the maximum timestamp");
     }
     long current = maxTs.get();
     while (Long.compareUnsigned(timestamp, current) > 0

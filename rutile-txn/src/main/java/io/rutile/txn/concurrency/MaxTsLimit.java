@@ -90,7 +90,7 @@ final class MaxTsLimit {
     }
     doubted.accumulateAndGet(timestamp, (a, b) -> Long.compareUnsigned(a, b) <= 0 ? a : b);
     oracle.run();
-    throw RegionErrors.serverIsBusy("the oracle is asked about a timestamp");
+    throw RegionErrors.serverIsBusy("checking the request's timestamp against PD's TSO");
   }
 
   private static RegionErrorException invalid(long timestamp, long limit) {
@@ -99,7 +99,7 @@ final class MaxTsLimit {
         ErrorCategory.CALLER,
         "invalid max_ts update: "
             + Long.toUnsignedString(timestamp)
-            + " is larger than what the timestamp oracle can have given out, limit "
+            + " is ahead of any timestamp that PD can have allocated, limit "
             + Long.toUnsignedString(limit));
   }
 }

@@ -48,24 +48,22 @@ public final class DeadlockDetector {
     this.durations =
         metrics
             .histogram(
-                "tikv_lock_manager_detect_duration",
-                "How long it took to look for a deadlock",
-                SECONDS)
+                "tikv_lock_manager_detect_duration", "Duration of deadlock detection", SECONDS)
             .labels();
     this.deadlocks =
         metrics
             .counter(
                 "tikv_lock_manager_error_counter",
-                "Deadlocks that this store found as the one that looks for them",
+                "Deadlocks found by this store as the detector leader",
                 "type")
             .labels("deadlock");
-    CompatCounter tasks = metrics.counter(TASKS, "What waits made this store do", "type");
+    CompatCounter tasks = metrics.counter(TASKS, "Lock manager tasks, by type", "type");
     this.detections = tasks.labels("detect");
     this.cleanUps = tasks.labels("clean_up_wait_for");
     metrics
         .gauge(
             "tikv_lock_manager_detector_leader_heartbeat",
-            "1 on the store that looks for deadlocks")
+            "1 if this store is the deadlock detector leader")
         .labels()
         .callback(() -> isLeader() ? 1 : 0);
     this.graph = new WaitForGraph(clock, ttl);

@@ -69,13 +69,20 @@ final class GcMetrics {
                 "task")
             .labels("gc");
     filterRuns =
-        ofMode(registry, "tikv_gc_compaction_filter_perform", "Compactions that collect garbage");
-    filtered = ofMode(registry, "tikv_gc_compaction_filtered", "Records that compactions drop");
+        ofMode(
+            registry,
+            "tikv_gc_compaction_filter_perform",
+            "Compactions that ran the GC compaction filter");
+    filtered =
+        ofMode(
+            registry,
+            "tikv_gc_compaction_filtered",
+            "Versions dropped by the GC compaction filter");
     filteredLocks =
         ofMode(
             registry,
             "tikv_gc_compaction_mvcc_rollback",
-            "Lock and Rollback records that compactions drop");
+            "Lock and Rollback records dropped by the GC compaction filter");
     reportedRows =
         ofMode(
             registry,

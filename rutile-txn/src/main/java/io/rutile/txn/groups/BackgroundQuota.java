@@ -47,14 +47,14 @@ final class BackgroundQuota {
         metrics
             .counter(
                 "tikv_resource_control_background_resource_consumption",
-                "Microseconds of processor time that background work took",
+                "CPU time used by background tasks, in microseconds",
                 "type")
             .labels("cpu");
     setLimit(0);
     metrics
         .gauge(
             "tikv_resource_control_background_quota_limiter",
-            "What background work may take, in hundredths of a processor",
+            "CPU quota of background tasks, in percent of one core",
             "type")
         .labels("cpu")
         .callback(() -> rate() * PERCENT);

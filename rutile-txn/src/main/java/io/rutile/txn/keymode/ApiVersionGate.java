@@ -18,7 +18,7 @@ public final class ApiVersionGate {
 
   public ApiVersionGate(APIVersion storage) {
     if (storage != APIVersion.V1 && storage != APIVersion.V1TTL && storage != APIVersion.V2) {
-      throw new IllegalArgumentException("no storage of API version " + storage);
+      throw new IllegalArgumentException("unsupported storage API version " + storage);
     }
     this.storage = storage;
   }

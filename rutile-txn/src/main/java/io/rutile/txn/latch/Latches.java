@@ -142,7 +142,8 @@ public final class Latches {
           return null;
         });
     if (next[0] == null) {
-      throw new IllegalStateException("latch slot " + slot + " released by one who has it not");
+      throw new IllegalStateException(
+          "latch slot " + slot + " released by a command that does not hold it");
     }
     return next[0];
   }

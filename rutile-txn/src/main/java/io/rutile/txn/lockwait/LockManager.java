@@ -81,30 +81,34 @@ public final class LockManager implements LockEvents {
         metrics
             .histogram(
                 "tikv_lock_manager_waiter_lifetime_duration",
-                "How long requests waited for locks",
+                "Time that requests waited for pessimistic locks",
                 SECONDS)
             .labels();
     metrics
-        .gauge("tikv_lock_wait_queue_entries", "Requests that wait for locks")
+        .gauge("tikv_lock_wait_queue_entries", "Requests waiting for pessimistic locks")
         .labels()
         .callback(waiting::get);
     Gauge table =
-        metrics.gauge("tikv_lock_manager_wait_table_status", "What is waited for", "type");
+        metrics.gauge(
+            "tikv_lock_manager_wait_table_status", "Size of the lock wait table, by type", "type");
     table.labels("txns").callback(waiting::get);
     table.labels("locks").callback(this::awaitedKeys);
     Gauge entries =
-        metrics.gauge("tikv_lock_wait_queue_entries_gauge_vec", "Who waits for what", "type");
+        metrics.gauge(
+            "tikv_lock_wait_queue_entries_gauge_vec",
+            "Entries in the lock wait queues, by type",
+            "type");
     entries.labels("waiters").callback(waiting::get);
     entries.labels("keys").callback(this::awaitedKeys);
     queueLengths =
         metrics
             .histogram(
                 "tikv_lock_wait_queue_length",
-                "Requests that wait for a key when one joins them, with that one",
+                "Length of a key's lock wait queue after a request joins it",
                 Histogram.exponentialBuckets(1, 2, 16))
             .labels();
     CompatCounter tasks =
-        metrics.counter(DeadlockDetector.TASKS, "What waits made this store do", "type");
+        metrics.counter(DeadlockDetector.TASKS, "Lock manager tasks, by type", "type");
     waits = tasks.labels("wait_for");
     wakeUps = tasks.labels("wake_up");
     detector.onDeadlock(this::onDeadlock);

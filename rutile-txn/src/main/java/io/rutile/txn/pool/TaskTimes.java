@@ -26,14 +26,14 @@ final class TaskTimes {
     waits =
         registry.histogram(
             "tikv_yatp_pool_schedule_wait_duration",
-            "How long tasks wait for a thread.",
+            "Time that tasks wait for a pool thread.",
             SECONDS,
             "name",
             "priority");
     executions =
         registry.histogram(
             "tikv_yatp_pool_schedule_exec_duration",
-            "How long tasks run, by their priority.",
+            "Execution time of tasks, by priority.",
             Histogram.exponentialBuckets(0.00001, 2.0, 22),
             "name",
             "priority");
@@ -42,7 +42,7 @@ final class TaskTimes {
   }
 
   private static Histogram times(MetricRegistry registry, String metric) {
-    return registry.histogram(metric, "How long tasks run.", SECONDS, "name", "level");
+    return registry.histogram(metric, "Execution time of tasks.", SECONDS, "name", "level");
   }
 
   void waited(Priority priority, long nanos) {

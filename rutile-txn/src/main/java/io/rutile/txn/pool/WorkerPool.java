@@ -256,7 +256,7 @@ public final class WorkerPool implements TaskPool {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      LOG.error("a task failed without answering its request", e);
+      LOG.error("worker task failed without responding to its request", e);
     }
   }
 
@@ -288,7 +288,9 @@ public final class WorkerPool implements TaskPool {
         rest = deadline - clock.monotonicNanos();
       }
       if (worker.isAlive()) {
-        LOG.warn("{} does not end and is left behind", worker.getName());
+        LOG.atWarn()
+            .addKeyValue("thread_name", worker.getName())
+            .log("thread did not stop in time, abandoning it");
       }
     }
     drain();

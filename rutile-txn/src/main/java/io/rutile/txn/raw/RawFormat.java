@@ -16,7 +16,7 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
       case V1TTL -> RawFormatV1Ttl.INSTANCE;
       case V2 -> RawFormatV2.INSTANCE;
       case V3, UNRECOGNIZED ->
-          throw new IllegalArgumentException("no raw format of API version " + version);
+          throw new IllegalArgumentException("unsupported RawKV API version " + version);
     };
   }
 

@@ -66,7 +66,7 @@ final class RawFormatV1Ttl implements RawFormat {
   static long expireSecondsOf(byte[] stored) {
     if (stored.length < Long.BYTES) {
       throw new CorruptionException(
-          "KV:Codec:ValueLength", "a raw value with TTL has only " + stored.length + " bytes");
+          "KV:Codec:ValueLength", "RawKV value with TTL is too short: " + stored.length + " bytes");
     }
     return Numbers.getLong(stored, stored.length - Long.BYTES);
   }

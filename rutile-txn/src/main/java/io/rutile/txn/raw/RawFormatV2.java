@@ -77,7 +77,7 @@ final class RawFormatV2 implements RawFormat {
     int flags = stored.length == 0 ? ~KNOWN_FLAGS : stored[stored.length - 1];
     if ((flags & ~KNOWN_FLAGS) != 0) {
       throw new CorruptionException(
-          "KV:Codec:ValueMeta", "a raw value's flags are unknown: " + flags);
+          "KV:Codec:ValueMeta", "RawKV value has unknown flags: " + flags);
     }
     if ((flags & FLAG_DELETED) != 0) {
       return null;
@@ -88,7 +88,8 @@ final class RawFormatV2 implements RawFormat {
       length -= Long.BYTES;
       if (length < 0) {
         throw new CorruptionException(
-            "KV:Codec:ValueLength", "a raw value with TTL has only " + stored.length + " bytes");
+            "KV:Codec:ValueLength",
+            "RawKV value with TTL is too short: " + stored.length + " bytes");
       }
       expire = Numbers.getLong(stored, length);
     }

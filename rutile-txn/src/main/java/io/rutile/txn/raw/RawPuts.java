@@ -111,7 +111,7 @@ final class RawPuts {
     if (failure != null) {
       Error unknown =
           RegionErrors.undeterminedResult(
-                  "raw_put failed in the server: " + ReadExecutor.cause(failure))
+                  "raw_put failed with an internal error: " + ReadExecutor.cause(failure))
               .error();
       answer(group, RawPutResponse.newBuilder().setRegionError(unknown).build());
     } else if (group.changes.size() > 1 && isForOne(response.getRegionError())) {

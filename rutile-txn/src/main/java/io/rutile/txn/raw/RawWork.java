@@ -118,7 +118,7 @@ abstract class RawWork<R extends Message> implements Work<R> {
 
   @Override
   public final void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable again) {
-    throw new IllegalStateException("raw writes meet no locks");
+    throw new IllegalStateException("RawKV writes never wait for locks");
   }
 
   @Override

@@ -77,7 +77,8 @@ public final class TtlChecker implements AutoCloseable {
     this.deleted =
         parts
             .metrics()
-            .counter("tikv_ttl_checker_actions", "What became of expired keys", "type")
+            .counter(
+                "tikv_ttl_checker_actions", "TTL checker actions on expired keys, by type", "type")
             .labels("delete");
     parts
         .metrics()
@@ -88,17 +89,19 @@ public final class TtlChecker implements AutoCloseable {
             .metrics()
             .histogram(
                 "tikv_ttl_checker_compact_duration",
-                "Time to free a region of expired keys",
+                "Time to delete the expired keys of one region",
                 Histogram.exponentialBuckets(0.0005, 2.0, 20))
             .labels();
     this.processed =
         parts
             .metrics()
-            .gauge("tikv_ttl_checker_processed_regions", "Regions of the present or last round")
+            .gauge(
+                "tikv_ttl_checker_processed_regions",
+                "Regions processed in the current or last TTL check")
             .labels();
     parts
         .metrics()
-        .gauge("tikv_ttl_checker_poll_interval", "Milliseconds between two rounds")
+        .gauge("tikv_ttl_checker_poll_interval", "Interval between TTL checks, in milliseconds")
         .labels()
         .callback(() -> this.interval.toMillis());
   }
@@ -227,7 +230,10 @@ public final class TtlChecker implements AutoCloseable {
 
     /** Leaves the region to the next round. */
     private void give(@Nullable Throwable failure) {
-      LOG.debug("expired keys of region {} are left for later", region.context(), failure);
+      LOG.atDebug()
+          .addKeyValue("region_id", region.context().getRegionId())
+          .setCause(failure)
+          .log("failed to delete expired keys, will retry in the next TTL check");
       nextRegion(rest);
     }
   }

@@ -16,7 +16,7 @@ public record Encoded<M extends MessageLite>(ByteString bytes, Parser<M> parser)
     try {
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a response was encoded wrongly", e);
+      throw new IllegalStateException("failed to decode a pre-encoded response", e);
     }
   }
 }

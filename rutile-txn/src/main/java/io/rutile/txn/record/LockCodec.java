@@ -78,7 +78,8 @@ public final class LockCodec {
 
   static void writeShortValue(byte[] value, ByteWriter out) {
     if (value.length > Lock.SHORT_VALUE_MAX) {
-      throw new IllegalArgumentException("a value of " + value.length + " bytes is not short");
+      throw new IllegalArgumentException(
+          "a value of " + value.length + " bytes is too long for a short value");
     }
     out.writeByte(SHORT_VALUE);
     out.writeByte((byte) value.length);
@@ -211,7 +212,7 @@ public final class LockCodec {
   private static int readCount(ByteReader in, int elementBytes) {
     long count = in.readVarint();
     if (Long.compareUnsigned(count, in.remaining() / elementBytes) > 0) {
-      throw corrupt("list of " + Long.toUnsignedString(count) + " elements is cut off");
+      throw corrupt("list of " + Long.toUnsignedString(count) + " elements is truncated");
     }
     return (int) count;
   }

@@ -37,6 +37,6 @@ public final class StoredRecords implements RecordReader {
     if (LockCodec.decode(value) instanceof Lock lock) {
       return lock.startTs();
     }
-    throw new CorruptionException("KV:Storage:Corruption", "a lock that transactions share");
+    throw new CorruptionException("KV:Storage:Corruption", "unexpected shared lock record");
   }
 }

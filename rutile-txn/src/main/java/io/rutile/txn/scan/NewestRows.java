@@ -186,8 +186,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     valid = isValid;
     if (isValid) {
       if (writes.keyLength() < KeyCodec.TIMESTAMP_LENGTH) {
-        throw new CorruptionException(
-            ErrorCodes.CODEC_KEY_LENGTH, "a key of the write family carries no timestamp");
+        throw new CorruptionException(ErrorCodes.CODEC_KEY_LENGTH, "write CF key has no timestamp");
       }
       writeStatistics.countFlow(writes.keyLength());
     }

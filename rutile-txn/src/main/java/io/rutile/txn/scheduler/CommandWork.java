@@ -42,7 +42,7 @@ public record CommandWork<R extends Message>(
     /** For commands that never ask to wait. */
     static <R extends Message> LockWaits<R> never() {
       return (wait, reply, again) -> {
-        throw new IllegalStateException("this command waits for no lock");
+        throw new IllegalStateException("this command never waits for locks");
       };
     }
   }

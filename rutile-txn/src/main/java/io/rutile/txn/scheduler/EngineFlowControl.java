@@ -40,13 +40,13 @@ public final class EngineFlowControl implements FlowControl {
   public record Settings(
       @Setting(
               key = "enable",
-              about = "Whether writes are held back while the engine is behind.",
+              about = "Whether writes are throttled when compaction falls behind.",
               byDefault = "true",
               online = true)
           boolean enabled,
       @Setting(
               key = "l0-files-threshold",
-              about = "Files at level 0 above which writes are slowed.",
+              about = "Number of level-0 SST files above which writes are throttled.",
               byDefault = "20",
               min = "1",
               max = "1000000",
@@ -54,14 +54,17 @@ public final class EngineFlowControl implements FlowControl {
           int level0Files,
       @Setting(
               key = "soft-pending-compaction-bytes-limit",
-              about = "Debt of compaction above which a share of writes is refused.",
+              about =
+                  "Pending compaction bytes above which some writes are rejected with"
+                      + " ServerIsBusy.",
               byDefault = "192GB",
               bytes = true,
               online = true)
           long softPendingBytes,
       @Setting(
               key = "hard-pending-compaction-bytes-limit",
-              about = "Debt of compaction above which all writes are refused.",
+              about =
+                  "Pending compaction bytes above which all writes are rejected with ServerIsBusy.",
               byDefault = "1TB",
               bytes = true,
               online = true)
@@ -69,7 +72,8 @@ public final class EngineFlowControl implements FlowControl {
     public Settings {
       if (hardPendingBytes <= softPendingBytes) {
         throw new IllegalArgumentException(
-            "hard-pending-compaction-bytes-limit is not above the soft limit");
+            "hard-pending-compaction-bytes-limit must be greater than"
+                + " soft-pending-compaction-bytes-limit");
       }
     }
 
@@ -105,18 +109,30 @@ public final class EngineFlowControl implements FlowControl {
     refusals =
         metrics
             .counter(
-                "tikv_scheduler_throttle_action_total", "Writes that were held back", "cf", "type")
+                "tikv_scheduler_throttle_action_total",
+                "Writes rejected by flow control",
+                "cf",
+                "type")
             .labels("all", "refused");
-    flowGauge = metrics.gauge("tikv_scheduler_write_flow", "Bytes of writes let in each second");
+    flowGauge =
+        metrics.gauge(
+            "tikv_scheduler_write_flow",
+            "Write throughput admitted by flow control, in bytes per second");
     limitGauge =
-        metrics.gauge("tikv_scheduler_throttle_flow", "Limit of that, 0 while there is none");
-    ratioGauge = metrics.gauge("tikv_scheduler_discard_ratio", "Share of writes that is refused");
-    level0Gauge = metrics.gauge("tikv_scheduler_l0", "Files at level 0", "cf");
+        metrics.gauge(
+            "tikv_scheduler_throttle_flow",
+            "Write throughput limit of flow control, in bytes per second; 0 when not throttling");
+    ratioGauge =
+        metrics.gauge(
+            "tikv_scheduler_discard_ratio", "Fraction of writes rejected by flow control");
+    level0Gauge = metrics.gauge("tikv_scheduler_l0", "Number of level-0 SST files", "cf");
     level0AverageGauge =
-        metrics.gauge("tikv_scheduler_l0_avg", "The same over the last looks", "cf");
-    memtableGauge = metrics.gauge("tikv_scheduler_memtable", "Memtables to be flushed", "cf");
+        metrics.gauge(
+            "tikv_scheduler_l0_avg", "Moving average of the number of level-0 SST files", "cf");
+    memtableGauge =
+        metrics.gauge("tikv_scheduler_memtable", "Number of memtables waiting to be flushed", "cf");
     pendingBytesGauge =
-        metrics.gauge("tikv_scheduler_pending_compaction_bytes", "Debt of compaction", "cf");
+        metrics.gauge("tikv_scheduler_pending_compaction_bytes", "Pending compaction bytes", "cf");
   }
 
   /** Changes the settings; what follows from them is seen at the next look. */

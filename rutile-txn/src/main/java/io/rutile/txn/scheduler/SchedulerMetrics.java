@@ -30,48 +30,55 @@ public final class SchedulerMetrics {
   public SchedulerMetrics(MetricRegistry registry) {
     stages =
         registry.counter(
-            "tikv_scheduler_stage_total", "Commands that reached a stage", "type", "stage");
+            "tikv_scheduler_stage_total",
+            "Scheduler commands that reached each stage",
+            "type",
+            "stage");
     tooBusy =
         registry.counter(
-            "tikv_scheduler_too_busy_total", "Commands refused under pressure", "type");
+            "tikv_scheduler_too_busy_total",
+            "Commands rejected because the scheduler was too busy",
+            "type");
     priorities =
         registry.counter(
-            "tikv_scheduler_commands_pri_total", "Commands by their priority", "priority");
+            "tikv_scheduler_commands_pri_total", "Scheduler commands, by priority", "priority");
     for (Priority priority : Priority.values()) {
       priorities.labels(priority.name().toLowerCase(Locale.ROOT));
     }
-    commands = registry.counter("tikv_storage_command_total", "Requests taken in", "type");
+    commands =
+        registry.counter(
+            "tikv_storage_command_total", "Storage commands received, by type", "type");
     durations =
         registry.histogram(
             "tikv_scheduler_command_duration_seconds",
-            "From the start of a command to its reply",
+            "Time from the start of a scheduler command to its response",
             SECONDS,
             "type");
     latchWaits =
         registry.histogram(
             "tikv_scheduler_latch_wait_duration_seconds",
-            "Wait for latches and for a thread",
+            "Time that a command waits for latches and a worker thread",
             SECONDS,
             "type");
     processing =
         registry.histogram(
             "tikv_scheduler_processing_read_duration_seconds",
-            "Time a command spent reading and deciding",
+            "Time that a command spends in its read phase",
             SECONDS,
             "type");
     keysRead =
         registry.histogram(
-            "tikv_scheduler_kv_command_key_read", "Records that a command read", KEYS, "type");
+            "tikv_scheduler_kv_command_key_read", "Keys read by a command", KEYS, "type");
     scanned =
         registry.counter(
             "tikv_scheduler_kv_scan_details",
-            "What commands did to the column families to read them",
+            "Read operations of scheduler commands, by column family",
             "req",
             "cf",
             "tag");
     keysWritten =
         registry.histogram(
-            "tikv_scheduler_kv_command_key_write", "Changes that a command wrote", KEYS, "type");
+            "tikv_scheduler_kv_command_key_write", "Keys written by a command", KEYS, "type");
   }
 
   /** Counts a request that was taken in. */

@@ -34,44 +34,61 @@ final class QueryMetrics {
     durations =
         registry.histogram(
             "tikv_coprocessor_request_duration_seconds",
-            "From the arrival of a query to its answer.",
+            "Total duration of a coprocessor request.",
             SECONDS,
             "req");
     waits =
         registry.histogram(
             "tikv_coprocessor_request_wait_seconds",
-            "From the arrival of a query to its first read.",
+            "Time that a coprocessor request waits before it starts to read.",
             SECONDS,
             "req",
             "type");
     handling =
         registry.histogram(
             "tikv_coprocessor_request_handle_seconds",
-            "Time a query spent reading and computing.",
+            "Processing time of a coprocessor request.",
             SECONDS,
             "req");
     keys =
         registry.histogram(
-            "tikv_coprocessor_scan_keys", "Records that a query read.", KEYS, "req", "kind");
+            "tikv_coprocessor_scan_keys",
+            "Keys scanned by a coprocessor request.",
+            KEYS,
+            "req",
+            "kind");
     scanned =
         registry.counter(
             "tikv_coprocessor_scan_details",
-            "What queries did to the column families to read them.",
+            "Read operations of coprocessor requests, by column family.",
             "req",
             "cf",
             "tag");
-    errors = registry.counter("tikv_coprocessor_request_error", "Queries that failed.", "reason");
-    responseBytes = registry.counter("tikv_coprocessor_response_bytes", "Bytes of answers.");
+    errors =
+        registry.counter(
+            "tikv_coprocessor_request_error", "Failed coprocessor requests, by reason.", "reason");
+    responseBytes =
+        registry.counter(
+            "tikv_coprocessor_response_bytes", "Total size of coprocessor responses, in bytes.");
     plans =
         registry
-            .counter("tikv_coprocessor_dag_request", "Queries by how they run.", "vec_type")
+            .counter(
+                "tikv_coprocessor_dag_request",
+                "Coprocessor DAG requests, by execution mode.",
+                "vec_type")
             .labels("batch");
     registry
-        .counter("tikv_coprocessor_dag_request_count", "Queries by how they run.", "vec_type")
+        .counter(
+            "tikv_coprocessor_dag_request_count",
+            "Coprocessor DAG requests, by execution mode.",
+            "vec_type")
         .share(plans, "batch");
     pending =
         registry.gauge(
-            "tikv_coprocessor_pending_request", "Queries that are under way.", "req", "priority");
+            "tikv_coprocessor_pending_request",
+            "Coprocessor requests in flight.",
+            "req",
+            "priority");
     List.of("coprocessor_select", "coprocessor_index")
         .forEach(this::kind); // there from the start, as alerts need it
   }

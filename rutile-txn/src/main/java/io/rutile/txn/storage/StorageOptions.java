@@ -94,7 +94,7 @@ public record StorageOptions(
   public record Reads(
       @Setting(
               key = READERS,
-              about = "Threads that serve reads.",
+              about = "Number of threads in the unified read pool.",
               byDefault = "4",
               derived = true,
               min = "1",
@@ -103,7 +103,7 @@ public record StorageOptions(
           int threads,
       @Setting(
               key = "readpool.unified.max-tasks-per-worker",
-              about = "Reads that may wait for each of them.",
+              about = "Maximum number of queued reads per thread of the unified read pool.",
               byDefault = "2000",
               min = "2",
               online = true)
@@ -113,14 +113,14 @@ public record StorageOptions(
   @Section("storage")
   public record Writes(
       @Setting(
-              about = "The longest key, in bytes; of a transactional one as it is encoded.",
+              about = "Maximum key size, in bytes; transactional keys are measured after encoding.",
               byDefault = "8192",
               min = "1",
               max = "65536")
           int maxKeySize,
       @Setting(
               key = WRITERS,
-              about = "Threads that run writes.",
+              about = "Number of scheduler worker threads, which execute write commands.",
               byDefault = "1",
               derived = true,
               min = "1",
@@ -129,14 +129,15 @@ public record StorageOptions(
           int threads,
       @Setting(
               key = "scheduler-concurrency",
-              about = "Slots among which keys that are being written are spread.",
+              about = "Number of latch slots, which serialize concurrent writes to the same key.",
               byDefault = "524288",
               min = "1",
               max = "2097152")
           int latchSlots,
       @Setting(
               key = "scheduler-pending-write-threshold",
-              about = "Bytes of writes under way above which further ones are sent back.",
+              about =
+                  "Size of pending writes above which new writes are rejected with ServerIsBusy.",
               byDefault = "100MB",
               min = "1KB",
               bytes = true,
@@ -152,7 +153,8 @@ public record StorageOptions(
           long memoryQuota,
       @Setting(
               key = "txn-status-cache-capacity",
-              about = "Transactions whose outcome is remembered, 16 bytes each.",
+              about =
+                  "Maximum number of entries in the transaction status cache, at 16 bytes each.",
               byDefault = "262144",
               min = "0",
               max = "16777216")
@@ -163,7 +165,7 @@ public record StorageOptions(
   public record Locks(
       @Setting(
               key = "wait-for-lock-timeout",
-              about = "How long a request waits for a lock at most.",
+              about = "Maximum time that a request waits for a pessimistic lock.",
               byDefault = "1s",
               min = "1ms",
               alsoMillis = true,
@@ -171,15 +173,17 @@ public record StorageOptions(
           Duration waitTimeout,
       @Setting(
               key = "wake-up-delay-duration",
-              about = "How long after the first waiter the others wake up.",
+              about =
+                  "Delay between waking the first waiter for a released lock and waking the"
+                      + " others.",
               byDefault = "20ms",
               alsoMillis = true,
               online = true)
           Duration wakeUpDelay,
       @Setting(
               about =
-                  "Whether a lock is answered before it is replicated. One that gets lost is made"
-                      + " good when its key is written.",
+                  "Whether a pessimistic lock is acknowledged before it is replicated. Prewrite"
+                      + " repairs a lost lock if there is no conflict.",
               byDefault = "true",
               online = true)
           boolean pipelined) {}
@@ -187,11 +191,13 @@ public record StorageOptions(
   /** The limit of the greatest timestamp of a reader. */
   @Section("storage.max-ts")
   public record MaxTs(
-      @Setting(about = "How far ahead of PD's time a reader's timestamp may be.", byDefault = "60s")
+      @Setting(
+              about = "Maximum time by which a read timestamp may be ahead of PD's TSO.",
+              byDefault = "60s")
           Duration maxDrift,
       @Setting(
               key = "cache-sync-interval",
-              about = "How often PD's time is asked for.",
+              about = "Interval at which the max_ts limit is refreshed from PD's TSO.",
               byDefault = "15s",
               min = "1s")
           Duration syncInterval) {}
@@ -202,15 +208,15 @@ public record StorageOptions(
       @Setting(
               key = "foreground-write-bandwidth",
               about =
-                  "Bytes that clients write per second before their writes are delayed; 0 for no"
-                      + " limit.",
+                  "Foreground write throughput, in bytes per second, above which writes are"
+                      + " delayed; 0 means no limit.",
               byDefault = "0",
               bytes = true,
               online = true)
           long writeBytesPerSecond,
       @Setting(
               key = "max-delay-duration",
-              about = "The longest such delay of one write.",
+              about = "Maximum time that the write quota delays one request.",
               byDefault = "500ms",
               online = true)
           Duration maxDelay) {}

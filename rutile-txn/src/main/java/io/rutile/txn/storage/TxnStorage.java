@@ -192,21 +192,25 @@ public final class TxnStorage implements AutoCloseable {
 
   private void registerGauges(MetricRegistry registry) {
     registry
-        .gauge("tikv_concurrency_manager_max_ts", "The largest timestamp that was read")
+        .gauge(
+            "tikv_concurrency_manager_max_ts", "Largest read timestamp seen by this store (max_ts)")
         .labels()
         .callback(concurrency::maxTs);
     registry
-        .gauge("tikv_scheduler_writing_bytes", "Bytes of writes that are under way")
+        .gauge("tikv_scheduler_writing_bytes", "Size of the writes in flight, in bytes")
         .labels()
         .callback(scheduler::pendingWriteBytes);
     for (String name : List.of("tikv_scheduler_contex_total", "tikv_scheduler_running_commands")) {
       registry
-          .gauge(name, "Commands that are under way")
+          .gauge(name, "Scheduler commands in flight")
           .labels()
           .callback(scheduler::runningCommands);
     }
     Gauge memory =
-        registry.gauge("tikv_scheduler_memory_quota_size", "Memory of writes under way", "type");
+        registry.gauge(
+            "tikv_scheduler_memory_quota_size",
+            "Memory quota of the scheduler and its usage, in bytes",
+            "type");
     memory.labels("in_use").callback(scheduler::memoryBytes);
     memory.labels("capacity").callback(scheduler::memoryQuota);
     registry.readings(new PoolMetrics(readPool, queryPool, schedulerPool, gcWorker));

@@ -48,11 +48,11 @@ class ConcurrencyManagerTest {
     long now = TimeStamp.compose(1_000_000, 0);
     manager.beginOracleLook().accept(now);
     manager.updateMaxTs(TimeStamp.compose(1_059_000, 0), false);
-    expectRefusal(TimeStamp.compose(1_061_000, 0), false, "the oracle is asked");
+    expectRefusal(TimeStamp.compose(1_061_000, 0), false, "against PD's TSO");
     manager.beginOracleLook().accept(now + 1);
     expectRefusal(TimeStamp.compose(1_061_000, 0), false, "invalid max_ts update");
     expectRefusal(TimeStamp.compose(1_061_500, 0), true, "invalid max_ts update");
-    expectRefusal(TimeStamp.compose(1_060_500, 0), true, "the oracle is asked");
+    expectRefusal(TimeStamp.compose(1_060_500, 0), true, "against PD's TSO");
     clock.advanceNanos(TimeUnit.SECONDS.toNanos(2));
     manager.updateMaxTs(TimeStamp.compose(1_061_000, 0), false);
     assertThat(manager.maxTs()).isEqualTo(TimeStamp.compose(1_061_000, 0));
@@ -64,7 +64,7 @@ class ConcurrencyManagerTest {
     AtomicInteger asked = new AtomicInteger();
     manager.onDoubtfulTimestamp(asked::incrementAndGet);
     long ahead = TimeStamp.compose(9_000_000, 0);
-    expectRefusal(ahead, false, "the oracle is asked");
+    expectRefusal(ahead, false, "against PD's TSO");
     assertThat(asked).hasValue(1);
     manager.beginOracleLook().accept(ahead + 1);
     manager.updateMaxTs(ahead, false);
@@ -85,9 +85,9 @@ class ConcurrencyManagerTest {
     manager.beginOracleLook().accept(TimeStamp.compose(1_000_000, 0));
     LongConsumer look = manager.beginOracleLook();
     long ahead = TimeStamp.compose(9_000_000, 0);
-    expectRefusal(ahead, true, "the oracle is asked");
+    expectRefusal(ahead, true, "against PD's TSO");
     look.accept(TimeStamp.compose(1_000_001, 0));
-    expectRefusal(ahead, true, "the oracle is asked");
+    expectRefusal(ahead, true, "against PD's TSO");
     manager.beginOracleLook().accept(TimeStamp.compose(1_000_002, 0));
     expectRefusal(ahead, true, "invalid max_ts update");
   }

@@ -170,7 +170,7 @@ class BadTxnRequestTest {
                 prewrite(mutation(Op.CheckNotExists))
                     .setForUpdateTs(10)
                     .addPessimisticActions(PessimisticAction.SKIP_PESSIMISTIC_CHECK)),
-            "CheckNotExists in a pessimistic transaction"),
+            "CheckNotExists is not allowed in a pessimistic transaction"),
         bad(
             "a shared lock that is to commit in one phase",
             prewriting(
@@ -178,13 +178,13 @@ class BadTxnRequestTest {
                     .setForUpdateTs(10)
                     .addPessimisticActions(PessimisticAction.DO_PESSIMISTIC_CHECK)
                     .setTryOnePc(true)),
-            "SharedLock needs a pessimistic transaction committed in two phases"),
+            "SharedLock requires a pessimistic transaction with two-phase commit"),
         bad(
             "a constraint behind the last mutation",
             prewriting(
                 prewrite(put())
                     .addForUpdateTsConstraints(ForUpdateTSConstraint.newBuilder().setIndex(1))),
-            "for_update_ts constraint on a mutation that is not there"),
+            "for_update_ts constraint refers to a mutation index that is out of range"),
         bad(
             "a key of another region",
             prewriting(prewrite(put(), put().setKey(OUTSIDE))),
@@ -194,11 +194,11 @@ class BadTxnRequestTest {
   static Stream<Arguments> others() {
     return Stream.of(
         bad("lock without keys", locking(10, 10), "request has no mutations"),
-        bad("lock by Put", locking(10, 10, put()), "mutation op Put is no pessimistic lock"),
+        bad("lock by Put", locking(10, 10, put()), "mutation op Put is not a pessimistic lock"),
         bad(
             "lock by an op of tomorrow",
             locking(10, 10, put().setOpValue(UNKNOWN)),
-            "mutation op UNRECOGNIZED is no pessimistic lock"),
+            "mutation op UNRECOGNIZED is not a pessimistic lock"),
         bad(
             "lock at for_update_ts 0",
             locking(10, 0, mutation(Op.PessimisticLock)),

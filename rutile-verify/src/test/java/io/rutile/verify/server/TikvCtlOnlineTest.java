@@ -97,7 +97,7 @@ class TikvCtlOnlineTest {
     assertThat(Ctl.run(atHost("print", "-k", "zx")).err())
         .isEqualTo("rutile: there is nothing under that key in default\n");
     assertThat(Ctl.run(atHost("size", "-r", "99")).err())
-        .isEqualTo("rutile: there is no region 99 on this store\n");
+        .isEqualTo("rutile: region 99 not found on this store\n");
   }
 
   @Test
@@ -119,7 +119,7 @@ class TikvCtlOnlineTest {
     assertThat(Ctl.done(atHost("get-region-read-progress", "-r", id)))
         .startsWith("Region read progress:\n    safe_ts: ");
     assertThat(Ctl.run(atHost("get-region-read-progress", "-r", "99")).err())
-        .isEqualTo("rutile: there is no region 99 on this store\n");
+        .isEqualTo("rutile: region 99 not found on this store\n");
   }
 
   @Test
@@ -128,7 +128,8 @@ class TikvCtlOnlineTest {
     String expected =
         "key: "
             + key
-            + "\n\tlock cf value: type: Put start_ts: 30 primary: bank ttl: 3000 short_value: value\n"
+            + "\n\tlock cf value: type: Put start_ts: 30 primary: bank ttl: 3000 short_value:"
+            + " value\n"
             + "\twrite cf value: type: Put start_ts: 10 commit_ts: 20 short_value: value\n";
     assertThat(Ctl.done(atHost("mvcc", "-k", key))).isEqualTo(expected);
     assertThat(Ctl.done(atHost("scan", "-f", "zb", "-t", "zc"))).isEqualTo(expected);

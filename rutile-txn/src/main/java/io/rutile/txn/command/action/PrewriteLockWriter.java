@@ -160,7 +160,8 @@ public final class PrewriteLockWriter {
     if (status instanceof LockStatus.Pessimistic(var _, var container) && container != null) {
       changes.acquire(mutation.encodedKey(), container.with(lock));
     } else if (mutation.shared()) {
-      throw new IllegalStateException("a shared lock is prewritten over a pessimistic one only");
+      throw new IllegalStateException(
+          "a shared lock can only be prewritten over a pessimistic lock");
     } else {
       changes.acquire(mutation.encodedKey(), lock);
     }
@@ -181,7 +182,7 @@ public final class PrewriteLockWriter {
     for (OnePhaseLock pending : onePhaseLocks) {
       WriteType type = pending.lock().type().writeType();
       if (type == null) {
-        throw new IllegalStateException("a prewritten lock has a write type");
+        throw new IllegalStateException("a prewritten lock must have a write type");
       }
       Write write = CommitAction.write(pending.lock(), type, commitTs);
       changes.putWrite(pending.encodedKey(), commitTs, write);
