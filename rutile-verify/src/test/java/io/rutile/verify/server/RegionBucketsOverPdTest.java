@@ -39,6 +39,8 @@ class RegionBucketsOverPdTest {
         Map.of(
             "coprocessor.enable-region-bucket", "true",
             "coprocessor.region-bucket-size", "8KB",
+            // The first split check may find the region empty; the writes must trigger another.
+            "raftstore.region-split-check-diff", "1KB",
             "raftstore.split-region-check-tick-interval", "1s",
             "raftstore.report-region-buckets-tick-interval", "1s");
     try (OneNode node = OneNode.start(directory, items);
@@ -57,7 +59,7 @@ class RegionBucketsOverPdTest {
               .build();
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
-          .until(() -> pd.getRegion(request).getBuckets().getKeysCount() > 3);
+          .until(() -> pd.getRegion(request).getBuckets().getKeysCount() > KEYS * VALUE.length / 8192);
       GetRegionResponse found = pd.getRegion(request);
       List<ByteString> bounds = found.getBuckets().getKeysList();
       assertThat(bounds.getFirst()).isEqualTo(found.getRegion().getStartKey());
