@@ -62,6 +62,21 @@ class ReplicationLimitsTest {
   }
 
   @Test
+  void aBacklogLargerThanTheEntryCacheIsAppliedWindowByWindow() {
+    RaftstoreConfig config = RaftstoreConfig.defaults().with("raftstore.entry-cache-bytes", 8192);
+    try (SimCluster cluster = new SimCluster(85, 3, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      messagesOfCatchingUp(cluster, client, leader);
+      cluster.crash(leader);
+      client.put("b", "2");
+      assertThat(client.get("b")).isEqualTo("2");
+    }
+  }
+
+  @Test
   void theSizeOfMessagesChangesWhileALeaderLeads() {
     RaftstoreConfig config = RaftstoreConfig.defaults();
     try (SimCluster cluster = new SimCluster(83, 3, config, directory)) {

@@ -67,6 +67,11 @@ public final class RaftNode {
     }
   }
 
+  /** Holds committed entries back while the state machine is too far behind. */
+  public void pauseApply(boolean paused) {
+    peer.log.pauseApply(paused);
+  }
+
   /** Time passes. A quiesced node does not notice. */
   public void tick() {
     if (peer.quiesced) {

@@ -48,6 +48,7 @@ public final class RaftLogView {
   private long nextToHandOver;
   private long committed;
   private long handedToApply;
+  private boolean applyPaused;
   private long applied;
   private long lastTerm;
 
@@ -316,7 +317,14 @@ public final class RaftLogView {
   }
 
   private long readyToApply() {
-    return pendingSnapshot != null ? handedToApply : Math.min(committed, persisted());
+    return pendingSnapshot != null || applyPaused
+        ? handedToApply
+        : Math.min(committed, persisted());
+  }
+
+  /** While paused, no committed entries are handed over. */
+  public void pauseApply(boolean paused) {
+    applyPaused = paused;
   }
 
   public boolean hasEntriesToApply() {

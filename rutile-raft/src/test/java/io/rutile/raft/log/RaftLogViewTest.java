@@ -179,4 +179,16 @@ class RaftLogViewTest {
         .as("seed %d: what is reported durable is on the disk", seed)
         .isEqualTo(model.subList(0, (int) log.persisted()));
   }
+
+  @Test
+  void noEntriesAreHandedOverWhileApplyIsPaused() {
+    MemoryStorage storage = new MemoryStorage();
+    storage.append(List.of(entry(1, 1), entry(1, 2)));
+    RaftLogView log = new RaftLogView(storage, 2, 0);
+    log.pauseApply(true);
+    assertThat(log.hasEntriesToApply()).isFalse();
+    assertThat(log.entriesToApply(Long.MAX_VALUE)).isEmpty();
+    log.pauseApply(false);
+    assertThat(log.entriesToApply(Long.MAX_VALUE)).hasSize(2);
+  }
 }

@@ -80,6 +80,7 @@ public record PeerStart(
             .maxInflightMessages(log.maxInflightMessages())
             .maxInflightBytes(INFLIGHT_MESSAGES * log.maxSizePerMessageBytes())
             .maxUncommittedSize(UNCOMMITTED_ENTRIES * log.entryMaxBytes())
+            .maxCommittedSizePerReady(ApplyWindow.bytes(log))
             .preVote(election.prevote())
             .checkQuorum(true)
             .priority(election.priority())

@@ -35,6 +35,7 @@ final class ReadyHandler {
   private final ReadQueue reads;
   private final WriteQueue writes;
   private final Runnable onRole;
+  private final ApplyWindow window;
 
   /** What is on its way to the log, or there without the node's knowledge; linked, oldest first. */
   private @Nullable LogAppend oldest;
@@ -67,6 +68,7 @@ final class ReadyHandler {
     this.reads = reads;
     this.writes = writes;
     this.onRole = onRole;
+    this.window = new ApplyWindow(replica);
   }
 
   /** Bytes of all entries that went to the log. */
@@ -161,6 +163,7 @@ final class ReadyHandler {
     if (index > replica.appliedIndex() && handle.events() == events) {
       applied(index);
     }
+    window.settle(); // a snapshot may have replaced what was in flight
   }
 
   private void settle(LogAppend durable) {
@@ -170,6 +173,9 @@ final class ReadyHandler {
     }
     replica.storage().onPersisted(durable.entries());
     replica.node().onPersisted(durable.readyNumber());
+    if (window.isFull() && isCacheFull()) {
+      replica.storage().evictCacheBelow(Long.MAX_VALUE); // they are read back when their turn comes
+    }
     if (snapshot != null) {
       replica.node().advanceApplied(replica.appliedIndex());
     }
@@ -199,6 +205,7 @@ final class ReadyHandler {
     }
     long applyingIndex = committed.getLast().getIndex();
     replica.setApplying(applyingIndex);
+    window.add(committed);
     List<PendingWrite> settled = writes.takeUpTo(applyingIndex);
     writes.failOvertaken(committed.getLast().getTerm());
     if (!settled.isEmpty()) {
@@ -235,19 +242,24 @@ final class ReadyHandler {
     replica.setApplied(index);
     RaftNode node = replica.node();
     node.advanceApplied(index);
-    StoreContext store = replica.store();
-    boolean crowded = store.cachedLogBytes().get() > store.config().log().entryCacheBytes();
+    window.settle();
     replica
         .storage()
-        .evictCacheBelow(crowded ? index + 1 : Math.min(index, node.replicatedIndex()));
+        .evictCacheBelow(isCacheFull() ? index + 1 : Math.min(index, node.replicatedIndex()));
+  }
+
+  private boolean isCacheFull() {
+    StoreContext store = replica.store();
+    return store.cachedLogBytes().get() > store.config().log().entryCacheBytes();
   }
 
   /**
    * At the end of the peer's turn: says what it waits for.
    *
-   * @param forApplied whether something has to be done once more is applied
+   * @param awaited whether something has to be done once more is applied
    */
-  void follow(boolean forApplied) {
+  void follow(boolean awaited) {
+    boolean forApplied = awaited || window.isFull();
     if (oldest != null && replica.node().commitIndex() > replica.node().persistedIndex()) {
       awaitLog();
     }

@@ -29,9 +29,13 @@ import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.CommitRole;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.ExtraOp;
+import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
+import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
+import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
+import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
 import io.rutile.proto.kvrpcpb.RawBatchScanRequest;
@@ -54,7 +58,9 @@ import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.Executor;
 import io.rutile.proto.tipb.Expr;
 import io.rutile.proto.tipb.SelectResponse;
+import java.io.IOException;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -373,6 +379,48 @@ class LargeRequestsTest {
   }
 
   @Test
+  void aFlashbackOfLargeRows() {
+    List<ByteString> keys = SCRATCH.keys(1000, 1020);
+    ByteString old = BlobTable.row(0, MB);
+    keys.forEach(key -> store.put(List.of(key), old));
+    long version = store.timestamp();
+    store.put(keys, BlobTable.row(1, 1));
+    long startTs = store.timestamp();
+    ByteString end = SCRATCH.key(1020);
+    call(
+        SCRATCH,
+        context ->
+            store
+                .tikv()
+                .kvPrepareFlashbackToVersion(
+                    PrepareFlashbackToVersionRequest.newBuilder()
+                        .setContext(context)
+                        .setStartKey(keys.getFirst())
+                        .setEndKey(end)
+                        .setVersion(version)
+                        .setStartTs(startTs)
+                        .build()));
+    FlashbackToVersionRequest.Builder flashback =
+        FlashbackToVersionRequest.newBuilder()
+            .setStartKey(keys.getFirst())
+            .setEndKey(end)
+            .setVersion(version)
+            .setStartTs(startTs)
+            .setCommitTs(store.timestamp());
+    FlashbackToVersionResponse done =
+        call(
+            SCRATCH,
+            context -> store.tikv().kvFlashbackToVersion(flashback.setContext(context).build()));
+    assertThat(done.getError() + done.getRegionError()).isEmpty();
+    GetRequest.Builder get =
+        GetRequest.newBuilder().setKey(keys.getLast()).setVersion(store.timestamp());
+    assertThat(
+            call(SCRATCH, context -> store.tikv().kvGet(get.setContext(context).build()))
+                .getValue())
+        .matches(old::equals);
+  }
+
+  @Test
   void debuggingARowWithManyVersions() {
     MvccGetByKeyRequest byKey = MvccGetByKeyRequest.newBuilder().setKey(HISTORY.start()).build();
     concurrently(client ->
@@ -431,7 +479,7 @@ class LargeRequestsTest {
   }
 
   @Test
-  void anIncrementalBackupOfLargeRowsAndManyVersions() {
+  void anIncrementalBackupOfLargeRowsAndManyVersions() throws IOException {
     BackupRequest.Builder request =
         BackupRequest.newBuilder()
             .setClusterId(store.pd.clusterId())
@@ -443,7 +491,7 @@ class LargeRequestsTest {
     request
         .getStorageBackendBuilder()
         .getLocalBuilder()
-        .setPath(directory.resolve("backup").toString());
+        .setPath(Files.createDirectory(directory.resolve("backup")).toString());
     List<BackupResponse> ranges = new ArrayList<>();
     BackupGrpc.newBlockingStub(store.channel())
         .backup(request.build())
