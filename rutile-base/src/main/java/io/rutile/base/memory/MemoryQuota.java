@@ -13,6 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * account: what is copied counts once, and a charge may pass it. Safe for use by any thread.
  */
 public final class MemoryQuota {
+  /** Enough for a write of the largest Raft entry, however small the quota is. */
+  private static final long MESSAGE_BYTES_MIN = 32 << 20;
+
   private final AtomicLong used = new AtomicLong();
   private volatile long limit;
 
@@ -66,9 +69,17 @@ public final class MemoryQuota {
     return false;
   }
 
-  /** The most that one decoded request message may take; see {@link #tryGrow}. */
+  /** The most that one request message may take, encoded or decoded. */
   public long messageLimitBytes() {
-    return limit / 2;
+    return Math.max(limit / 2, MESSAGE_BYTES_MIN);
+  }
+
+  /**
+   * What to acquire for a request message. Decoding counts up to half of the limit, so that a
+   * request never keeps itself from {@linkplain #tryGrow growing}.
+   */
+  public long messageBytes(long encodedBytes, long decodedBytes) {
+    return Math.min(limit, Math.max(encodedBytes, Math.min(decodedBytes, limit / 2)));
   }
 
   /** Accounts for bytes that are there already, past the limit if need be. */

@@ -28,6 +28,9 @@ public final class EvalContext {
   public static final long INVALID_DATES = 1L << 25;
   public static final long ERROR_FOR_DIVISION_BY_ZERO = 1L << 26;
 
+  /** Warnings quote whole values, so beyond this total length they are only counted. */
+  private static final int WARNING_CHARS_MAX = 1 << 20;
+
   /** A warning as TiDB gets it. */
   public record Warning(int code, String message) {}
 
@@ -40,6 +43,7 @@ public final class EvalContext {
   private final int maxWarnings;
   private final List<Warning> warnings = new ArrayList<>();
   private long warningCount;
+  private long warningChars;
 
   public EvalContext(
       long flags,
@@ -103,7 +107,8 @@ public final class EvalContext {
 
   public void warn(int code, String message) {
     warningCount++;
-    if (warnings.size() < maxWarnings) {
+    if (warnings.size() < maxWarnings && warningChars < WARNING_CHARS_MAX) {
+      warningChars += message.length();
       warnings.add(new Warning(code, message));
     }
   }

@@ -19,6 +19,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Puts the executors of a request together, from the scan up. Refuses what it does not know. */
 final class PlanBuilder {
+  /** The arrays that an executor starts with, and those for each of its columns. */
+  private static final long EXECUTOR_BYTES = 16 << 10;
+
+  private static final long COLUMN_BYTES = 512;
+
   private final Execution execution;
   private final RowStore store;
   private final List<KeyRange> ranges;
@@ -60,6 +65,7 @@ final class PlanBuilder {
           plan.get(i).getTp() == ExecType.TypeIndexLookUp
               ? lookUp(plan, i, last)
               : step(plan.get(i), last);
+      execution.memory().fixed().reserve(EXECUTOR_BYTES + COLUMN_BYTES * last.schema().size());
       executors.add(last);
       parent = parent(plan, i);
     }

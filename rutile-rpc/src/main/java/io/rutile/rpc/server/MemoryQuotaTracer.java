@@ -55,7 +55,8 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     if (bytes > tracer.quota.messageLimitBytes()) {
       tracer.refusePermanently(bytes);
     } else {
-      tracer.reserve(Math.max(0, bytes - tracer.held.get()));
+      long encoded = tracer.held.get();
+      tracer.reserve(Math.max(0, tracer.quota.messageBytes(encoded, bytes) - encoded));
     }
     return tracer.refusal == null;
   }

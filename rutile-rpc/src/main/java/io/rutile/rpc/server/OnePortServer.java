@@ -51,7 +51,6 @@ public final class OnePortServer implements AutoCloseable {
   private static final int PERMIT_PING_MILLIS = 500;
   private static final int MAX_METADATA_BYTES = 64 << 10;
   private static final long CLOSE_MILLIS = 1_000;
-  private static final long MESSAGE_BYTES = 32 << 20;
 
   private final Server server;
   private final HealthStatusManager health;
@@ -309,7 +308,7 @@ public final class OnePortServer implements AutoCloseable {
 
     /** A message is on the heap before it can be refused, so it gets less than a large quota. */
     private static int messageBytesMax(MemoryQuota limit) {
-      long most = Math.max(limit.messageLimitBytes(), Math.min(limit.limitBytes(), MESSAGE_BYTES));
+      long most = Math.min(limit.messageLimitBytes(), limit.limitBytes());
       return Math.clamp(most, 1, Integer.MAX_VALUE);
     }
 

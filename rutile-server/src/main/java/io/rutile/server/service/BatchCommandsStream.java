@@ -97,7 +97,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     int count = frame.count();
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
-    if (context.memory().tryAcquire(frame.memoryBytes())) {
+    if (context.memory().tryAcquire(work.memoryBytes)) {
       Asker.ask(call::isCancelled, () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
@@ -162,6 +162,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final class Frame {
     private final BatchFrame frame;
     private final long beginNanos;
+    private final long memoryBytes;
     private final Iterator<Request> others;
 
     /** Requests that are not answered yet, and one for the taking of them. */
@@ -174,6 +175,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     Frame(BatchFrame frame, long beginNanos) {
       this.frame = frame;
       this.beginNanos = beginNanos;
+      this.memoryBytes =
+          context.memory().messageBytes(frame.encoded().length, frame.decodedBytes());
       this.others = frame.others().iterator();
     }
 
@@ -285,7 +288,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     /** Gives the frame's memory back with the last answer. */
     void answered(int count) {
       if (open.addAndGet(-count) == 0) {
-        context.memory().release(frame.memoryBytes());
+        context.memory().release(memoryBytes);
       }
     }
 

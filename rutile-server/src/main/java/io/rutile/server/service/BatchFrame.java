@@ -101,15 +101,9 @@ final class BatchFrame {
     return encoded;
   }
 
-  /** The memory to reserve while the frame is served. */
-  long memoryBytes() {
-    return isLarge()
-        ? Math.max(decodedBytes, Math.min(encoded.length, limitBytes))
-        : encoded.length;
-  }
-
-  private boolean isLarge() {
-    return encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES;
+  /** The {@link DecodedSize} of the items of a large frame; 0 for a small one. */
+  long decodedBytes() {
+    return decodedBytes;
   }
 
   /** Null unless the item was skipped: then it is neither a {@link #point} nor among the others. */
@@ -176,7 +170,7 @@ final class BatchFrame {
     int from = in.getTotalBytesRead();
     int tag = length > 0 ? in.readTag() : 0;
     checkCount(points.size());
-    if (isLarge() && !reserve(tag, from, length)) {
+    if (encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES && !reserve(tag, from, length)) {
       points.add(null);
       in.skipRawBytes(in.getBytesUntilLimit());
       in.popLimit(outer);

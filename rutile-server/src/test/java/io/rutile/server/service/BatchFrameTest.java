@@ -273,6 +273,6 @@ class BatchFrameTest {
     assertThat(Objects.requireNonNull(frame.skipped(1)).bytes()).isGreaterThan(limit);
     assertThat(Objects.requireNonNull(frame.skipped(2)).bytes()).isLessThan(limit);
     assertThat(frame.point(3)).isInstanceOf(RawPut.class);
-    assertThat(frame.memoryBytes()).isLessThanOrEqualTo(limit);
+    assertThat(frame.decodedBytes()).isLessThanOrEqualTo(limit);
   }
 }

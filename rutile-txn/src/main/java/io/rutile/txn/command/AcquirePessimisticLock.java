@@ -59,7 +59,7 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
   @Override
   public WriteResult<PessimisticLockResponse> process(CommandEnv env) {
     List<Key> keys = keys();
-    TxnChanges changes = new TxnChanges();
+    TxnChanges changes = new TxnChanges(false, env.memory());
     List<Acquired> acquired = new ArrayList<>(keys.size());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       PessimisticLockAction action = new PessimisticLockAction(spec(), reader, env.concurrency());

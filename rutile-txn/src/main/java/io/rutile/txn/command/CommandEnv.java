@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.mvcc.ReadStatistics;
@@ -13,10 +14,12 @@ import io.rutile.txn.mvcc.ReadStatistics;
  * @param txnStatus recently finished transactions
  * @param noteBefore whether somebody wants to know what keys had before the command changes them
  * @param statistics counts of what was read, added to by the command
+ * @param memory for changes that can be much larger than the request
  */
 public record CommandEnv(
     RegionSnapshot snapshot,
     ConcurrencyView concurrency,
     TxnStatusView txnStatus,
     boolean noteBefore,
-    ReadStatistics statistics) {}
+    ReadStatistics statistics,
+    MemoryAccount memory) {}

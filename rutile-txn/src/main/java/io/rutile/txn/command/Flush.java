@@ -46,7 +46,7 @@ public final class Flush extends Command<FlushResponse> {
   public WriteResult<FlushResponse> process(CommandEnv env) {
     List<PrewriteMutation> mutations = mutations();
     PrewriteTxn txn = txn();
-    TxnChanges changes = new TxnChanges(env.noteBefore());
+    TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       PrewriteLockWriter writer =
           new PrewriteLockWriter(txn, changes, env.concurrency(), CommitKind.TWO_PHASES);

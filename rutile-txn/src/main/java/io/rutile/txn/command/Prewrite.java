@@ -52,7 +52,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
   @Override
   public WriteResult<PrewriteResponse> process(CommandEnv env) {
     List<PrewriteMutation> mutations = mutations();
-    TxnChanges changes = new TxnChanges(env.noteBefore());
+    TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       PrewriteTxn txn = txn(env, skipsConstraintCheck(reader, mutations));
       CommitKind kind = commitKind();

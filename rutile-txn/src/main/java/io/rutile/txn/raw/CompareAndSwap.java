@@ -2,6 +2,7 @@ package io.rutile.txn.raw;
 
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.kvrpcpb.RawCASRequest;
 import io.rutile.proto.kvrpcpb.RawCASResponse;
@@ -31,7 +32,8 @@ final class CompareAndSwap extends RawWork<RawCASResponse> {
   }
 
   @Override
-  public WriteResult<RawCASResponse> process(RegionSnapshot snapshot, ReadStatistics statistics) {
+  public WriteResult<RawCASResponse> process(
+      RegionSnapshot snapshot, ReadStatistics statistics, MemoryAccount memory) {
     long now = settings.nowSeconds();
     RawReader reader =
         new RawReader(settings.format(), snapshot, request().cf(), now, ReadOptions.DEFAULT);

@@ -1,5 +1,6 @@
 package io.rutile.txn.raw;
 
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.proto.kvrpcpb.RawBatchDeleteResponse;
 import io.rutile.region.Modify;
 import io.rutile.region.RegionSnapshot;
@@ -22,11 +23,13 @@ final class ExpiredDelete extends RawWork<RawBatchDeleteResponse> {
 
   @Override
   public WriteResult<RawBatchDeleteResponse> process(
-      RegionSnapshot snapshot, ReadStatistics statistics) {
+      RegionSnapshot snapshot, ReadStatistics statistics, MemoryAccount memory) {
     List<Modify> modifies = new ArrayList<>();
     for (RawChange change : request().changes()) {
       byte[] key = settings.format().encodeKey(change.userKey());
       byte[] stored = snapshot.get(request().cf(), key);
+      memory.release(
+          stored == null ? 0 : stored.length); // the snapshot reserved it; it is not kept
       if (stored != null && settings.format().visible(stored, settings.nowSeconds()) == null) {
         modifies.add(new Modify.Delete(request().cf(), key));
       }

@@ -2,6 +2,7 @@ package io.rutile.txn.raw;
 
 import com.google.protobuf.Message;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
@@ -142,7 +143,8 @@ abstract class RawWork<R extends Message> implements Work<R> {
     }
 
     @Override
-    public WriteResult<R> process(RegionSnapshot snapshot, ReadStatistics statistics) {
+    public WriteResult<R> process(
+        RegionSnapshot snapshot, ReadStatistics statistics, MemoryAccount memory) {
       return WriteResult.<R>builder()
           .modifies(modifies(settings.nowSeconds()))
           .build(request().success());

@@ -217,7 +217,7 @@ final class CommandRun<R extends Message> {
       }
       long began = scheduler.parts().clock().monotonicNanos();
       term = snapshot.term();
-      result = work.process(new MeteredSnapshot(snapshot, memory), statistics);
+      result = work.process(new MeteredSnapshot(snapshot, memory), statistics, memory);
       processNanos = scheduler.parts().clock().monotonicNanos() - began;
       metrics.processed(processNanos, statistics);
     } catch (RuntimeException | Error e) {

@@ -2,6 +2,7 @@ package io.rutile.txn.scheduler;
 
 import com.google.protobuf.Message;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionSnapshot;
@@ -88,10 +89,16 @@ public record CommandWork<R extends Message>(
   }
 
   @Override
-  public WriteResult<R> process(RegionSnapshot snapshot, ReadStatistics statistics) {
+  public WriteResult<R> process(
+      RegionSnapshot snapshot, ReadStatistics statistics, MemoryAccount memory) {
     return command.process(
         new CommandEnv(
-            snapshot, concurrency, statuses, noteBefore.test(snapshot.regionId()), statistics));
+            snapshot,
+            concurrency,
+            statuses,
+            noteBefore.test(snapshot.regionId()),
+            statistics,
+            memory));
   }
 
   @Override

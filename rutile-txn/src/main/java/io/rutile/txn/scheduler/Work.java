@@ -2,6 +2,7 @@ package io.rutile.txn.scheduler;
 
 import com.google.protobuf.Message;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionSnapshot;
@@ -49,8 +50,9 @@ public interface Work<R extends Message> {
    * Computes what to write; on a pool thread, under the latches. Refuses by throwing.
    *
    * @param statistics counts of what was read, added to
+   * @param memory is released when the work ends
    */
-  WriteResult<R> process(RegionSnapshot snapshot, ReadStatistics statistics);
+  WriteResult<R> process(RegionSnapshot snapshot, ReadStatistics statistics, MemoryAccount memory);
 
   /**
    * Takes over a request that has to wait for a lock: it must complete {@code reply} in the end, or

@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
@@ -173,7 +174,8 @@ public final class CommandExecutor implements ScriptExecutor {
                     concurrency,
                     startTs -> committed.getOrDefault(startTs, 0L),
                     true,
-                    new ReadStatistics()));
+                    new ReadStatistics(),
+                    MemoryAccount.UNLIMITED));
       } catch (TxnException e) {
         return command.failure(e);
       } catch (RegionErrorException e) {

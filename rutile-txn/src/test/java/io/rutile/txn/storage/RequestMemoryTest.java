@@ -253,12 +253,15 @@ class RequestMemoryTest {
   }
 
   @Test
-  void largeLocksAreTooManyToListButCanBeResolved() {
-    memory.setLimitBytes(2 << 20);
+  void locksWithALargePrimaryKeyAreReservedAndCanBeResolved() {
+
     TxnKv txn = store.storage().txn();
     PrewriteRequest.Builder prewrite = prewrite(VALUE);
     KEYS.forEach(key -> prewrite.addMutationsBuilder().setOp(Op.Put).setKey(key));
-    assertThat(await(txn.prewrite(prewrite.build())).getErrorsList()).isEmpty();
+    assertTooLarge(answerTo(txn.prewrite(prewrite.build())).getErrors(0));
+    memory.setLimitBytes(8 << 20);
+    assertThat(answerTo(txn.prewrite(prewrite.build())).getErrorsList()).isEmpty();
+    memory.setLimitBytes(2 << 20);
     ScanLockRequest scan =
         ScanLockRequest.newBuilder().setContext(CONTEXT).setMaxVersion(store.tso()).build();
     assertTooLarge(answerTo(txn.scanLock(scan)).getError());

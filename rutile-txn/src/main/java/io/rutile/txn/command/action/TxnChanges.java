@@ -1,6 +1,7 @@
 package io.rutile.txn.command.action;
 
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.Modify;
 import io.rutile.region.ValueBefore;
@@ -22,22 +23,27 @@ public final class TxnChanges {
   private final List<AcquiredLock> acquired = new ArrayList<>();
   private final List<ConcurrencyView.Guard> guards = new ArrayList<>();
   private final boolean noteBefore;
+  private final MemoryAccount memory;
   private final List<ValueBefore> before = new ArrayList<>();
   private long sizeBytes;
 
   public TxnChanges() {
-    this(false);
+    this(false, MemoryAccount.UNLIMITED);
   }
 
   /**
    * @param noteBefore whether somebody wants to know what keys had before
+   * @param memory for new locks, each of which repeats the primary key
    */
-  public TxnChanges(boolean noteBefore) {
+  public TxnChanges(boolean noteBefore, MemoryAccount memory) {
+    this.memory = memory;
     this.noteBefore = noteBefore;
   }
 
   public void putLock(byte[] encodedKey, LockRecord lock) {
-    put(Cf.LOCK, encodedKey, lock.encode());
+    byte[] record = lock.encode();
+    memory.reserve(2L * record.length); // and its copy in the Raft entry
+    put(Cf.LOCK, encodedKey, record);
   }
 
   /** Puts a lock that a transaction acquires, of which those hear who wait for the key. */
