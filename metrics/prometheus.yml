@@ -1,4 +1,4 @@
-# What Prometheus has to know of a cluster: put in the addresses of its members.
+# Prometheus scrape configuration for a Rutile cluster. Fill in the addresses of your PD members and stores.
 global:
   scrape_interval: 15s
 rule_files:

@@ -1,4 +1,4 @@
-# Alerts for a cluster that prometheus.yml scrapes. Those of severity "page" need somebody now.
+# Alerts for a cluster that prometheus.yml scrapes. Alerts with severity "page" need immediate attention.
 groups:
   - name: cluster
     rules:
@@ -6,32 +6,32 @@ groups:
         expr: up{job=~"pd|tikv"} == 0
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} does not answer."}
+        annotations: {summary: "{{ $labels.instance }} is down or cannot be scraped."}
       - alert: NoPdLeader
         expr: (sum(etcd_server_is_leader{}) or vector(0)) == 0
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "No PD member leads: no timestamps, no transactions."}
+        annotations: {summary: "PD has no leader, so TSO requests and transactions fail."}
       - alert: RegionsMissPeers
         expr: max(pd_regions_status{type="miss-peer-region-count"}) > 0
         for: 30m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $value }} regions have too few replicas, and nobody makes up for it."}
+        annotations: {summary: "{{ $value }} regions are missing replicas, and PD has not replaced them."}
       - alert: StoreDown
         expr: max(pd_cluster_status{type="store_down_count"}) > 0
         labels: {severity: ticket}
-        annotations: {summary: "{{ $value }} stores are silent for so long that PD replaces their replicas."}
+        annotations: {summary: "{{ $value }} stores are down, and PD is replacing their replicas."}
       - alert: Restarted
         expr: changes(process_start_time_seconds{job=~"pd|tikv"}[5m]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} was started anew."}
+        annotations: {summary: "{{ $labels.instance }} has restarted."}
   - name: stores
     rules:
       - alert: LowSpace
         expr: tikv_store_size_bytes{type="available"} / ignoring (type) tikv_store_size_bytes{type="capacity"} < 0.2
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left."}
+        annotations: {summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk space left."}
       - alert: SlowDisk
         expr: tikv_raftstore_slow_score{} > 50
         for: 5m
@@ -41,17 +41,17 @@ groups:
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(tikv_raftstore_commit_log_duration_seconds_bucket{}[5m]))) > 1
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "Writes of {{ $labels.instance }} wait more than a second for a majority."}
+        annotations: {summary: "The p99 Raft commit log duration on {{ $labels.instance }} is above one second."}
       - alert: ApplyBusy
         expr: max by (instance) (rate(tikv_thread_cpu_seconds_total{name=~"apply_.*"}[1m])) > 0.9
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "A thread of {{ $labels.instance }} that applies writes has no time left: raise raftstore.apply-pool-size."}
+        annotations: {summary: "An apply thread on {{ $labels.instance }} is above 90% CPU. Raise raftstore.apply-pool-size."}
       - alert: CompactionBehind
         expr: max by (instance) (tikv_engine_num_files_at_level{level="0"}) > 20
         for: 10m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} compacts less than is written, and slows writes down."}
+        annotations: {summary: "Compaction on {{ $labels.instance }} is falling behind: more than 20 L0 files, so writes may be throttled."}
       - alert: LogBackupFailed
         expr: max by (task) (tikv_log_backup_task_status{}) == 2
         for: 2m
@@ -66,13 +66,13 @@ groups:
         expr: time() - tikv_log_backup_store_last_checkpoint_ts{} / 262144000 > 1800 and tikv_log_backup_observed_region{} > 0
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "Changes of the last half hour on {{ $labels.instance }} are not in the log backup: see rutile log-backup status."}
+        annotations: {summary: "The log backup checkpoint of {{ $labels.instance }} lags by more than 30 minutes. Run rutile log-backup status."}
       - alert: Errors
         expr: sum by (instance, type) (rate(tikv_critical_error_total{}[5m])) > 0
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} logs errors: {{ $labels.type }}."}
+        annotations: {summary: "{{ $labels.instance }} reports critical errors: {{ $labels.type }}."}
       - alert: GarbageStays
         expr: sum(increase(tikv_gc_compaction_filter_perform{}[1d])) + sum(increase(tikv_gcworker_gc_tasks_vec{task="gc"}[1d])) == 0
         for: 1h
         labels: {severity: ticket}
-        annotations: {summary: "No old versions were removed for a day: does the safe point move?"}
+        annotations: {summary: "GC has not run for a day. Check that the GC safe point is advancing."}

@@ -32,11 +32,11 @@ final class ForegroundProcess {
     Signals.handle("TERM", () -> end("SIGTERM"));
     Signals.handle("INT", () -> end("SIGINT"));
     // Its default would end the process; scripts written for TiKV send it to have metrics logged.
-    Signals.handle("USR1", () -> LOG.info("SIGUSR1 has no effect: /metrics shows the metrics"));
+    Signals.handle("USR1", () -> LOG.info("ignoring SIGUSR1; metrics are served at /metrics"));
   }
 
   private static void end(String signal) {
-    LOG.atInfo().addKeyValue("signal", signal).log("signal received: the process stops");
+    LOG.atInfo().addKeyValue("signal", signal).log("received signal, shutting down");
     System.exit(0);
   }
 
@@ -81,7 +81,7 @@ final class ForegroundProcess {
     if (!clock.awaitMonotonic(clock.monotonicNanos() + stopPatience.toNanos())) {
       return;
     }
-    System.err.println("rutile: a part does not stop, the process ends all the same");
+    System.err.println("rutile: timed out waiting for a component to stop; forcing exit");
     ProcessEnd.now(1);
   }
 
@@ -95,7 +95,7 @@ final class ForegroundProcess {
       try {
         started.pop().close();
       } catch (Exception e) {
-        System.err.println("rutile: while stopping: " + e.getMessage());
+        System.err.println("rutile: error during shutdown: " + e.getMessage());
       }
     }
   }

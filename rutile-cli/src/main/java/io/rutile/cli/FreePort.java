@@ -23,7 +23,9 @@ final class FreePort {
     boolean told = false;
     while (isTaken(address.getHost(), Math.max(0, address.getPort()))) {
       if (!told) {
-        LOG.warn("{} is still in use: stop the old server, this one takes its place", url);
+        LOG.atWarn()
+            .addKeyValue("url", url)
+            .log("address is still in use; stop the old server so that this one can replace it");
         told = true;
       }
       never.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);

@@ -36,8 +36,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "rutile",
-    description =
-        "Rutile: a distributed, transactional key-value store that speaks TiKV's protocols.",
+    description = "Rutile: a distributed, transactional key-value store compatible with TiKV.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class)

@@ -32,76 +32,88 @@ import picocli.CommandLine.Spec;
     name = "pd-server",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
-    description = "Runs one member of the Placement Driver.")
+    description = "Runs a Placement Driver (PD) member.")
 final class PdServerCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(PdServerCommand.class);
 
-  @Option(names = "--config", paramLabel = "FILE", description = "configuration file (TOML)")
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description = "Path of the TOML configuration file")
   private @Nullable Path config;
 
-  @Option(names = "--config-check", description = "checks the configuration and ends")
+  @Option(names = "--config-check", description = "Validate the configuration and exit")
   private boolean configCheck;
 
-  @Option(names = "--name", paramLabel = "NAME", description = "name of the member")
+  @Option(names = "--name", paramLabel = "NAME", description = "Name of this PD member")
   private @Nullable String name;
 
   @Option(
       names = "--data-dir",
       paramLabel = "DIR",
-      description = "directory of this member (default: default.NAME)")
+      description = "Data directory (default: default.NAME)")
   private @Nullable String dataDir;
 
   @Option(
       names = "--client-urls",
       paramLabel = "URL",
-      description = "where clients connect (default: http://127.0.0.1:2379)")
+      description = "URLs to listen on for client traffic (default: http://127.0.0.1:2379)")
   private @Nullable String clientUrls;
 
   @Option(
       names = "--advertise-client-urls",
       paramLabel = "URL",
-      description = "what clients are told to connect to (default: --client-urls)")
+      description = "URLs advertised to clients (default: --client-urls)")
   private @Nullable String advertiseClientUrls;
 
   @Option(
       names = "--peer-urls",
       paramLabel = "URL",
-      description = "where other members connect (default: http://127.0.0.1:2380)")
+      description =
+          "URLs to listen on for traffic between PD members (default: http://127.0.0.1:2380)")
   private @Nullable String peerUrls;
 
   @Option(
       names = "--advertise-peer-urls",
       paramLabel = "URL",
-      description = "what other members are told to connect to (default: --peer-urls)")
+      description = "URLs advertised to other PD members (default: --peer-urls)")
   private @Nullable String advertisePeerUrls;
 
   @Option(
       names = "--initial-cluster",
       paramLabel = "NAME=URL,...",
-      description = "the founding members and their peer URLs (default: this one alone)")
+      description =
+          "Names and peer URLs of the members that bootstrap the cluster (default: only"
+              + " this member)")
   private @Nullable String initialCluster;
 
   @Option(
       names = "--initial-cluster-state",
       paramLabel = "new|existing",
-      description = "existing: without data, join or end, but found nothing (default: new)")
+      description =
+          "With existing, a member without data joins the cluster or exits, and never"
+              + " bootstraps a new one (default: new)")
   private @Nullable String initialClusterState;
 
   @Option(
       names = "--force-new-cluster",
-      description = "goes on alone with this member's data, when all others are lost for good")
+      description =
+          "Force a new one-member cluster from this member's data, after all other"
+              + " members are permanently lost")
   private boolean forceNewCluster;
 
   @Option(
       names = "--join",
       paramLabel = "URL,...",
-      description = "client URLs of the cluster to join")
+      description = "Client URLs of an existing PD cluster to join")
   private @Nullable String join;
 
   @Option(
       names = "--take-over",
       paramLabel = "URL,...",
-      description = "client URLs of a PD of TiKV's whose cluster this one takes over, once")
+      description =
+          "Client URLs of a TiKV cluster's PD to take the cluster over from (one-time"
+              + " migration)")
   private @Nullable String takeOver;
 
   @Option(names = "--cacert", paramLabel = "FILE", description = "security.cacert-path")
@@ -116,7 +128,7 @@ final class PdServerCommand implements Callable<Integer> {
   @Option(
       names = "--metrics-addr",
       paramLabel = "ADDRESS",
-      description = "without effect, since metrics are pulled")
+      description = "Ignored; Prometheus scrapes metrics from /metrics")
   @SuppressWarnings("UnusedVariable")
   private @Nullable String metricsAddress;
 
@@ -156,7 +168,7 @@ final class PdServerCommand implements Callable<Integer> {
         .addKeyValue("peer_url", member.peerUrl())
         .addKeyValue("initial_cluster", member.initialCluster())
         .addKeyValue("join", member.join())
-        .log("PD member starts; it serves once a majority of the members runs");
+        .log("starting PD member; it serves requests once a majority of members is up");
     if (takeOver != null) {
       PdServer.takeOver(member, List.of(takeOver.split(",")));
       FreePort.await(member.clientUrl());

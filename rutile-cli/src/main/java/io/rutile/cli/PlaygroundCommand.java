@@ -37,45 +37,45 @@ import picocli.CommandLine.Spec;
     name = "playground",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Runs a cluster on this machine: PD and one or more stores.")
+    description = "Runs a local cluster: PD and one or more stores.")
 final class PlaygroundCommand implements Callable<Integer> {
   @Option(
       names = "--stores",
       paramLabel = "N",
       defaultValue = "1",
       description =
-          "number of stores (default: ${DEFAULT-VALUE}); several are processes of their own, and one"
-              + " that is killed is started again")
+          "Number of stores (default: ${DEFAULT-VALUE}). With more than one, each runs"
+              + " in its own process and is restarted if killed")
   private int stores;
 
   @Option(
       names = "--pds",
       paramLabel = "N",
       defaultValue = "1",
-      description = "number of PD members, 1, 3 or 5 (default: ${DEFAULT-VALUE})")
+      description = "Number of PD members: 1, 3 or 5 (default: ${DEFAULT-VALUE})")
   private int pds;
 
   @Option(
       names = "--data-dir",
       paramLabel = "DIR",
       description =
-          "keeps the data, so that a second start goes on with it (default: a temporary directory,"
-              + " removed at the end)")
+          "Directory that keeps the data across restarts (default: a temporary"
+              + " directory, removed on exit)")
   private @Nullable Path dataDir;
 
   @Option(
       names = "--host",
       paramLabel = "HOST",
       defaultValue = "127.0.0.1",
-      description = "address to listen on (default: ${DEFAULT-VALUE})")
+      description = "Address to listen on (default: ${DEFAULT-VALUE})")
   private String host = "127.0.0.1";
 
   @Option(
       names = "--advertise-host",
       paramLabel = "HOST",
       description =
-          "name or address that clients are told to connect to (default: that of --host, and"
-              + " 127.0.0.1 where that is every address, as 0.0.0.0 is)")
+          "Host name or address advertised to clients (default: --host, or 127.0.0.1 if"
+              + " that is a wildcard address such as 0.0.0.0)")
   private @Nullable String advertiseHost;
 
   @Option(
@@ -83,22 +83,26 @@ final class PlaygroundCommand implements Callable<Integer> {
       paramLabel = "PORT",
       defaultValue = "2379",
       description =
-          "PD: gRPC and HTTP (default: ${DEFAULT-VALUE}; 0 picks a free one); several members take"
-              + " two ports each from here on")
+          "gRPC and HTTP port of PD (default: ${DEFAULT-VALUE}; 0 picks a free port)."
+              + " Multiple members use two consecutive ports each, starting here")
   private int pdPort;
 
   @Option(
       names = "--kv-port",
       paramLabel = "PORT",
       defaultValue = "20160",
-      description = "first store: gRPC; the others follow (default: ${DEFAULT-VALUE})")
+      description =
+          "gRPC port of the first store; other stores use the following ports (default:"
+              + " ${DEFAULT-VALUE})")
   private int kvPort;
 
   @Option(
       names = "--status-port",
       paramLabel = "PORT",
       defaultValue = "20180",
-      description = "first store: status HTTP; the others follow (default: ${DEFAULT-VALUE})")
+      description =
+          "HTTP status port of the first store; other stores use the following ports"
+              + " (default: ${DEFAULT-VALUE})")
   private int statusPort;
 
   @Option(
@@ -110,12 +114,14 @@ final class PlaygroundCommand implements Callable<Integer> {
 
   @Option(
       names = "--enable-ttl",
-      description = "storage.enable-ttl: raw keys may expire (always so in API version 2)")
+      description = "Enable TTL for RawKV keys (storage.enable-ttl); always on in API V2")
   private boolean enableTtl;
 
   @Option(
       names = "--one-process",
-      description = "runs several stores in this process: it takes less, but none can be killed")
+      description =
+          "Run all stores in this process; uses fewer resources, but stores cannot be"
+              + " killed individually")
   private boolean oneProcess;
 
   @Spec CommandSpec spec;
@@ -192,16 +198,16 @@ final class PlaygroundCommand implements Callable<Integer> {
 
   private void checkOptions() {
     if (stores < 1) {
-      throw refuse("--stores " + stores + ": a cluster has at least one store");
+      throw refuse("--stores " + stores + ": must be at least 1");
     }
     if (pds != 1 && pds != 3 && pds != 5) {
-      throw refuse("--pds " + pds + ": allowed are 1, 3 and 5");
+      throw refuse("--pds " + pds + ": must be 1, 3 or 5");
     }
     if (pds > 1 && pdPort == 0) {
-      throw refuse("--pds " + pds + ": the members must know each other's ports, give --pd-port");
+      throw refuse("--pds " + pds + ": multiple PD members need fixed ports; set --pd-port");
     }
     if (apiVersion != 1 && apiVersion != 2) {
-      throw refuse("--api-version " + apiVersion + ": allowed are 1 and 2");
+      throw refuse("--api-version " + apiVersion + ": must be 1 or 2");
     }
   }
 
@@ -217,7 +223,7 @@ final class PlaygroundCommand implements Callable<Integer> {
     Path temporary = TempDirectory.create("rutile-playground-");
     process.opened(() -> Directories.delete(temporary));
     out.println(
-        "Data is in " + temporary + " and will be removed at the end (--data-dir keeps it).");
+        "Data is in " + temporary + " and will be removed on exit (use --data-dir to keep it).");
     out.flush();
     return temporary;
   }
@@ -236,7 +242,7 @@ final class PlaygroundCommand implements Callable<Integer> {
           store.statusAddress(),
           store.process());
     }
-    out.println("Look at it: " + pd.clientUrl() + "/dashboard");
+    out.println("Dashboard: " + pd.clientUrl() + "/dashboard");
     out.println("Try it:");
     out.println("  curl " + pd.clientUrl() + "/pd/api/v1/stores");
     out.println("  curl " + "http://" + stores.getFirst().statusAddress() + "/metrics");

@@ -20,9 +20,9 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "playground-store",
     hidden = true,
-    description = "Runs one store of a playground, which starts it.")
+    description = "Runs one playground store (started by the playground command).")
 final class PlaygroundStoreCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "ITEM=VALUE", description = "items of the configuration")
+  @Parameters(paramLabel = "ITEM=VALUE", description = "Configuration items to set")
   private Map<String, String> items = Map.of();
 
   @Spec CommandSpec spec;

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "rehearse",
     hidden = true,
-    description = "Runs commands one after the other, each given as one argument.")
+    description = "Runs commands in sequence; each argument is one command line.")
 final class RehearseCommand implements Callable<Integer> {
   @Parameters(paramLabel = "COMMAND")
   private List<String> commands = List.of();

@@ -94,7 +94,7 @@ final class StoreProcess {
       Thread.ofPlatform().daemon().name("store-output").start(() -> follow(launched));
       return launched;
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot start a store's process", e);
+      throw new UncheckedIOException("failed to start a store process", e);
     }
   }
 
@@ -127,7 +127,7 @@ final class StoreProcess {
    */
   private StoreEndpoint awaitServing() {
     StoreEndpoint endpoint =
-        serving.join().orElseThrow(() -> new PlaygroundException("a store did not start"));
+        serving.join().orElseThrow(() -> new PlaygroundException("a store failed to start"));
     keepRunning(process, endpoint.storeId());
     return endpoint;
   }
@@ -143,7 +143,7 @@ final class StoreProcess {
     process = launch();
     out.printf(
         Locale.ROOT,
-        "Store %d ended with status %d and is started again as process %d.%n",
+        "Store %d exited with status %d and was restarted as process %d.%n",
         storeId,
         ended.exitValue(),
         process.pid());

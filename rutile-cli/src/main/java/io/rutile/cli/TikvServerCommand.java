@@ -34,28 +34,30 @@ import picocli.CommandLine.Spec;
     name = "tikv-server",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
-    description = "Runs one store.")
+    description = "Runs a store (TiKV server).")
 final class TikvServerCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(TikvServerCommand.class);
 
   @Option(
       names = {"-C", "--config"},
       paramLabel = "FILE",
-      description = "configuration file (TOML)")
+      description = "Path of the TOML configuration file")
   private @Nullable Path config;
 
-  @Option(names = "--config-check", description = "checks the configuration and ends")
+  @Option(names = "--config-check", description = "Validate the configuration and exit")
   private boolean configCheck;
 
   @Option(
       names = "--config-info",
       paramLabel = "FORMAT",
-      description = "prints every item with its default and its value, as json, and ends")
+      description =
+          "Print every configuration item with its default and current value in the"
+              + " given format (json) and exit")
   private @Nullable String configInfo;
 
   @Option(
       names = "--print-sample-config",
-      description = "prints a configuration file with every item at its default, and ends")
+      description = "Print a sample configuration file with all defaults and exit")
   private boolean printSampleConfig;
 
   @Option(
@@ -125,7 +127,7 @@ final class TikvServerCommand implements Callable<Integer> {
     }
     if (configInfo != null && !configInfo.equals("json")) {
       throw new ParameterException(
-          spec.commandLine(), "--config-info " + configInfo + ": the only format is json");
+          spec.commandLine(), "--config-info " + configInfo + ": only json is supported");
     }
     if (configCheck) {
       TikvConfig.load(config, items(), Machine.here()); // refuses what nobody knows
@@ -154,7 +156,8 @@ final class TikvServerCommand implements Callable<Integer> {
     if (memory.fits()) {
       LOG.info("{}", memory);
     } else {
-      LOG.warn("{}: this process may be killed, lower what is set", memory);
+      LOG.warn(
+          "{}: the process may run out of memory and be killed; lower the memory settings", memory);
     }
     LiveConfig live = new LiveConfig(loaded, config, Logging::setLevel);
     return ForegroundProcess.run(

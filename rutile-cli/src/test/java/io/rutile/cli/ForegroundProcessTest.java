@@ -25,7 +25,7 @@ class ForegroundProcessTest {
     assertThat(process.inputReader().readLine()).isEqualTo("started");
     process.toHandle().destroy(); // Process.destroy() would close its output, too
     assertThat(process.inputReader().lines())
-        .containsExactly("rutile: a part does not stop, the process ends all the same");
+        .containsExactly("rutile: timed out waiting for a component to stop; forcing exit");
     assertThat(process.waitFor()).isOne();
   }
 

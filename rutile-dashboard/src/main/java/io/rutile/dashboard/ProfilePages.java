@@ -72,13 +72,13 @@ public final class ProfilePages implements AutoCloseable {
   public ProfileReport take(HttpRequest request, ProfileEvent event, long seconds)
       throws InterruptedException {
     if (seconds < 1 || seconds > MAX_SECONDS) {
-      throw new HttpException(400, "seconds must lie in 1.." + MAX_SECONDS);
+      throw new HttpException(400, "seconds must be in the range 1.." + MAX_SECONDS);
     }
     long frequency = request.longQueryParameter("frequency", ProfilerGuard.DEFAULT_FREQUENCY);
     try {
       ProfileReport report = profiles.take(event, seconds, Math.toIntExact(frequency));
       if (report == null) {
-        throw new HttpException(503, "the server is stopping");
+        throw new HttpException(503, "the server is shutting down");
       }
       return report;
     } catch (ProfilerException | ArithmeticException e) {
@@ -93,7 +93,8 @@ public final class ProfilePages implements AutoCloseable {
       case "cpu" -> ProfileEvent.CPU;
       case "alloc" -> ProfileEvent.ALLOCATION;
       case "lock" -> ProfileEvent.LOCK;
-      default -> throw new HttpException(400, "event: " + name + " is none of cpu, alloc, lock");
+      default ->
+          throw new HttpException(400, "event: " + name + " must be one of cpu, alloc, lock");
     };
   }
 
@@ -117,7 +118,7 @@ public final class ProfilePages implements AutoCloseable {
       }
       default ->
           throw new HttpException(
-              400, "format: " + name + " is none of html, svg, pprof, collapsed");
+              400, "format: " + name + " must be one of html, svg, pprof, collapsed");
     };
   }
 

@@ -15,7 +15,7 @@ import { showStores } from './stores.js';
 const SECTIONS = {
   pd: [
     ['', 'Overview', showStores],
-    ['hot', 'Hot spots', showHotSpots],
+    ['hot', 'Hotspots', showHotSpots],
     ['regions', 'Regions', showRegions],
     ['operators', 'Operators', showOperators],
     ['settings', 'Settings', showSettings],

@@ -59,7 +59,7 @@ export class HeatMap {
     this.most = map.values.flat().reduce((most, value) => Math.max(most, value), 0);
     this.unit = map.kind.endsWith('bytes') ? (value) => `${bytes(value)}/s` : (value) => `${short(value)} keys/s`;
     this.canvas.setAttribute('aria-label',
-      `Heat map: ${map.start_keys.length} key ranges, ${map.end_millis.length} points in time, at most ${this.unit(this.most)}. Arrow keys tell each.`);
+      `Heat map: ${map.start_keys.length} key ranges, ${map.end_millis.length} points in time, peak ${this.unit(this.most)}. Use the arrow keys to read each cell.`);
     if (this.cursor && this.cursor.column >= map.end_millis.length) this.cursor = null;
     this.draw();
   }
@@ -113,7 +113,7 @@ export class HeatMap {
 
   tell() {
     if (!this.cursor) {
-      this.told.textContent = 'Point at the map, or use the arrow keys, to see what is where.';
+      this.told.textContent = 'Hover over the map, or use the arrow keys, to see the traffic of a key range.';
       return;
     }
     const { column, range } = this.cursor;
@@ -160,17 +160,17 @@ function select(label, options) {
 }
 
 export function showHotSpots(section, visit) {
-  const kind = select('What', KINDS);
-  const span = select('When', SPANS);
+  const kind = select('Metric', KINDS);
+  const span = select('Time range', SPANS);
   const map = new HeatMap(visit.signal);
   const table = new Table('Busiest key ranges', [
-    { title: 'From', cell: ({ key }) => h('a', { href: `#/regions?at=${key}` }, keyText(key)) },
-    { title: 'To', cell: ({ end }) => keyText(end, true) },
+    { title: 'Start key', cell: ({ key }) => h('a', { href: `#/regions?at=${key}` }, keyText(key)) },
+    { title: 'End key', cell: ({ end }) => keyText(end, true) },
     { title: 'Mean', number: true, sort: ({ mean }) => mean, cell: ({ mean }) => map.unit(mean) },
   ], 'No traffic.');
   section.append(
     h('div', { class: 'controls' }, kind, span), map.element, h('h2', {}, 'Busiest key ranges'), table.element,
-    h('p', { class: 'quiet' }, 'PD keeps two days, since it leads. Quiet neighbours are drawn as one range.'));
+    h('p', { class: 'quiet' }, 'The PD leader keeps up to two days of history, starting from its election. Adjacent ranges with little traffic are merged.'));
   const load = () => visit.attempt(async () => {
     const found = await get(`/dashboard/api/heat?kind=${kind.value}&minutes=${span.value}`);
     map.show(found);

@@ -96,8 +96,8 @@ class Chart {
  */
 export class Load {
   constructor(signal) {
-    this.rates = new Chart('Requests a second', short, signal);
-    this.times = new Chart('Time to answer', seconds, signal);
+    this.rates = new Chart('Requests per second', short, signal);
+    this.times = new Chart('Latency', seconds, signal);
     this.element = h('div', { class: 'charts' }, this.rates.element, this.times.element);
     this.before = new Map();
     this.points = [];
@@ -153,7 +153,7 @@ export class Load {
     const times = this.points.map(({ time }) => time);
     this.rates.show(kinds.length ? kinds : ['requests'],
       [times, ...(kinds.length ? kinds.map((kind) => this.points.map(({ rates }) => rates[kind] || 0)) : [times.map(() => 0)])]);
-    this.times.show(['half are faster', '99 % are faster'], [times, this.points.map(({ half }) => half), this.points.map(({ most }) => most)]);
+    this.times.show(['p50', 'p99'], [times, this.points.map(({ half }) => half), this.points.map(({ most }) => most)]);
   }
 
   /** The newest point, or undefined while there is none. */
@@ -171,7 +171,7 @@ export class Load {
 export function loadTiles(load, tile) {
   const { last } = load;
   return [
-    tile('Requests', last ? `${short(last.requests)}/s` : '…', last ? (last.most === null ? 'idle' : `99 % within ${seconds(last.most)}`) : 'measuring'),
-    tile('Processor', last ? `${digits(last.cpu)}` : '…', `cores · ${bytes(load.memory)} memory`),
+    tile('Requests', last ? `${short(last.requests)}/s` : '…', last ? (last.most === null ? 'idle' : `p99 ${seconds(last.most)}`) : 'measuring'),
+    tile('CPU', last ? `${digits(last.cpu)}` : '…', `cores · ${bytes(load.memory)} memory`),
   ];
 }

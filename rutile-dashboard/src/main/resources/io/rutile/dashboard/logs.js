@@ -13,16 +13,16 @@ const MOODS = { warn: 'busy', error: 'bad', critical: 'bad' };
 const SHOWN = 500;
 
 export async function showLogs(section, visit) {
-  const text = h('input', { type: 'search', id: 'words', placeholder: 'words that a line must have', spellcheck: 'false' });
-  const level = h('select', { 'aria-label': 'Lowest level' }, LEVELS.map((name) => h('option', { value: name }, `${name} and above`)));
-  const span = h('select', { 'aria-label': 'When' }, SPANS.map(([minutes, title]) => h('option', { value: minutes }, title)));
+  const text = h('input', { type: 'search', id: 'words', placeholder: 'search terms', spellcheck: 'false' });
+  const level = h('select', { 'aria-label': 'Minimum level' }, LEVELS.map((name) => h('option', { value: name }, `${name} and above`)));
+  const span = h('select', { 'aria-label': 'Time range' }, SPANS.map(([minutes, title]) => h('option', { value: minutes }, title)));
   const silent = h('p', { class: 'quiet', role: 'status' });
   const table = new Table('Log lines', [
     { title: 'Time', cell: (line) => h('span', { class: 'whole' }, time(line.time)) },
     { title: 'Server', cell: (line) => h('span', { class: 'whole' }, line.server) },
     { title: 'Level', cell: (line) => badge(line.level, MOODS[line.level]) },
-    { title: 'Line', cell: (line) => h('code', {}, line.message) },
-  ], 'No such line.');
+    { title: 'Message', cell: (line) => h('code', {}, line.message) },
+  ], 'No matching log lines.');
   const servers = await allServers(visit.about);
   const search = () => visit.attempt(async () => {
     const query = new URLSearchParams({ from: Date.now() - span.value * MINUTE, level: level.value, text: text.value });

@@ -2,14 +2,14 @@
 import { h } from './dom.js';
 import { chooseServer } from './servers.js';
 
-const KINDS = [['cpu', 'processor time'], ['alloc', 'allocated memory'], ['lock', 'waiting for locks']];
+const KINDS = [['cpu', 'CPU time'], ['alloc', 'allocated memory'], ['lock', 'lock contention']];
 const SECONDS = [10, 5, 20];
 
 export async function showProfile(section, visit) {
-  const kind = h('select', { 'aria-label': 'What' }, KINDS.map(([value, text]) => h('option', { value }, text)));
-  const seconds = h('select', { 'aria-label': 'How long' }, SECONDS.map((value) => h('option', { value }, `${value} seconds`)));
+  const kind = h('select', { 'aria-label': 'Profile type' }, KINDS.map(([value, text]) => h('option', { value }, text)));
+  const seconds = h('select', { 'aria-label': 'Duration' }, SECONDS.map((value) => h('option', { value }, `${value} seconds`)));
   const start = h('button', { type: 'submit' }, 'Record');
-  const told = h('p', { role: 'status', class: 'quiet' }, 'Recording costs the server about one percent of its speed.');
+  const told = h('p', { role: 'status', class: 'quiet' }, 'Profiling slows the server down by about one percent.');
   const place = h('div', {});
   let path = '';
   const record = () => {
@@ -19,7 +19,7 @@ export async function showProfile(section, visit) {
     told.textContent = `Recording for ${seconds.value} seconds …`;
     frame.addEventListener('load', () => {
       start.disabled = false;
-      told.replaceChildren('A click on a frame enlarges it. Record anew as a file: ',
+      told.replaceChildren('Click a frame to zoom in. Record a new profile as a file: ',
         h('a', { href: address('svg'), download: 'profile.svg' }, 'SVG'), ' · ',
         h('a', { href: address('pprof'), download: 'profile.pb' }, 'pprof'));
     });

@@ -1,4 +1,4 @@
-// Regions: in the order of their keys, the busiest, those that lack something, or one that is looked for.
+// Regions: in key order, the busiest, those that lack something, or one that is looked for.
 import { field, h } from './dom.js';
 import { bytes, count, digits } from './format.js';
 import { keyText, typedKey } from './keys.js';
@@ -13,13 +13,13 @@ const REGION = '/pd/api/v1/region';
 
 /** Path below the regions' pages, and what it shows. */
 const CHOICES = [
-  ['key', 'in the order of their keys'],
-  ['writeflow', 'most written'],
-  ['readflow', 'most read'],
+  ['key', 'in key order'],
+  ['writeflow', 'top write flow'],
+  ['readflow', 'top read flow'],
   ['size', 'largest'],
-  ['check/miss-peer', 'too few replicas'],
-  ['check/down-peer', 'a replica is down'],
-  ['check/pending-peer', 'a replica catches up'],
+  ['check/miss-peer', 'missing replicas'],
+  ['check/down-peer', 'down replicas'],
+  ['check/pending-peer', 'pending replicas'],
 ];
 
 function leaderOf(region) {
@@ -31,16 +31,16 @@ function replicas(region) {
   const pending = (region.pending_peers || []).map((peer) => peer.id);
   return h('span', { class: 'peers' }, region.peers.map((peer) => {
     const leads = peer.store_id === leaderOf(region);
-    const note = down.includes(peer.id) ? 'down' : pending.includes(peer.id) ? 'catches up' : peer.is_learner ? 'learner' : leads ? 'leader' : '';
-    const mood = note === 'down' ? 'bad' : note === 'catches up' ? 'busy' : leads ? 'good' : 'quiet';
+    const note = down.includes(peer.id) ? 'down' : pending.includes(peer.id) ? 'pending' : peer.is_learner ? 'learner' : leads ? 'leader' : '';
+    const mood = note === 'down' ? 'bad' : note === 'pending' ? 'busy' : leads ? 'good' : 'quiet';
     return badge(note ? `${peer.store_id} · ${note}` : `${peer.store_id}`, mood);
   }));
 }
 
 const COLUMNS = [
   { title: 'Region', sort: (region) => region.id, cell: (region) => `${region.id}` },
-  { title: 'From', cell: (region) => h('code', {}, keyText(region.start_key)) },
-  { title: 'To', cell: (region) => h('code', {}, keyText(region.end_key, true)) },
+  { title: 'Start key', cell: (region) => h('code', {}, keyText(region.start_key)) },
+  { title: 'End key', cell: (region) => h('code', {}, keyText(region.end_key, true)) },
   { title: 'Stores', cell: replicas },
   { title: 'Size', number: true, sort: (region) => region.approximate_size, cell: (region) => bytes(region.approximate_size * MIB) },
   { title: 'Keys', number: true, sort: (region) => region.approximate_keys, cell: (region) => count(region.approximate_keys) },
@@ -70,7 +70,7 @@ export function showRegions(section, visit) {
   const choice = h('select', { id: 'choice' }, CHOICES.map(([path, text]) => h('option', { value: path, selected: path === shown }, text)));
   const wanted = h('input', { id: 'wanted', type: 'search', placeholder: 'key or id', autocomplete: 'off', spellcheck: 'false', value: visit.parameters.get('find') || '' });
   const more = h('button', { type: 'button', hidden: true }, 'Show more');
-  const table = new Table('Regions', COLUMNS, 'No region.');
+  const table = new Table('Regions', COLUMNS, 'No regions found.');
   let rows = [];
 
   const load = (from) => visit.attempt(async () => {
@@ -101,7 +101,7 @@ export function showRegions(section, visit) {
       },
     },
     field('Show', choice), field('Find', wanted), h('button', { type: 'submit' }, 'Find')),
-    h('p', { class: 'quiet' }, 'Traffic is that of the last report, a minute as a rule.'),
+    h('p', { class: 'quiet' }, 'Traffic is taken from the latest region heartbeat, which usually covers one minute.'),
     table.element, more);
   const at = visit.parameters.get('at');
   load(at || '');

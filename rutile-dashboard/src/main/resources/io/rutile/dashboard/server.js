@@ -10,11 +10,11 @@ async function ask(path, options) {
   try {
     answer = await fetch(path, { signal: AbortSignal.timeout(PATIENCE_MILLIS), ...options });
   } catch (cause) {
-    throw new Failure(`No answer from ${location.origin}${path.split('?')[0]}: is the server running?`, { cause });
+    throw new Failure(`No response from ${location.origin}${path.split('?')[0]}: is the server running?`, { cause });
   }
   const text = await answer.text();
   if (!answer.ok) {
-    throw new Failure(`${path.split('?')[0]} answered ${answer.status}: ${text.trim().slice(0, 300)}`);
+    throw new Failure(`${path.split('?')[0]} returned ${answer.status}: ${text.trim().slice(0, 300)}`);
   }
   return text;
 }

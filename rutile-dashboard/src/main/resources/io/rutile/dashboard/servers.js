@@ -38,7 +38,7 @@ export async function chooseServer(controls, visit, chosen, self) {
   const servers = self ? [[self, API], ...await stores()] : await allServers(visit.about);
   const choice = h('select', { id: 'server' },
     servers.map(([name, path, id]) => h('option', { value: path, selected: id !== undefined && String(id) === wanted }, name)));
-  controls.prepend(field('Of', choice));
+  controls.prepend(field('Server', choice));
   choice.addEventListener('change', () => chosen(choice.value));
   return chosen(choice.value);
 }

@@ -8,9 +8,9 @@ import { Table } from './table.js';
 const COLUMNS = [
   { title: 'Setting', sort: ({ key }) => key, cell: ({ key }) => h('code', {}, key) },
   { title: 'Value', cell: (item) => h('span', { class: differs(item) ? 'changed' : undefined }, item.value) },
-  { title: 'Default', cell: (item) => item.default ?? 'by the machine' },
-  { title: 'What it does', cell: (item) => h('span', {}, item.about, item.about ? ' ' : '', h('span', { class: 'quiet' }, sentence(item.allowed))) },
-  { title: 'Changes', cell: (item) => (item.online ? badge('while running', 'good') : badge('at a start')) },
+  { title: 'Default', cell: (item) => item.default ?? 'depends on the machine' },
+  { title: 'Description', cell: (item) => h('span', {}, item.about, item.about ? ' ' : '', h('span', { class: 'quiet' }, sentence(item.allowed))) },
+  { title: 'Takes effect', cell: (item) => (item.online ? badge('online', 'good') : badge('on restart')) },
 ];
 
 function sentence(text) {
@@ -22,9 +22,9 @@ function differs(item) {
 }
 
 export async function showSettings(section, visit) {
-  const text = h('input', { type: 'search', id: 'filter', placeholder: 'name or meaning', spellcheck: 'false' });
+  const text = h('input', { type: 'search', id: 'filter', placeholder: 'name or description', spellcheck: 'false' });
   const changed = h('input', { type: 'checkbox', id: 'changed' });
-  const table = new Table('Settings', COLUMNS, 'No such setting.');
+  const table = new Table('Settings', COLUMNS, 'No matching settings.');
   const controls = h('div', { class: 'controls' });
   let items = [];
   const draw = () => {
@@ -37,7 +37,7 @@ export async function showSettings(section, visit) {
   });
   text.addEventListener('input', draw);
   changed.addEventListener('change', draw);
-  controls.append(field('Find', text), h('label', { class: 'field' }, changed, 'only what differs from the default'));
+  controls.append(field('Find', text), h('label', { class: 'field' }, changed, 'only non-default values'));
   section.append(controls, table.element);
   await chooseServer(controls, visit, load, 'all PD members');
 }

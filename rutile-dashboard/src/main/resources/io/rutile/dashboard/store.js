@@ -16,8 +16,8 @@ export function showStore(section, visit) {
     const about = await get('/dashboard/api/about');
     await load.ask({ self: '/dashboard/api/load' });
     update(state, [about.serving
-      ? h('li', { class: 'good' }, 'The store serves.')
-      : h('li', { class: 'bad' }, 'The store does not serve yet: ', h('a', { href: '/ready?verbose' }, 'what is missing'))]);
-    update(tiles, [tile('Regions', count(about.regions), 'replicas here'), tile('Leaders', count(about.leaders), 'regions led'), ...loadTiles(load, tile)]);
+      ? h('li', { class: 'good' }, 'The store is ready.')
+      : h('li', { class: 'bad' }, 'The store is not ready yet: ', h('a', { href: '/ready?verbose' }, 'show details'))]);
+    update(tiles, [tile('Regions', count(about.regions), 'replicas on this store'), tile('Leaders', count(about.leaders), 'leaders on this store'), ...loadTiles(load, tile)]);
   }));
 }

@@ -24,9 +24,9 @@ function space({ status }) {
   const taken = capacity - parseBytes(status.available);
   return h('div', { class: 'space' },
     h('meter', {
-      min: 0, max: capacity || 1, value: taken, high: capacity * 0.8, optimum: 0, 'aria-label': `${bytes(taken)} of the disk are taken`,
+      min: 0, max: capacity || 1, value: taken, high: capacity * 0.8, optimum: 0, 'aria-label': `${bytes(taken)} of disk space used`,
     }),
-    h('span', {}, capacity ? `${bytes(used)} data · ${bytes(capacity - taken)} free` : 'not heard of yet'));
+    h('span', {}, capacity ? `${bytes(used)} data · ${bytes(capacity - taken)} free` : 'no heartbeat yet'));
 }
 
 function labels({ store }) {
@@ -41,7 +41,7 @@ const COLUMNS = [
   { title: 'Disk', sort: (row) => parseBytes(row.status.used_size), cell: space },
   { title: 'Leaders', number: true, sort: (row) => row.status.leader_count, cell: ({ status }) => count(status.leader_count) },
   { title: 'Regions', number: true, sort: (row) => row.status.region_count, cell: ({ status }) => count(status.region_count) },
-  { title: 'Heard', number: true, cell: ({ store }) => (store.last_heartbeat ? heard(store) : 'never') },
+  { title: 'Last heartbeat', number: true, cell: ({ store }) => (store.last_heartbeat ? heard(store) : 'never') },
 ];
 
 /** How long ago, in steps of the heartbeat, so that the table stands still. */
@@ -52,11 +52,11 @@ function heard(store) {
 
 function problems(health, stores) {
   const found = [
-    [stores.filter(({ store }) => store.state_name === 'Down' || store.state_name === 'Disconnected').length, 'stores are silent', ''],
+    [stores.filter(({ store }) => store.state_name === 'Down' || store.state_name === 'Disconnected').length, 'stores are disconnected or down', ''],
     [health.without_leader, 'regions have no leader', 'regions'],
     [health.miss_peer, `regions have fewer than ${health.replicas} replicas`, 'regions?show=check/miss-peer'],
     [health.down_peer, 'regions have a replica that is down', 'regions?show=check/down-peer'],
-    [health.pending_peer, 'regions have a replica that catches up', 'regions?show=check/pending-peer'],
+    [health.pending_peer, 'regions have a pending replica', 'regions?show=check/pending-peer'],
   ].filter(([number]) => number > 0);
   return found.length === 0
     ? [h('li', { class: 'good' }, 'Every region has a leader and all its replicas.')]
@@ -69,13 +69,13 @@ function sum(rows, value) {
 
 function members(list, leader) {
   return list.map((member) =>
-    h('li', {}, badge(member.health ? (member.name === leader ? 'leader' : 'well') : 'silent', member.health ? 'good' : 'bad'),
+    h('li', {}, badge(member.health ? (member.name === leader ? 'leader' : 'healthy') : 'unreachable', member.health ? 'good' : 'bad'),
       ' ', member.name, ' ', h('span', { class: 'quiet' }, member.client_urls.join(', '))));
 }
 
 export function showStores(section, visit) {
   const tiles = h('dl', { class: 'tiles' });
-  const state = h('ul', { class: 'state', 'aria-label': 'State of the cluster' });
+  const state = h('ul', { class: 'state', 'aria-label': 'Cluster health' });
   const table = new Table('Stores', COLUMNS, 'No store has joined yet: start one with --pd and this address.');
   const group = h('ul', { class: 'members' });
   const load = new Load(visit.signal);
@@ -85,7 +85,7 @@ export function showStores(section, visit) {
     update(group, members(well, leader && leader.name));
     const founded = await get('/pd/api/v1/cluster/status');
     if (!founded.is_initialized && !founded.raft_bootstrap_time) {
-      update(state, [h('li', {}, 'The cluster has no store yet.')]);
+      update(state, [h('li', {}, 'The cluster has no stores yet.')]);
       table.show([]);
       return;
     }

@@ -8,7 +8,7 @@ import { h, update } from './dom.js';
  * @param columns each with `title`, `cell(row)` as text or node, and perhaps `sort(row)`, and `number` for figures
  */
 export class Table {
-  constructor(caption, columns, empty = 'Nothing here.') {
+  constructor(caption, columns, empty = 'No data.') {
     this.columns = columns;
     this.empty = empty;
     this.rows = [];
@@ -19,7 +19,7 @@ export class Table {
     this.element = h('div', { class: 'scroll' },
       h('table', { role: 'table', 'aria-label': caption }, h('thead', { role: 'rowgroup' }, this.head), this.body));
     this.drawHead();
-    this.body.append(this.only('Reading …'));
+    this.body.append(this.only('Loading …'));
   }
 
   /** A row with a word about the whole table. */

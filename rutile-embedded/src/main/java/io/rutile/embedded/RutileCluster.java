@@ -63,7 +63,7 @@ public final class RutileCluster implements AutoCloseable {
    */
   public static RutileCluster start(int stores, Map<String, String> settings) {
     if (stores < 1) {
-      throw new IllegalArgumentException("a cluster has at least one store, not " + stores);
+      throw new IllegalArgumentException("a cluster needs at least one store, got " + stores);
     }
     RutileCluster cluster = new RutileCluster(Map.copyOf(settings));
     try {
@@ -112,14 +112,15 @@ public final class RutileCluster implements AutoCloseable {
         stores.stream()
             .filter(node -> node.address().equals(address))
             .findFirst()
-            .orElseThrow(() -> new IllegalArgumentException("no store runs at " + address));
+            .orElseThrow(() -> new IllegalArgumentException("no store is running at " + address));
     stores.remove(store);
     store.close();
   }
 
   /** A process that serves only this would end; the test's own must not. */
   private static Fatal logged() {
-    return (reason, cause) -> LOG.error("a store of the embedded cluster broke: {}", reason, cause);
+    return (reason, cause) ->
+        LOG.error("fatal error in a store of the embedded cluster: {}", reason, cause);
   }
 
   /** Stops all servers and deletes their data. */

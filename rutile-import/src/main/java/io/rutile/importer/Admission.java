@@ -60,7 +60,7 @@ public final class Admission {
    */
   public synchronized boolean suspend(long seconds) {
     if (Long.compareUnsigned(seconds, SUSPENSION_MAX.toSeconds()) > 0) {
-      throw ImportException.badFormat("imports can be suspended for six hours at most");
+      throw ImportException.badFormat("imports can be suspended for at most six hours");
     }
     boolean before = suspendedNanos() > 0;
     suspended = seconds > 0;

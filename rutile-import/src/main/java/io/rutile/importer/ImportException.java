@@ -39,7 +39,8 @@ public final class ImportException extends RutileException {
 
   /** The chunks of a stream do not come in their order. */
   public static ImportException invalidChunk() {
-    return new ImportException("InvalidChunk", ErrorCategory.CALLER, "the first chunk is the meta");
+    return new ImportException(
+        "InvalidChunk", ErrorCategory.CALLER, "the first chunk must contain the SST meta");
   }
 
   /** Not an error to whoever only wants the file to be there. */
@@ -56,7 +57,8 @@ public final class ImportException extends RutileException {
   }
 
   static ImportException ttlNotEnabled() {
-    return new ImportException("TtlNotEnabled", ErrorCategory.CALLER, "the store keeps no ttl");
+    return new ImportException(
+        "TtlNotEnabled", ErrorCategory.CALLER, "TTL is not enabled on this store");
   }
 
   static ImportException invalidKeyMode(String text) {

@@ -30,8 +30,8 @@ public record ImportSettings(
         Duration tidyInterval,
     @Setting(
             about =
-                "Files of the write family from which on others are refused outside of import mode,"
-                    + " since writes would begin to be slowed down.",
+                "Number of L0 files in the write CF at which ingests are rejected outside"
+                    + " import mode, to avoid a write stall.",
             byDefault = "20",
             internal = true)
         int level0Files) {}

@@ -121,7 +121,7 @@ class PdGroupTest {
             PDGrpc.newBlockingStub(group.channel(follower))
                 .withInterceptors(metadata("pd-forwarded-host", "http://127.0.0.1:1"))
                 .allocID(AllocIDRequest.newBuilder().setHeader(group.header()).build()))
-        .hasMessageContaining("is no member");
+        .hasMessageContaining("is not a PD member");
   }
 
   /** What clients may ask of any member, that one gets from the leader. */

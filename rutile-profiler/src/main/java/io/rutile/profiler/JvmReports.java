@@ -18,7 +18,7 @@ public final class JvmReports {
     try {
       return command("gcClassHistogram");
     } catch (JMException e) {
-      throw ProfilerException.failed("cannot count live objects", e);
+      throw ProfilerException.failed("failed to count live objects", e);
     }
   }
 

@@ -3,13 +3,13 @@ package io.rutile.profiler;
 /** What a profile counts. */
 public enum ProfileEvent {
   /** Where processor time goes. */
-  CPU("Processor time"),
+  CPU("CPU time"),
 
   /** Where objects are made, by their bytes. */
   ALLOCATION("Allocated memory"),
 
   /** Where threads wait for monitors and locks, by the time that they wait. */
-  LOCK("Waiting for locks");
+  LOCK("Lock contention");
 
   private final String title;
 

@@ -13,7 +13,8 @@ public final class ProfilerException extends RuntimeException {
   }
 
   static ProfilerException alreadyRunning() {
-    return new ProfilerException("a profile is being taken already, only one can run at a time");
+    return new ProfilerException(
+        "a profile is already being collected; only one can run at a time");
   }
 
   static ProfilerException outOfBounds(int samplesPerSecond) {

@@ -107,7 +107,7 @@ public final class ProfilerGuard implements AutoCloseable {
     try {
       return ProfileReport.read(event, recording);
     } catch (IOException e) {
-      throw ProfilerException.failed("cannot read the recorded profile", e);
+      throw ProfilerException.failed("failed to read the recorded profile", e);
     }
   }
 
@@ -182,7 +182,7 @@ public final class ProfilerGuard implements AutoCloseable {
       }
     }
     throw ProfilerException.failed(
-        "no way to sample is allowed here", Objects.requireNonNull(refusal));
+        "no CPU sampling method is permitted on this system", Objects.requireNonNull(refusal));
   }
 
   /** Ways to record the event, by preference. */

@@ -31,7 +31,7 @@ record FileGroup(KeySpan span, List<File> files) {
       if (rest == null || span.isEmpty() || !span.equals(span.intersect(rest))) {
         throw new BackupException(
             BackupException.Kind.CORRUPT,
-            "backupmeta is corrupt: the key range of " + first.getName() + " is out of place");
+            "backupmeta is corrupt: the key range of " + first.getName() + " is out of order");
       }
       if (!span.start().equals(rest.start())) {
         groups.add(new FileGroup(new KeySpan(rest.start(), span.start()), List.of()));

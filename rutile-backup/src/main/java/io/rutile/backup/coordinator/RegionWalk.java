@@ -95,7 +95,7 @@ final class RegionWalk {
       @Nullable RegionInfo info, byte[] from, byte[] end, Visitor visitor) {
     // Right after a split, PD's map may have a hole. Skipping it would lose its keys.
     if (info == null || !contains(info.region(), from)) {
-      return Optional.of("PD knows no region for key [" + Bytes.hex(from) + "]");
+      return Optional.of("PD has no region for key [" + Bytes.hex(from) + "]");
     }
     Peer leader = info.leader();
     if (leader == null) {

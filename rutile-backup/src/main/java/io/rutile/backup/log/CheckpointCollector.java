@@ -44,7 +44,7 @@ final class CheckpointCollector {
       for (RegionInfo info : page) {
         Region region = info.region();
         if (Bytes.compare(region.getStartKey().toByteArray(), next) > 0) {
-          obstacle = "PD knows no region before region " + region.getId();
+          obstacle = "PD has no region before region " + region.getId();
         }
         next = region.getEndKey().toByteArray();
         Peer leader = info.leader();
@@ -58,7 +58,7 @@ final class CheckpointCollector {
       }
       byLeader.forEach(this::ask);
       if (page.isEmpty()) {
-        obstacle = "PD knows no region for the end of the key space";
+        obstacle = "PD has no region for the end of the key space";
         return;
       }
     } while (next.length > 0 && Bytes.inRange(next, range.start(), range.end()));

@@ -91,7 +91,7 @@ public final class LogAdmin {
         || !storage.list(LogLayout.METADATA).isEmpty()) {
       throw new LogBackupException(
           LogBackupException.Kind.IN_USE,
-          "there is a backup already in this storage; give the log a location of its own");
+          "the storage already contains a backup; use a separate location for the log backup");
     }
   }
 

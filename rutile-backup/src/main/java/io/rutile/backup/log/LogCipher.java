@@ -48,7 +48,7 @@ final class LogCipher {
 
   private static LogCipher withKey(CipherInfo key) {
     if (FileCipher.keyBytes(key.getCipherType()) == 0 && !key.getCipherKey().isEmpty()) {
-      throw StorageException.refused("the task has a key, but no method of encryption");
+      throw StorageException.refused("the task has an encryption key but no encryption method");
     }
     return new LogCipher(
         key,
@@ -60,7 +60,7 @@ final class LogCipher {
   private static LogCipher withNewKey(MasterKeyConfig masters) {
     int keyBytes = FileCipher.keyBytes(masters.getEncryptionType());
     if (keyBytes == 0) {
-      throw StorageException.refused("the task names master keys, but no method of encryption");
+      throw StorageException.refused("the task has master keys but no encryption method");
     }
     ByteString dataKey = random(keyBytes);
     MasterKeyBased.Builder sealed =
@@ -120,6 +120,6 @@ final class LogCipher {
         stored,
         FileCipher.of(key, how.getFileIv().toByteArray())
             .orElseThrow(
-                () -> StorageException.refused("the log is encrypted, and no key is given")));
+                () -> StorageException.refused("the log is encrypted, but no key was given")));
   }
 }

@@ -38,7 +38,7 @@ public record LogEvent(byte[] key, byte[] value) {
 
   private static byte[] field(byte[] prefix, InputStream in) throws IOException {
     if (prefix.length < Integer.BYTES) {
-      throw new CorruptionException(CODE, "a log file ends within an event");
+      throw new CorruptionException(CODE, "a log file is truncated in the middle of an event");
     }
     int length = ByteBuffer.wrap(prefix).order(ByteOrder.LITTLE_ENDIAN).getInt();
     if (length >= 0 && length <= FIELD_BYTES_MAX) {
@@ -47,6 +47,6 @@ public record LogEvent(byte[] key, byte[] value) {
         return field;
       }
     }
-    throw new CorruptionException(CODE, "an event of a log is longer than its file");
+    throw new CorruptionException(CODE, "a log event extends past the end of its file");
   }
 }

@@ -112,7 +112,7 @@ final class LogFrame {
     }
     if (meta.getCompressionType() != CompressionType.ZSTD) {
       throw StorageException.refused(
-          "logs are compressed by ZSTD, not by " + meta.getCompressionType());
+          "log files must be compressed with ZSTD, not " + meta.getCompressionType());
     }
     ZstdLibrary.load();
     return new ZstdInputStream(decrypted);
@@ -133,6 +133,6 @@ final class LogFrame {
 
   private CorruptionException corrupt(String what) {
     return new CorruptionException(
-        CODE, meta.getName() + " is corrupt: " + what + " is not the one that was written");
+        CODE, meta.getName() + " is corrupt: " + what + " does not match");
   }
 }

@@ -49,16 +49,16 @@ final class SealedKeys {
         }
       }
     }
-    throw StorageException.refused("the log is encrypted under another master key");
+    throw StorageException.refused("the log is encrypted with a different master key");
   }
 
   /** At least one. */
   private static List<MasterKey> usable(List<io.rutile.proto.encryptionpb.MasterKey> named) {
     List<MasterKey> keys = new ArrayList<>();
-    String reason = "none is given";
+    String reason = "none was given";
     for (io.rutile.proto.encryptionpb.MasterKey key : named) {
       if (!key.hasFile()) {
-        reason = "only one in a file can be used, none of a key management service";
+        reason = "only a master key file is supported, not a KMS";
         continue;
       }
       try {

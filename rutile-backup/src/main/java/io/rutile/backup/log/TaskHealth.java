@@ -105,7 +105,7 @@ final class TaskHealth {
     LOG.atError()
         .addKeyValue("task", task.name())
         .addKeyValue("err", error.getMessage())
-        .log("log backup task met a fatal error and will be paused");
+        .log("log backup task hit a fatal error and will be paused");
     fatal = error(error.code(), describe(error), clock.wallMillis());
   }
 

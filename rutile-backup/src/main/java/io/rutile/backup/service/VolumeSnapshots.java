@@ -45,7 +45,9 @@ public final class VolumeSnapshots {
     Preparation preparation = new Preparation(call);
     Preparation before = latest.getAndSet(preparation);
     if (before != null) {
-      before.end(Status.CANCELLED.withDescription("another stream prepares a snapshot now"));
+      before.end(
+          Status.CANCELLED.withDescription(
+              "another stream is already preparing a snapshot backup"));
     }
     return preparation;
   }
@@ -59,7 +61,7 @@ public final class VolumeSnapshots {
     Preparation(StreamObserver<PrepareSnapshotBackupResponse> call) {
       this.call = (ServerCallStreamObserver<PrepareSnapshotBackupResponse>) call;
       this.ended =
-          streams.add(() -> end(Status.UNAVAILABLE.withDescription("the server is closing")));
+          streams.add(() -> end(Status.UNAVAILABLE.withDescription("the server is shutting down")));
       this.call.setOnCancelHandler(() -> end(null));
     }
 
@@ -72,14 +74,13 @@ public final class VolumeSnapshots {
           send(result(store.standstill().end()));
           end(Status.OK);
         }
-        case UNRECOGNIZED ->
-            end(Status.INVALID_ARGUMENT.withDescription("unknown kind of request"));
+        case UNRECOGNIZED -> end(Status.INVALID_ARGUMENT.withDescription("unknown request type"));
       }
     }
 
     private void hold(long seconds) {
       if (Long.compareUnsigned(seconds, LEASE_MAX.toSeconds()) > 0) {
-        end(Status.INVALID_ARGUMENT.withDescription("a lease lasts six hours at most"));
+        end(Status.INVALID_ARGUMENT.withDescription("the lease must not exceed six hours"));
       } else {
         send(result(store.standstill().hold(Duration.ofSeconds(seconds))));
       }
@@ -96,7 +97,7 @@ public final class VolumeSnapshots {
       if (!store.standstill().holds()) {
         end(
             Status.FAILED_PRECONDITION.withDescription(
-                "the lease has expired: regions may change while they are waited for"));
+                "the lease has expired: regions may have changed while waiting for apply"));
         return;
       }
       store

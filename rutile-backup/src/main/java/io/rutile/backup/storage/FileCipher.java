@@ -25,7 +25,8 @@ public final class FileCipher {
       case AES128_CTR -> 16;
       case AES192_CTR -> 24;
       case AES256_CTR -> 32;
-      case SM4_CTR, UNRECOGNIZED -> throw StorageException.unsupported("encryption by " + method);
+      case SM4_CTR, UNRECOGNIZED ->
+          throw StorageException.unsupported("encryption method " + method);
     };
   }
 
@@ -57,7 +58,7 @@ public final class FileCipher {
           new IvParameterSpec(iv));
       return Optional.of(cipher);
     } catch (GeneralSecurityException e) {
-      throw StorageException.failed("the key cannot be used: " + e.getMessage(), e);
+      throw StorageException.failed("invalid encryption key: " + e.getMessage(), e);
     }
   }
 }

@@ -119,7 +119,7 @@ final class S3Bucket implements ObjectStorage {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has MD5", e);
+      throw new IllegalStateException("the JDK does not provide MD5", e);
     }
   }
 

@@ -61,7 +61,7 @@ class LogCipherTest {
     assertThat(decrypt(stored, how, ApplyRequest.newBuilder().setCipherInfo(key).build()))
         .isEqualTo(FILE);
     assertThatThrownBy(() -> decrypt(stored, how, ApplyRequest.getDefaultInstance()))
-        .hasMessageContaining("no key is given");
+        .hasMessageContaining("no key was given");
   }
 
   @Test
@@ -71,7 +71,7 @@ class LogCipherTest {
             .setPlaintextDataKey(CipherInfo.newBuilder().setCipherKey(hex("07".repeat(16))))
             .build();
 
-    assertThatThrownBy(() -> LogCipher.of(task)).hasMessageContaining("no method of encryption");
+    assertThatThrownBy(() -> LogCipher.of(task)).hasMessageContaining("no encryption method");
   }
 
   @Test
@@ -85,15 +85,14 @@ class LogCipherTest {
     assertThat(stored).isNotEqualTo(FILE);
     assertThat(decrypt(stored, how, having(wrong, right))).isEqualTo(FILE);
     assertThatThrownBy(() -> decrypt(stored, how, having(wrong)))
-        .hasMessageContaining("another master key");
+        .hasMessageContaining("a different master key");
   }
 
   @Test
   void aTaskWhoseMasterKeyCannotBeHadIsRefused() {
-    assertThatThrownBy(() -> LogCipher.of(under(IN_A_SERVICE)))
-        .hasMessageContaining("key management service");
+    assertThatThrownBy(() -> LogCipher.of(under(IN_A_SERVICE))).hasMessageContaining("not a KMS");
     assertThatThrownBy(() -> LogCipher.of(under(at(directory.resolve("missing")))))
-        .hasMessageContaining("the master key cannot be read");
+        .hasMessageContaining("failed to read the master key");
   }
 
   /** Key, nonce and texts are a vector of NIST's for AES-GCM; the names of the parts are TiKV's. */

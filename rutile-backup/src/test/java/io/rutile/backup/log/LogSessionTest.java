@@ -161,7 +161,7 @@ class LogSessionTest {
     store.pass(Duration.ofMinutes(1));
     store.round();
     assertThat(store.task().globalCheckpoint()).isEqualTo(store.startTs);
-    assertThat(errors()).contains("PD knows no region before region 3");
+    assertThat(errors()).contains("PD has no region before region 3");
 
     // Regions need not all answer in the same round.
     store.unknownToPd.clear();

@@ -111,11 +111,11 @@ public final class FollowFeeds implements StreamObserver<ChangeDataEvent> {
 
   @Override
   public void onError(Throwable ended) {
-    System.out.println("the feed has ended: " + ended.getMessage());
+    System.out.println("the change feed ended: " + ended.getMessage());
   }
 
   @Override
   public void onCompleted() {
-    System.out.println("the feed has ended");
+    System.out.println("the change feed ended");
   }
 }

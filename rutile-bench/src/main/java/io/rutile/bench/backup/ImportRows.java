@@ -134,7 +134,8 @@ public final class ImportRows {
             .build();
     var answer = ImportSSTGrpc.newBlockingStub(channels.channel(address)).multiIngest(ingest);
     if (answer.hasError()) {
-      throw new IllegalStateException("the rows are refused: " + answer.getError().getMessage());
+      throw new IllegalStateException(
+          "failed to import the rows: " + answer.getError().getMessage());
     }
   }
 

@@ -45,7 +45,8 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description =
-        "Runs pushed-down queries over a table, by turns with a bare RocksDB iteration over it.")
+        "Benchmarks coprocessor queries on a table, interleaved with a bare RocksDB"
+            + " iteration as the baseline.")
 public final class CoprBench implements Callable<Integer> {
   private static final long CACHE_BYTES = 2L << 30;
   private static final int WARMUP_ROUNDS = 2;
@@ -135,7 +136,7 @@ public final class CoprBench implements Callable<Integer> {
       }
     }
     PrintWriter out = spec == null ? new PrintWriter(System.out) : spec.commandLine().getOut();
-    out.printf(Locale.ROOT, "%-46s %10s %10s %8s%n", "", "ns a row", "median", "of bare");
+    out.printf(Locale.ROOT, "%-46s %10s %10s %8s%n", "", "ns/row", "median", "of bare");
     double bare = 0;
     for (Map.Entry<String, long[]> measured : nanos.entrySet()) {
       long[] sorted = measured.getValue();

@@ -44,7 +44,7 @@ enum SampleQuery {
           List.of(column(0, Types.LONG)),
           aggregate(ExprType.Sum, Types.DOUBLE, column(1, Types.DOUBLE)))),
   TOP(
-      "first 100 by the random bigint, all columns",
+      "top 100 by the random bigint, all columns",
       List.of(1, 2, 3, 4, 5, 6, 7, 8),
       Executor.newBuilder()
           .setTp(ExecType.TypeTopN)

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
  * the start-up cache. It measures nothing, and writes into the range of a table: it is for clusters
  * that are thrown away.
  */
-@Command(name = "tidb-calls", hidden = true, description = "Makes the calls that TiDB makes.")
+@Command(name = "tidb-calls", hidden = true, description = "Benchmarks the RPCs that TiDB sends.")
 public final class TidbCalls implements Callable<Integer> {
   private static final int ROUNDS = 60;
   private static final int ROWS_A_ROUND = 20;

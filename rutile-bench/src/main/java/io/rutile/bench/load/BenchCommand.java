@@ -27,9 +27,10 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     subcommands = {TsoBench.class, RaftBench.class, CoprBench.class, TidbCalls.class},
     description =
-        "Puts load on a cluster and on two limits in the same call: a bare gRPC echo of the same"
-            + " messages and the bare storage engine; with --beside on a second cluster too. Read"
-            + " the ratios: they hold on any machine.")
+        "Benchmarks a cluster against two baselines in the same run: a bare gRPC echo"
+            + " of the same messages, and the bare storage engine. With --beside, also"
+            + " benchmarks a second cluster. Both the results and their ratios depend on the"
+            + " hardware, so compare only runs from the same machine.")
 public final class BenchCommand implements Callable<Integer> {
   /** Load before each measurement, so that queues are full and clocks of processors up. */
   private static final int SETTLE_SECONDS = 1;
@@ -39,7 +40,7 @@ public final class BenchCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       arity = "0..1",
-      description = "Commands to use: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
+      description = "API to benchmark: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   LoadConfig.Mode mode = LoadConfig.Mode.RAW;
 
   @Parameters(
@@ -60,107 +61,120 @@ public final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "PD",
       description =
-          "PD endpoints of a second cluster, of Rutile or TiKV, that gets the same load in turn.")
+          "PD endpoints of a second Rutile or TiKV cluster that gets the same load in"
+              + " interleaved runs.")
   List<String> beside = List.of();
 
-  @Option(names = "--threads", defaultValue = "8", description = "Closed loops (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--threads",
+      defaultValue = "8",
+      description = "Number of concurrent closed-loop clients (default: ${DEFAULT-VALUE}).")
   int threads;
 
   @Option(
       names = "--connections",
       defaultValue = "2",
-      description = "Connections to each store (${DEFAULT-VALUE}).")
+      description = "Number of connections to each store (default: ${DEFAULT-VALUE}).")
   int connections;
 
   @Option(
       names = "--batch",
       defaultValue = "32",
-      description = "Requests in a BatchCommands frame of a loop (${DEFAULT-VALUE}).")
+      description =
+          "Number of requests that a client sends in one BatchCommands message (default:"
+              + " ${DEFAULT-VALUE}).")
   int batch;
 
   @Option(
       names = "--value-size",
       defaultValue = "100",
-      description = "Bytes of a value (${DEFAULT-VALUE}).")
+      description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
   int valueBytes;
 
   @Option(
       names = "--keys",
       defaultValue = "100000",
-      description = "Distinct keys (${DEFAULT-VALUE}).")
+      description = "Number of distinct keys (default: ${DEFAULT-VALUE}).")
   long keys;
 
   @Option(
       names = "--distribution",
       defaultValue = "uniform",
-      description = "Choice of keys: ${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}).")
+      description = "Key distribution: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   LoadConfig.Distribution distribution = LoadConfig.Distribution.UNIFORM;
 
   @Option(
       names = "--read-percent",
       defaultValue = "50",
-      description = "Share of gets in the mixed workload (${DEFAULT-VALUE}).")
+      description = "Share of reads in the mixed workload (default: ${DEFAULT-VALUE}).")
   int readPercent;
 
   @Option(
       names = "--scan-limit",
       defaultValue = "100",
-      description = "Rows of one scan (${DEFAULT-VALUE}).")
+      description = "Number of rows per scan (default: ${DEFAULT-VALUE}).")
   int scanLimit;
 
   @Option(
       names = "--txn-keys",
       defaultValue = "1",
-      description = "Neighbouring keys that a transaction writes (${DEFAULT-VALUE}).")
+      description =
+          "Number of adjacent keys that a transaction writes (default: ${DEFAULT-VALUE}).")
   int txnKeys;
 
   @Option(
       names = "--commit",
       defaultValue = "two_phase",
-      description = "How transactions commit: ${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}).")
+      description =
+          "Transaction commit protocol: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
   LoadConfig.Commit commit = LoadConfig.Commit.TWO_PHASE;
 
   @Option(
       names = "--rate",
       defaultValue = "0",
       description =
-          "Operations a second in all; latency then counts from the moment that each was due. 0"
-              + " sends as many as are answered (${DEFAULT-VALUE}).")
+          "Target rate in total operations per second; latency is then measured from"
+              + " each operation's scheduled start. 0 for no limit (default: ${DEFAULT-VALUE}).")
   int rate;
 
   @Option(
       names = "--warmup",
       defaultValue = "5",
-      description = "Seconds of load before the first measurement (${DEFAULT-VALUE}).")
+      description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(
       names = "--duration",
       defaultValue = "5",
-      description = "Seconds of a measurement (${DEFAULT-VALUE}).")
+      description = "Duration of a measurement in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds;
 
   @Option(
       names = "--rounds",
       defaultValue = "3",
-      description = "Times that cluster and limits are measured in turn (${DEFAULT-VALUE}).")
+      description =
+          "Number of interleaved rounds of measuring the cluster and the baselines"
+              + " (default: ${DEFAULT-VALUE}).")
   int rounds;
 
-  @Option(names = "--seed", defaultValue = "1", description = "Seed of keys and operations.")
+  @Option(
+      names = "--seed",
+      defaultValue = "1",
+      description = "Random seed for keys and operations.")
   long seed;
 
-  @Option(names = "--no-load", description = "Do not write the keys first.")
+  @Option(names = "--no-load", description = "Skip loading the keys before the run.")
   boolean noLoad;
 
-  @Option(names = "--no-limits", description = "Do not run the limits.")
+  @Option(names = "--no-limits", description = "Skip the baselines.")
   boolean noLimits;
 
   @Option(
       names = "--limit-dir",
       paramLabel = "DIR",
       description =
-          "Where the bare engine puts its files, on the disk of the stores (default: a temporary"
-              + " directory).")
+          "Data directory of the bare engine baseline; use the same disk as the stores"
+              + " (default: a temporary directory).")
   @Nullable Path limitDirectory;
 
   @Option(names = "--json", description = "Print the result as JSON.")

@@ -37,12 +37,12 @@ final class EchoProcess implements AutoCloseable {
       String line = output.readLine();
       if (line == null) {
         process.destroy();
-        throw new BenchException(ErrorCategory.BUG, "the echo server did not start");
+        throw new BenchException(ErrorCategory.BUG, "the echo server failed to start");
       }
       return new EchoProcess(process, Integer.parseInt(line.strip()));
     } catch (IOException e) {
       throw new BenchException(
-          ErrorCategory.BUG, "the echo server cannot be started: " + e.getMessage(), e);
+          ErrorCategory.BUG, "failed to start the echo server: " + e.getMessage(), e);
     }
   }
 

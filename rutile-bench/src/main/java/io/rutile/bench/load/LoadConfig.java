@@ -102,7 +102,7 @@ public record LoadConfig(
   private static void requireIn(String name, long value, long low, long high) {
     if (value < low || value > high) {
       throw new IllegalArgumentException(
-          "--" + name + " must lie in " + low + ".." + high + ", is " + value);
+          "--" + name + " must be in the range " + low + ".." + high + ", got " + value);
     }
   }
 }

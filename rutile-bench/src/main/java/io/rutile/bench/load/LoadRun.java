@@ -93,13 +93,15 @@ final class LoadRun implements BatchStream.Receiver {
     Throwable cause = failure.get();
     if (cause != null) {
       throw new BenchException(
-          ErrorCategory.RETRY_LATER, measurement.name() + ": the load broke off: " + cause, cause);
+          ErrorCategory.RETRY_LATER,
+          measurement.name() + ": the load was aborted: " + cause,
+          cause);
     }
     streams.values().forEach(BatchStream::finish);
     if (!drained) {
       throw new BenchException(
           ErrorCategory.RETRY_LATER,
-          measurement.name() + ": answers are missing after " + DRAIN_SECONDS_MAX + " s");
+          measurement.name() + ": responses are still missing after " + DRAIN_SECONDS_MAX + " s");
     }
   }
 

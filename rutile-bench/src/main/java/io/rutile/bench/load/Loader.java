@@ -58,7 +58,7 @@ final class Loader {
       }
     } catch (ExecutionException e) {
       throw new BenchException(
-          ErrorCategory.RETRY_LATER, "keys cannot be loaded: " + e.getCause(), e);
+          ErrorCategory.RETRY_LATER, "failed to load the keys: " + e.getCause(), e);
     }
   }
 

@@ -16,7 +16,8 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     text.append(
         String.format(
             Locale.ROOT,
-            "%s %s: %d threads x %d in a frame, %d connections, %d-byte values, %d keys %s, %d x %d s%n",
+            "%s %s: %d threads x %d per batch, %d connections, %d-byte values, %d keys %s,"
+                + " %d x %d s%n",
             lower(config.mode()),
             lower(config.workload()),
             config.threads(),
@@ -31,7 +32,7 @@ record Report(LoadConfig config, List<Measurement> measurements) {
       text.append(
           String.format(
               Locale.ROOT,
-              "%d operations a second, latency from the moment that each was due%n",
+              "%d operations per second, latency measured from each scheduled start%n",
               config.rate()));
     }
     if (config.mode() == LoadConfig.Mode.TXN) {

@@ -35,7 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
     name = "tso",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Takes timestamps from PD over one connection.")
+    description = "Benchmarks TSO allocation from PD over one connection.")
 final class TsoBench implements Callable<Integer> {
   private static final Duration PD_PATIENCE = Duration.ofSeconds(10);
 
@@ -51,25 +51,25 @@ final class TsoBench implements Callable<Integer> {
   @Option(
       names = "--callers",
       defaultValue = "64",
-      description = "Closed loops (${DEFAULT-VALUE}).")
+      description = "Number of concurrent closed-loop callers (default: ${DEFAULT-VALUE}).")
   int callers;
 
   @Option(
       names = "--count",
       defaultValue = "100",
-      description = "Timestamps that a caller takes at once (${DEFAULT-VALUE}).")
+      description = "Number of timestamps per request (default: ${DEFAULT-VALUE}).")
   int count;
 
   @Option(
       names = "--warmup",
       defaultValue = "3",
-      description = "Seconds before the measurement (${DEFAULT-VALUE}).")
+      description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(
       names = "--duration",
       defaultValue = "10",
-      description = "Seconds of the measurement (${DEFAULT-VALUE}).")
+      description = "Duration of a measurement in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds;
 
   @Option(names = "--json", description = "Print the result as JSON.")
@@ -98,7 +98,7 @@ final class TsoBench implements Callable<Integer> {
     }
     if (backward.sum() > 0) {
       throw new BenchException(
-          ErrorCategory.BUG, backward.sum() + " timestamps were not above an earlier one");
+          ErrorCategory.BUG, backward.sum() + " timestamps were not greater than an earlier one");
     }
     print(calls);
     return 0;

@@ -48,7 +48,7 @@ final class CountingEngine extends ForwardingEngine {
   public synchronized void write(WriteBatch batch, boolean sync) {
     if (!(batch instanceof CountingBatch counting)) {
       throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "not a batch of this engine");
+          EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different engine");
     }
     if (counting.batch.count() > 0) {
       settle();

@@ -7,13 +7,13 @@ final class LoadOptions {
   @Option(
       names = "--in-flight",
       defaultValue = "512",
-      description = "Writes on their way (${DEFAULT-VALUE}).")
+      description = "Number of writes in flight (default: ${DEFAULT-VALUE}).")
   int inFlight;
 
   @Option(
       names = "--entry-size",
       defaultValue = "256",
-      description = "Bytes of a write in the log (${DEFAULT-VALUE}).")
+      description = "Size of a write in the Raft log, in bytes (default: ${DEFAULT-VALUE}).")
   int entryBytes;
 
   @Option(names = "--warmup", defaultValue = "5", description = "Seconds (${DEFAULT-VALUE}).")
@@ -22,6 +22,8 @@ final class LoadOptions {
   @Option(
       names = "--duration",
       defaultValue = "10",
-      description = "Seconds of load that count, 0 for none (${DEFAULT-VALUE}).")
+      description =
+          "Duration of the measured load in seconds; 0 to skip it (default:"
+              + " ${DEFAULT-VALUE}).")
   int durationSeconds;
 }

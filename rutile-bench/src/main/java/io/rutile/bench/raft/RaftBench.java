@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description =
-        "Runs stores in this process, with real logs, engines and connections, and puts writes on all"
-            + " their regions; then lets them idle.")
+        "Benchmarks Raft with in-process stores that use real logs, engines and"
+            + " connections: first with writes to all regions, then idle.")
 public final class RaftBench implements Callable<Integer> {
   @Spec @Nullable CommandSpec spec;
 
@@ -46,39 +46,43 @@ public final class RaftBench implements Callable<Integer> {
 
   @Option(
       names = "--no-join",
-      description = "One log entry for each write, where stores else join what comes together.")
+      description = "Propose one Raft log entry per write instead of batching concurrent writes.")
   boolean alone;
 
   @Option(
       names = "--state-machine",
       defaultValue = "counting",
-      description = "What entries are applied to: ${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}).")
+      description =
+          "State machine to apply entries to: ${COMPLETION-CANDIDATES} (default:"
+              + " ${DEFAULT-VALUE}).")
   StateMachine machine = StateMachine.COUNTING;
 
   @Option(
       names = "--store-loops",
       defaultValue = "1",
-      description = "Threads of each store that run Raft (${DEFAULT-VALUE}).")
+      description = "Number of Raft threads per store (default: ${DEFAULT-VALUE}).")
   int storeLoops;
 
   @Option(
       names = "--log-writers",
       defaultValue = "0",
       description =
-          "Threads of each store that write its log; with 0 those that run Raft do"
-              + " (${DEFAULT-VALUE}).")
+          "Number of Raft log writer threads per store; with 0 the Raft threads write"
+              + " the log (default: ${DEFAULT-VALUE}).")
   int logWriters;
 
   @Option(
       names = "--apply-workers",
       defaultValue = "1",
-      description = "Threads of each store that apply (${DEFAULT-VALUE}).")
+      description = "Number of apply threads per store (default: ${DEFAULT-VALUE}).")
   int applyWorkers;
 
   @Option(
       names = "--idle",
       defaultValue = "0",
-      description = "Seconds to measure with all regions asleep, 0 for none (${DEFAULT-VALUE}).")
+      description =
+          "Duration of the idle measurement in seconds, with all regions hibernated; 0"
+              + " to skip it (default: ${DEFAULT-VALUE}).")
   int idleSeconds;
 
   private final Clock clock = Clock.system();

@@ -61,7 +61,7 @@ final class RaftCluster implements AutoCloseable {
 
   /** Makes so many regions, each with a leader on another store than the one before. */
   void populate(int regions) {
-    await("a first leader", () -> pd.reports().size() == 1);
+    await("the first leader election", () -> pd.reports().size() == 1);
     long first = pd.reports().getFirst().getRegion().getId();
     for (BenchStore store : stores) {
       long storeId = store.store().storeId();
@@ -72,7 +72,7 @@ final class RaftCluster implements AutoCloseable {
     for (int made = 1; made < regions; made += SPLIT_KEYS) {
       split(made, Math.min(regions, made + SPLIT_KEYS));
     }
-    await("reports of all regions", () -> pd.reports().size() == regions);
+    await("heartbeats from all regions", () -> pd.reports().size() == regions);
     spreadLeaders();
   }
 
@@ -93,7 +93,7 @@ final class RaftCluster implements AutoCloseable {
 
   private void change(long region, ConfChangeType type, Peer peer, BooleanSupplier done) {
     await(
-        "a change of members",
+        "a conf change",
         () -> {
           if (done.getAsBoolean()) {
             return true;
@@ -110,7 +110,7 @@ final class RaftCluster implements AutoCloseable {
   private RegionHeartbeatRequest report(long region) {
     RegionHeartbeatRequest found = pd.report(region);
     if (found == null) {
-      throw new IllegalStateException("nobody leads region " + region);
+      throw new IllegalStateException("no leader for region " + region);
     }
     return found;
   }
@@ -146,7 +146,7 @@ final class RaftCluster implements AutoCloseable {
                   .toCompletableFuture();
           return done.handle((parts, failure) -> failure == null).join();
         });
-    await("parts of a split", () -> pd.reports().size() >= to);
+    await("the regions of a split", () -> pd.reports().size() >= to);
   }
 
   private Store storeOf(Peer peer) {
@@ -241,7 +241,7 @@ final class RaftCluster implements AutoCloseable {
     long end = clock.monotonicNanos() + PATIENCE_NANOS;
     while (!condition.getAsBoolean()) {
       if (clock.monotonicNanos() - end > 0) {
-        throw new IllegalStateException("waited in vain for " + what);
+        throw new IllegalStateException("timed out waiting for " + what);
       }
       pause(LOOK_NANOS);
     }

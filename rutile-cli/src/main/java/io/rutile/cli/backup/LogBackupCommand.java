@@ -56,7 +56,8 @@ public final class LogBackupCommand implements Runnable {
   void start(
       @Parameters(
               paramLabel = "STORAGE",
-              description = "an empty directory or S3 prefix, as for rutile backup")
+              description =
+                  "An empty directory or S3 prefix, in the same format as for rutile backup")
           String location,
       @Mixin Cluster.Flags flags,
       @Mixin StorageFlags.OfLog crypter) {
@@ -70,7 +71,7 @@ public final class LogBackupCommand implements Runnable {
         }
       }
       long startTs = cluster.logAdmin().start(cluster.pd().clusterId(), backend, cipher);
-      print("changes since " + Timestamps.format(startTs) + " are logged");
+      print("log backup started; logging changes since " + Timestamps.format(startTs));
     }
   }
 
@@ -82,7 +83,7 @@ public final class LogBackupCommand implements Runnable {
     try (Cluster cluster = new Cluster(flags)) {
       List<LogTask> tasks = cluster.logAdmin().status();
       if (tasks.isEmpty()) {
-        print("no task runs");
+        print("no log backup task is running");
       }
       tasks.forEach(task -> print(task, PdClient.await(cluster.pd().tso())));
       boolean failed = tasks.stream().anyMatch(task -> task.state() == LogTask.State.FAILED);
@@ -102,7 +103,7 @@ public final class LogBackupCommand implements Runnable {
         task.name()
             + state
             + (checkpoint == 0
-                ? "nothing is complete yet"
+                ? "no checkpoint yet"
                 : "complete up to " + Timestamps.format(checkpoint)));
     long lagMillis =
         TimeStamp.physicalMillis(now)
@@ -110,7 +111,7 @@ public final class LogBackupCommand implements Runnable {
     print("  checkpoint lag: " + lagMillis / 1000 + " s");
     print("  storage: " + StorageUrl.describe(task.info().getStorage()));
     for (StreamBackupError error : task.currentErrors()) {
-      String verb = LogTask.isStall(error) ? " is waiting: " : " has failed since: ";
+      String verb = LogTask.isStall(error) ? " is stalled: " : " has failed: ";
       print("  store " + error.getStoreId() + verb + error.getErrorMessage());
     }
   }
@@ -119,7 +120,7 @@ public final class LogBackupCommand implements Runnable {
   void stop(@Mixin Cluster.Flags flags) {
     try (Cluster cluster = new Cluster(flags)) {
       cluster.logAdmin().stop();
-      print("changes are not logged any more");
+      print("log backup stopped");
     }
   }
 
@@ -131,15 +132,16 @@ public final class LogBackupCommand implements Runnable {
       @Parameters(
               arity = "0..1",
               paramLabel = "STORAGE",
-              description = "the log (default: that of the cluster's task)")
+              description =
+                  "Location of the log backup (default: the storage of the cluster's task)")
           @Nullable String location,
       @Option(
               names = "--until",
               required = true,
               paramLabel = "TIME",
               description =
-                  "the oldest backup that the log must still serve, as 2026-01-31T12:00:00Z or a"
-                      + " TSO")
+                  "Time of the oldest backup that the log must still cover: 2026-01-31T12:00:00Z"
+                      + " or a TSO timestamp")
           String until,
       @Mixin Cluster.Flags flags) {
     long untilTs = Timestamps.parse(until);

@@ -107,7 +107,8 @@ public final class RestoreCommand implements Runnable {
     } else {
       out.println(
           result.expiredKeys()
-              + " keys are gone as their TTL expired; checksums match in the ranges without them");
+              + " keys were skipped because their TTL expired; checksums match in the ranges"
+              + " without them");
     }
     if (log.isEmpty()) {
       out.println(result.keys() + " keys are restored");

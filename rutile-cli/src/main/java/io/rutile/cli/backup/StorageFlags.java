@@ -70,7 +70,7 @@ final class StorageFlags {
     }
     int wanted = FileCipher.keyBytes(chosen);
     if (wanted == 0 && !bytes.isEmpty()) {
-      throw new BackupException(flags + ".key encrypts nothing without " + flags + ".method");
+      throw new BackupException(flags + ".key has no effect without " + flags + ".method");
     }
     if (bytes.size() != wanted) {
       throw new BackupException(

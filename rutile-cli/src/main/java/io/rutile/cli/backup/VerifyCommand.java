@@ -26,6 +26,6 @@ final class VerifyCommand implements Runnable {
     int files =
         new BackupVerifier(ProgressBars.newContext())
             .verify(StorageUrl.parse(storage, System.getenv()), crypter.cipher());
-    spec.commandLine().getOut().println(files + " files are as they were written");
+    spec.commandLine().getOut().println(files + " files verified");
   }
 }

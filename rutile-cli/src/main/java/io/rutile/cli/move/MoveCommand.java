@@ -28,26 +28,28 @@ import picocli.CommandLine.Spec;
     name = "move",
     mixinStandardHelpOptions = true,
     description =
-        "Helps to move a running cluster from TiKV to Rutile; see docs/move-from-tikv.md.")
+        "Helps migrate a running cluster from TiKV to Rutile; see docs/move-from-tikv.md.")
 public final class MoveCommand implements Callable<Integer> {
   /** What to do; one at a time. */
   static final class Task {
     @Option(
         names = "--check",
         paramLabel = "PD",
-        description = "says what keeps stores of Rutile out of the cluster of that PD")
+        description = "Check whether Rutile stores can join the cluster, and list any blockers")
     private @Nullable String check;
 
     @Option(
         names = "--progress",
         paramLabel = "PD",
-        description = "says how much is on Rutile, and how long the rest will take")
+        description =
+            "Show how much of the cluster has moved to Rutile and the estimated time remaining")
     private @Nullable String progress;
 
     @Option(
         names = "--give-back",
         paramLabel = "PD",
-        description = "lets a PD lead again that pd-server --take-over has stopped")
+        description =
+            "Undo pd-server --take-over, so that the original PD can elect a leader again")
     private @Nullable String giveBack;
   }
 
@@ -91,9 +93,9 @@ public final class MoveCommand implements Callable<Integer> {
     try (PdHttp pd = new PdHttp(address, files)) {
       List<String> advice = new ArrayList<>();
       List<String> obstacles = new RunningCluster(pd).obstacles(tls, advice);
-      obstacles.forEach(obstacle -> out.println("in the way: " + obstacle));
+      obstacles.forEach(obstacle -> out.println("blocker: " + obstacle));
       if (obstacles.isEmpty()) {
-        out.println("nothing is in the way");
+        out.println("no blockers found");
         advice.forEach(setting -> out.println("new stores need " + setting));
       }
       return obstacles.isEmpty() ? 0 : 1;
@@ -104,7 +106,10 @@ public final class MoveCommand implements Callable<Integer> {
     ChannelOptions options = ChannelOptions.of(tls);
     try (OldPd pd = OldPd.connect(options, List.of(address.split(",")))) {
       boolean stopped = pd.reinstate();
-      out.println(stopped ? "its members elect a leader now" : "nobody has taken its cluster over");
+      out.println(
+          stopped
+              ? "takeover undone; the original PD members are electing a leader"
+              : "nothing to undo: this PD's cluster has not been taken over");
       return stopped ? 0 : 1;
     }
   }

@@ -51,7 +51,7 @@ final class RunningCluster {
     stores.forEach(row -> metas.add(metaOf(row)));
     List<String> obstacles = new ArrayList<>(new JoinCheck(metas, tls).fewestObstacles(advice));
     if (metas.isEmpty()) {
-      obstacles.add("PD knows no stores");
+      obstacles.add("PD has no registered stores");
     }
     for (JsonNode rule : pd.json("/pd/api/v1/config/rules")) {
       if (rule.path("is_witness").asBoolean(false)) {
@@ -60,7 +60,7 @@ final class RunningCluster {
                 + rule.path("group_id").asString("")
                 + "/"
                 + rule.path("id").asString("")
-                + " asks for witnesses");
+                + " requires witness replicas, which are not supported");
       }
     }
     return obstacles;
@@ -93,7 +93,7 @@ final class RunningCluster {
     try {
       JsonNode progress = pd.json("/pd/api/v1/stores/progress?action=removing");
       return Texts.format(
-          "%nstores that leave: %.0f %% done, %.0f s left",
+          "%nremoving stores: %.0f %% done, %.0f s left",
           100 * progress.path("progress").asDouble(0), progress.path("left_seconds").asDouble(0));
     } catch (PdCtlException nobodyLeaves) {
       return "";

@@ -74,7 +74,7 @@ final class Arguments {
     try {
       return Long.parseUnsignedLong(text);
     } catch (NumberFormatException e) {
-      throw new PdCtlException(text + " is not a whole number");
+      throw new PdCtlException(text + " is not an integer");
     }
   }
 

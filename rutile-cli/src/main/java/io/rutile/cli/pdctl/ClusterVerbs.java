@@ -18,26 +18,30 @@ final class ClusterVerbs {
 
   static void addTo(VerbTable table) {
     table
-        .add("cluster", "", "show the cluster", (pd, a) -> pd.get(V1 + "/cluster"))
-        .add("cluster status", "", "show its state", (pd, a) -> pd.get(V1 + "/cluster/status"))
-        .add("health", "", "show whether members answer", (pd, a) -> pd.get(V1 + "/health"))
-        .add("ping", "", "measure an answer of PD", (pd, a) -> ping(pd))
-        .add("member", "", "show all members", (pd, a) -> pd.get(V1 + "/members"))
-        .add("member leader show", "", "show the leader", (pd, a) -> pd.get(V1 + "/leader"))
+        .add("cluster", "", "show cluster information", (pd, a) -> pd.get(V1 + "/cluster"))
+        .add(
+            "cluster status",
+            "",
+            "show the cluster status",
+            (pd, a) -> pd.get(V1 + "/cluster/status"))
+        .add("health", "", "show the health of all PD members", (pd, a) -> pd.get(V1 + "/health"))
+        .add("ping", "", "measure the round-trip time to PD", (pd, a) -> ping(pd))
+        .add("member", "", "show all PD members", (pd, a) -> pd.get(V1 + "/members"))
+        .add("member leader show", "", "show the PD leader", (pd, a) -> pd.get(V1 + "/leader"))
         .add(
             "member leader resign",
             "",
-            "let another member lead",
+            "make the PD leader resign",
             (pd, a) -> pd.post(V1 + "/leader/resign", Map.of()))
         .add(
             "member leader transfer",
             "<name>",
-            "let this member lead",
+            "transfer PD leadership to a member",
             (pd, a) -> pd.post(V1 + "/leader/transfer/" + PdHttp.encode(a.text(0)), Map.of()))
         .add(
             "member leader_priority",
             "<name> <priority>",
-            "prefer members with a higher priority as leader",
+            "set a member's leader priority; the highest is preferred",
             (pd, a) ->
                 pd.post(
                     V1 + "/members/name/" + PdHttp.encode(a.text(0)),
@@ -45,49 +49,53 @@ final class ClusterVerbs {
         .add(
             "member delete name",
             "<name>",
-            "remove a member",
+            "remove a PD member by name",
             (pd, a) -> pd.delete(V1 + "/members/name/" + PdHttp.encode(a.text(0))))
         .add(
             "member delete id",
             "<id>",
-            "remove a member",
+            "remove a PD member by ID",
             (pd, a) -> pd.delete(V1 + "/members/id/" + a.text(0)))
         .add(
             "log",
             "<level>",
-            "set the log level of the member that is asked",
+            "set the log level of the PD member",
             (pd, a) -> pd.post(V1 + "/admin/log", a.text(0)))
-        .add("tso", "<timestamp>", "take a timestamp apart", (pd, a) -> tso(a.number(0)))
+        .add(
+            "tso",
+            "<timestamp>",
+            "parse a TSO into its physical and logical time",
+            (pd, a) -> tso(a.number(0)))
         .add(
             "min-resolved-ts",
             "",
-            "show below which timestamp no lock is left",
+            "show the cluster's minimum resolved ts",
             (pd, a) -> pd.get(V1 + "/min-resolved-ts"))
         .add(
             "service-gc-safepoint",
             "",
-            "show what holds garbage collection back",
+            "show the GC safe point and all service safe points",
             (pd, a) -> pd.get(V1 + "/gc/safepoint"))
         .add(
             "service-gc-safepoint delete",
             "<service>",
-            "let go of a service's safe point",
+            "delete a service's GC safe point",
             (pd, a) -> pd.delete(V1 + "/gc/safepoint/" + PdHttp.encode(a.text(0))))
         .add(
             "resource-manager config controller show",
             "",
-            "show prices in request units, and how clients wait for them",
+            "show the resource controller's configuration, including request unit costs",
             (pd, a) -> pd.get(CONTROLLER))
         .add(
             "resource-manager config controller set",
             "<key> <value>",
-            "change one of them",
+            "set a resource controller configuration item",
             (pd, a) -> pd.post(CONTROLLER, Map.of(a.text(0), numberOrText(a.text(1)))))
-        .add("label", "", "show labels of stores", (pd, a) -> pd.get(V1 + "/labels"))
+        .add("label", "", "show all store labels", (pd, a) -> pd.get(V1 + "/labels"))
         .add(
             "label store",
             "<key> [<value>]",
-            "show stores with a label",
+            "show the stores that have a label",
             (pd, a) ->
                 pd.get(
                     V1
@@ -95,27 +103,24 @@ final class ClusterVerbs {
                         + PdHttp.encode(a.text(0))
                         + "&value="
                         + PdHttp.encode(a.text(1, ""))))
-        .add(
-            "hot read",
-            "[<store id>...]",
-            "show peers that are read much",
-            (pd, a) -> hot(pd, a, "read"))
-        .add(
-            "hot write",
-            "[<store id>...]",
-            "show peers that are written much",
-            (pd, a) -> hot(pd, a, "write"))
+        .add("hot read", "[<store id>...]", "show read hotspots", (pd, a) -> hot(pd, a, "read"))
+        .add("hot write", "[<store id>...]", "show write hotspots", (pd, a) -> hot(pd, a, "write"))
         .add(
             "hot buckets",
             "[<region id>...]",
-            "show parts of regions that are hot",
+            "show hot buckets of regions",
             (pd, a) -> pd.get(V1 + "/hotspot/buckets" + ids("region_id", a)))
         .add(
             "hot history",
             "<start millis> <end millis> [<key> <value>...]",
-            "show what was hot, by hot_region_type, region_id, store_id, peer_id, is_leader, is_learner",
+            "show hot region history, filtered by hot_region_type, region_id, store_id,"
+                + " peer_id, is_leader or is_learner",
             ClusterVerbs::hotHistory)
-        .add("hot store", "", "show traffic of stores", (pd, a) -> pd.get(V1 + "/hotspot/stores"));
+        .add(
+            "hot store",
+            "",
+            "show the read and write flow of each store",
+            (pd, a) -> pd.get(V1 + "/hotspot/stores"));
     addKeyspaces(table);
   }
 
@@ -132,7 +137,7 @@ final class ClusterVerbs {
         .add(
             "keyspace list",
             "[--limit=N] [--page_token=ID]",
-            "show keyspaces",
+            "list keyspaces",
             (pd, a) ->
                 pd.get(
                     KEYSPACES
@@ -143,24 +148,24 @@ final class ClusterVerbs {
         .add(
             "keyspace show name",
             "<name>",
-            "show a keyspace",
+            "show a keyspace by name",
             (pd, a) -> pd.get(KEYSPACES + "/" + PdHttp.encode(a.text(0))))
         .add(
             "keyspace show id",
             "<id>",
-            "show a keyspace",
+            "show a keyspace by ID",
             (pd, a) -> pd.get(KEYSPACES + "/id/" + a.number(0)))
         .add(
             "keyspace create",
             "<name> [--config=key=value,...]",
-            "make a keyspace",
+            "create a keyspace",
             (pd, a) ->
                 pd.post(
                     KEYSPACES, Map.of("name", a.text(0), "config", pairs(a.option("config", "")))))
         .add(
             "keyspace update-config",
             "<name> --update=key=value,...",
-            "change its configuration",
+            "update a keyspace's configuration",
             (pd, a) ->
                 PdHttp.done(
                     pd.send(
@@ -170,7 +175,7 @@ final class ClusterVerbs {
         .add(
             "keyspace update-state",
             "<name> <state>",
-            "enable, disable, archive or bury it",
+            "set a keyspace's state: enabled, disabled, archived or tombstone",
             (pd, a) ->
                 PdHttp.done(
                     pd.send(

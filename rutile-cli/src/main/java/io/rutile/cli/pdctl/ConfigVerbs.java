@@ -12,32 +12,36 @@ final class ConfigVerbs {
 
   static void addTo(VerbTable table) {
     table
-        .add("config show", "", "show settings of scheduling and replication", ConfigVerbs::show)
-        .add("config show all", "", "show all settings", (pd, a) -> pd.get(CONFIG))
+        .add(
+            "config show",
+            "",
+            "show the scheduling and replication configuration",
+            ConfigVerbs::show)
+        .add("config show all", "", "show the entire configuration", (pd, a) -> pd.get(CONFIG))
         .add(
             "config show schedule",
             "",
-            "show settings of scheduling",
+            "show the scheduling configuration",
             (pd, a) -> pd.get(CONFIG + "/schedule"))
         .add(
             "config show replication",
             "",
-            "show settings of replication",
+            "show the replication configuration",
             (pd, a) -> pd.get(CONFIG + "/replicate"))
         .add(
             "config show cluster-version",
             "",
-            "show the lowest version of all stores",
+            "show the cluster version (the lowest store version)",
             (pd, a) -> pd.get(CONFIG + "/cluster-version"))
         .add(
             "config show server",
             "",
-            "show settings of PD itself",
+            "show the PD server configuration",
             (pd, a) -> pd.get(CONFIG + "/pd-server"))
         .add(
             "config show label-property",
             "",
-            "show labels of stores that must not lead",
+            "show label properties, such as reject-leader",
             (pd, a) -> pd.get(PROPERTY))
         .add(
             "config show replication-mode",
@@ -47,27 +51,27 @@ final class ConfigVerbs {
         .add(
             "config set",
             "<item> <value>",
-            "change a setting",
+            "set a configuration item",
             (pd, a) -> pd.post(CONFIG, Map.of(a.text(0), a.text(1))))
         .add(
             "config set replication-mode",
             "majority|dr-auto-sync [<item> <value>]",
-            "change the replication mode, or an item of dr-auto-sync",
+            "set the replication mode or a dr-auto-sync item",
             ConfigVerbs::replicationMode)
         .add(
             "config set cluster-version",
             "<version>",
-            "confirm the lowest version of all stores",
+            "set the cluster version",
             (pd, a) -> pd.post(CONFIG + "/cluster-version", Map.of("cluster-version", a.text(0))))
         .add(
             "config set label-property",
             "reject-leader <key> <value>",
-            "keep leaders off stores with a label",
+            "set a label property, to keep leaders off stores with that label",
             (pd, a) -> property(pd, a, "set"))
         .add(
             "config delete label-property",
             "reject-leader <key> <value>",
-            "let stores with a label lead again",
+            "delete a label property, to allow leaders on those stores again",
             (pd, a) -> property(pd, a, "delete"));
   }
 

@@ -86,14 +86,14 @@ record HttpCall(int status, String body) {
     int start = bodyStart(answer);
     String[] head = new String(answer, 0, start, StandardCharsets.US_ASCII).split("\r\n");
     if (!head[0].matches("HTTP/1\\.[01] \\d{3}( .*)?")) {
-      throw new IOException("no answer in HTTP");
+      throw new IOException("the response is not valid HTTP");
     }
     for (String header : head) {
       int colon = header.indexOf(':');
       if (colon > 0
           && header.substring(0, colon).equalsIgnoreCase("Content-Length")
           && Long.parseLong(header.substring(colon + 1).trim()) > answer.length - start) {
-        throw new IOException("the answer was cut off");
+        throw new IOException("the response was truncated");
       }
     }
     return new HttpCall(
@@ -107,6 +107,7 @@ record HttpCall(int status, String body) {
         return i + 1;
       }
     }
-    throw new IOException(answer.length == 0 ? "it closed the connection" : "no answer in HTTP");
+    throw new IOException(
+        answer.length == 0 ? "the server closed the connection" : "the response is not valid HTTP");
   }
 }

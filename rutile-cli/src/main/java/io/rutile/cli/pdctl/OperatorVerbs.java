@@ -15,14 +15,18 @@ final class OperatorVerbs {
         .add(
             "operator show",
             "[<kind>]",
-            "show what is under way",
+            "show pending operators",
             (pd, a) -> pd.get(OPERATORS + (a.has(0) ? "?kind=" + PdHttp.encode(a.text(0)) : "")))
         .add(
             "operator check",
             "<region id>",
-            "show a region's operator, or its last one",
+            "show a region's current or most recent operator",
             (pd, a) -> pd.get(OPERATORS + "/" + a.number(0) + "?object=true"))
-        .add("operator history", "", "show ended ones", (pd, a) -> pd.get(OPERATORS + "/records"))
+        .add(
+            "operator history",
+            "",
+            "show finished operators",
+            (pd, a) -> pd.get(OPERATORS + "/records"))
         .add(
             "operator remove",
             "<region id>",
@@ -31,37 +35,37 @@ final class OperatorVerbs {
         .add(
             "operator add transfer-leader",
             "<region id> <to store>",
-            "move a leader",
+            "transfer a region's leader to a store",
             (pd, a) -> add(pd, a, "transfer-leader", "region_id", "to_store_id"))
         .add(
             "operator add transfer-peer",
             "<region id> <from store> <to store>",
-            "move a peer",
+            "move a region's peer to another store",
             (pd, a) -> add(pd, a, "transfer-peer", "region_id", "from_store_id", "to_store_id"))
         .add(
             "operator add transfer-region",
             "<region id> <store>...",
-            "move a region to these stores",
+            "move a region's peers to the given stores",
             OperatorVerbs::transferRegion)
         .add(
             "operator add add-peer",
             "<region id> <store>",
-            "add a voter",
+            "add a voter peer on a store",
             (pd, a) -> add(pd, a, "add-peer", "region_id", "store_id"))
         .add(
             "operator add add-learner",
             "<region id> <store>",
-            "add a learner",
+            "add a learner peer on a store",
             (pd, a) -> add(pd, a, "add-learner", "region_id", "store_id"))
         .add(
             "operator add remove-peer",
             "<region id> <store>",
-            "remove a peer",
+            "remove a region's peer from a store",
             (pd, a) -> add(pd, a, "remove-peer", "region_id", "store_id"))
         .add(
             "operator add merge-region",
             "<source region> <target region>",
-            "merge neighbours",
+            "merge two adjacent regions",
             (pd, a) -> add(pd, a, "merge-region", "source_region_id", "target_region_id"))
         .add(
             "operator add split-region",
@@ -71,7 +75,7 @@ final class OperatorVerbs {
         .add(
             "operator add scatter-region",
             "<region id>",
-            "spread a region",
+            "scatter a region's peers and leader across stores",
             (pd, a) -> add(pd, a, "scatter-region", "region_id"));
   }
 

@@ -19,29 +19,30 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "pd-ctl",
     mixinStandardHelpOptions = true,
-    description = "Controls a running Placement Driver: pd-ctl help lists the verbs.")
+    description =
+        "Manages a running Placement Driver (PD). Run pd-ctl help to list the subcommands.")
 public final class PdCtlCommand implements Callable<Integer> {
   @Option(
       names = {"-u", "--pd"},
       paramLabel = "URL",
       defaultValue = "127.0.0.1:2379",
-      description = "addresses of PD, separated by commas (default: ${DEFAULT-VALUE})")
+      description = "Comma-separated PD addresses (default: ${DEFAULT-VALUE})")
   private String pd = "";
 
   @Option(
       names = {"-i", "--interact"},
-      description = "runs verbs line by line, with history and completion")
+      description = "Start an interactive shell with history and completion")
   private boolean interactive;
 
   @Option(
       names = {"-d", "--detach"},
       hidden = true,
-      description = "runs one verb, as without -i")
+      description = "Run a single subcommand and exit (the default)")
   private boolean detached;
 
   @Mixin TlsFlags tls;
 
-  @Parameters(paramLabel = "VERB", description = "what to do, and its arguments")
+  @Parameters(paramLabel = "SUBCOMMAND", description = "Subcommand and its arguments")
   private List<String> words = new ArrayList<>();
 
   @Spec CommandSpec spec;

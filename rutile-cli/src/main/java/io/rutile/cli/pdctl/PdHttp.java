@@ -104,7 +104,7 @@ public final class PdHttp implements AutoCloseable {
 
   private String exchange(String method, String path, @Nullable String body) {
     SSLContext context = identity == null ? null : identity.httpClientContext();
-    String failure = "no address of PD was given";
+    String failure = "no PD address given";
     for (String address : addresses) {
       try {
         HttpCall call = HttpCall.send(method, url(address, path), body, context);
@@ -128,7 +128,7 @@ public final class PdHttp implements AutoCloseable {
     } catch (URISyntaxException e) {
       // Said below, since the whole text explains it better than a position in it.
     }
-    throw new PdCtlException("not an address of PD: " + address);
+    throw new PdCtlException("invalid PD address: " + address);
   }
 
   @Override

@@ -17,16 +17,16 @@ final class RegionVerbs {
 
   static void addTo(VerbTable table) {
     table
-        .add("region", "[<id>] [--jq=QUERY]", "show all regions or one", RegionVerbs::show)
+        .add("region", "[<id>] [--jq=QUERY]", "show all regions, or one by ID", RegionVerbs::show)
         .add(
             "region key",
             "[--format=raw|encode|hex] <key>",
-            "show the region of a key",
+            "show the region that contains a key",
             (pd, a) -> pd.get(V1 + "/region/key/" + key(a, a.text(0)) + "?format=hex"))
         .add(
             "region keys",
             "[--format=raw|encode|hex] <start> [<end>] [<limit>]",
-            "show regions from a key on",
+            "show regions starting from a key",
             (pd, a) ->
                 pd.get(
                     REGIONS
@@ -36,11 +36,11 @@ final class RegionVerbs {
                         + key(a, a.text(1, ""))
                         + "&limit="
                         + a.text(2, "16")))
-        .add("region scan", "[--jq=QUERY]", "show all regions, piece by piece", (pd, a) -> scan(pd))
+        .add("region scan", "[--jq=QUERY]", "scan all regions in batches", (pd, a) -> scan(pd))
         .add(
             "region keyspace id",
             "<keyspace id> [<limit>]",
-            "show regions of a keyspace",
+            "show the regions of a keyspace",
             (pd, a) ->
                 pd.get(REGIONS + "/keyspace/id/" + a.number(0) + "?limit=" + a.text(1, "16")))
         .add(
@@ -51,29 +51,33 @@ final class RegionVerbs {
         .add(
             "region sibling",
             "<id>",
-            "show neighbours",
+            "show a region's adjacent regions",
             (pd, a) -> pd.get(REGIONS + "/sibling/" + a.number(0)))
         .add(
             "region check",
             "miss-peer|extra-peer|down-peer|pending-peer|learner-peer|empty-region [--jq=QUERY]",
-            "show regions in a state",
+            "show regions in the given state, such as miss-peer",
             (pd, a) -> pd.get(REGIONS + "/check/" + PdHttp.encode(a.text(0))))
-        .add("region range-holes", "", "show gaps", (pd, a) -> pd.get(REGIONS + "/range-holes"))
+        .add(
+            "region range-holes",
+            "",
+            "show key ranges that no region covers",
+            (pd, a) -> pd.get(REGIONS + "/range-holes"))
         .add(
             "region topread",
             "[byte|query] [<limit>] [--jq=QUERY]",
-            "show those read most",
+            "show the regions with the highest read flow",
             (pd, a) -> traffic(pd, a, "read"))
         .add(
             "region topwrite",
             "[byte|query] [<limit>] [--jq=QUERY]",
-            "show those written most",
+            "show the regions with the highest write flow",
             (pd, a) -> traffic(pd, a, "write"));
     for (String by : new String[] {"confver", "version", "size", "keys", "cpu"}) {
       table.add(
           "region top" + by,
           "[<limit>] [--jq=QUERY]",
-          "show those with the greatest",
+          "show the top regions by " + by,
           (pd, a) -> pd.get(REGIONS + "/" + by + "?limit=" + a.text(0, "16")));
     }
   }

@@ -16,18 +16,18 @@ final class RuleFile {
     try {
       return JSON.readTree(text);
     } catch (JacksonException e) {
-      throw new PdCtlException("the file is not JSON: " + e.getOriginalMessage());
+      throw new PdCtlException("the file is not valid JSON: " + e.getOriginalMessage());
     }
   }
 
   /** A rule is put; one whose count is 0 is removed. */
   static String toOperations(String text) {
     if (!(parse(text) instanceof ArrayNode rules)) {
-      throw new PdCtlException("the file is not an array of rules");
+      throw new PdCtlException("the file must contain a JSON array of rules");
     }
     for (JsonNode rule : rules) {
       if (!(rule instanceof ObjectNode object)) {
-        throw new PdCtlException("not a rule: " + rule);
+        throw new PdCtlException("invalid placement rule: " + rule);
       }
       object.put("action", rule.path("count").asInt(0) > 0 ? "add" : "del");
     }

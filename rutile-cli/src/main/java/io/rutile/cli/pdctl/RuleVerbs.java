@@ -15,19 +15,27 @@ final class RuleVerbs {
 
   static void addTo(VerbTable table) {
     table
-        .add(VERB + " enable", "", "let rules place peers", (pd, a) -> enable(pd, true))
-        .add(VERB + " disable", "", "let max-replicas place peers", (pd, a) -> enable(pd, false))
-        .add(VERB + " show", "[--group=G [--id=ID]] [--region=ID]", "show rules", RuleVerbs::show)
-        .add(VERB + " load", "[--out=FILE]", "write rules to a file", RuleVerbs::load)
+        .add(VERB + " enable", "", "enable placement rules", (pd, a) -> enable(pd, true))
+        .add(
+            VERB + " disable",
+            "",
+            "disable placement rules and use max-replicas",
+            (pd, a) -> enable(pd, false))
+        .add(
+            VERB + " show",
+            "[--group=G [--id=ID]] [--region=ID]",
+            "show placement rules",
+            RuleVerbs::show)
+        .add(VERB + " load", "[--out=FILE]", "export placement rules to a file", RuleVerbs::load)
         .add(
             VERB + " save",
             "[--in=FILE]",
-            "put the rules of a file; those with count 0 are removed",
+            "apply placement rules from a file; rules with count 0 are deleted",
             (pd, a) -> pd.postText(CONFIG + "/rules/batch", operations(a.option("in", FILE))))
         .add(
             VERB + " rule-group show",
             "[<id>]",
-            "show groups",
+            "show rule groups",
             (pd, a) ->
                 pd.get(
                     a.has(0)
@@ -36,7 +44,7 @@ final class RuleVerbs {
         .add(
             VERB + " rule-group set",
             "<id> <index> <override>",
-            "set a group",
+            "set a rule group's index and override",
             (pd, a) ->
                 pd.post(
                     CONFIG + "/rule_group",
@@ -47,22 +55,22 @@ final class RuleVerbs {
         .add(
             VERB + " rule-group delete",
             "<id>",
-            "take index and override of a group back",
+            "reset a rule group's index and override",
             (pd, a) -> pd.delete(CONFIG + "/rule_group/" + PdHttp.encode(a.text(0))))
         .add(
             VERB + " rule-bundle get",
             "<group>",
-            "show a group with its rules",
+            "show a rule group and its rules",
             (pd, a) -> pd.get(CONFIG + "/placement-rule/" + PdHttp.encode(a.text(0))))
         .add(
             VERB + " rule-bundle set",
             "[--in=FILE]",
-            "put a group with its rules",
+            "replace a rule group and its rules from a file",
             RuleVerbs::setBundle)
         .add(
             VERB + " rule-bundle delete",
             "<group> [--regexp]",
-            "remove groups with their rules",
+            "delete rule groups and their rules",
             (pd, a) ->
                 pd.delete(
                     CONFIG
@@ -72,12 +80,12 @@ final class RuleVerbs {
         .add(
             VERB + " rule-bundle load",
             "[--out=FILE]",
-            "write all groups to a file",
+            "export all rule groups and their rules to a file",
             (pd, a) -> write(a, pd.get(CONFIG + "/placement-rule")))
         .add(
             VERB + " rule-bundle save",
             "[--in=FILE] [--partial]",
-            "put the groups of a file",
+            "apply rule groups and their rules from a file",
             (pd, a) ->
                 pd.postText(
                     CONFIG + "/placement-rule" + (a.flag("partial") ? "?partial=true" : ""),
@@ -85,7 +93,7 @@ final class RuleVerbs {
         .add(
             "region-label show",
             "",
-            "show label rules",
+            "show region label rules",
             (pd, a) -> pd.get(CONFIG + "/region-label/rules"));
   }
 

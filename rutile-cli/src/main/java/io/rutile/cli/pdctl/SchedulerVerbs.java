@@ -23,43 +23,47 @@ final class SchedulerVerbs {
         .add(
             "scheduler add",
             "<name> [<store id>]",
-            "add one, or a store to it",
+            "add a scheduler, or add a store to one",
             SchedulerVerbs::add)
         .add(
             "scheduler add scatter-range",
             "<start key> <end key> <name> [--format=raw|hex]",
-            "spread the regions of a key range over the stores",
+            "add a scheduler that spreads a key range's regions across stores",
             SchedulerVerbs::addRange)
         .add(
             "scheduler add shuffle-hot-region-scheduler",
             "[<limit>]",
-            "move hot regions at random",
+            "add a scheduler that moves hot regions at random",
             SchedulerVerbs::addShuffleHot)
         .add(
             "scheduler add " + GRANT_HOT,
-            "<leader's store id> <store id>,...",
-            "bring hot regions to these stores",
+            "<leader store id> <store id>,...",
+            "add a scheduler that moves hot regions to the given stores",
             SchedulerVerbs::addGrantHot)
         .add(
             "scheduler remove",
             "<name>[-<store id>]",
-            "remove one, or a store of it",
+            "remove a scheduler, or remove a store from one",
             (pd, a) -> pd.delete(SCHEDULERS + "/" + PdHttp.encode(a.text(0))))
         .add(
             "scheduler pause",
             "<name>|all <seconds>",
-            "let one rest",
+            "pause a scheduler",
             (pd, a) -> pause(pd, a.text(0), a.number(1)))
-        .add("scheduler resume", "<name>|all", "let one go on", (pd, a) -> pause(pd, a.text(0), 0))
+        .add(
+            "scheduler resume",
+            "<name>|all",
+            "resume a paused scheduler",
+            (pd, a) -> pause(pd, a.text(0), 0))
         .add(
             "scheduler describe",
             "<name>",
-            "show why it proposes nothing",
+            "show a scheduler's status and why it creates no operators",
             (pd, a) -> pd.get(SCHEDULERS + "/diagnostic/" + PdHttp.encode(a.text(0))))
         .add(
             "scheduler config",
             "<name> [set|add-store|delete-store <item or store id> [<value>]]",
-            "show or change how it is set",
+            "show or change a scheduler's configuration",
             SchedulerVerbs::config);
   }
 

@@ -31,7 +31,7 @@ final class Shell {
     try (Terminal terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
       run(terminal, Path.of(System.getProperty("user.home"), HISTORY));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot use the terminal", e);
+      throw new UncheckedIOException("failed to open the terminal", e);
     }
   }
 
@@ -51,7 +51,7 @@ final class Shell {
           return;
         }
       } catch (UserInterruptException e) {
-        terminal.writer().println("exit ends the shell");
+        terminal.writer().println("type exit to leave the shell");
       } catch (EndOfFileException e) {
         return;
       }

@@ -21,44 +21,48 @@ final class StoreVerbs {
         .add(
             "store",
             "[<id>] [--state=Up,Offline,Tombstone] [--jq=QUERY]",
-            "show all stores or one",
+            "show all stores, or one by ID",
             StoreVerbs::show)
         .add(
             "store delete",
             "<id>",
-            "move everything off a store, for good",
+            "take a store offline and move its regions to other stores",
             (pd, a) -> pd.delete(STORE + "/" + a.number(0)))
         .add(
             "store delete addr",
             "<address>",
-            "move everything off the store with that address, for good",
+            "take the store at an address offline and move its regions to other stores",
             (pd, a) -> pd.delete(STORE + "/" + idOf(pd, a.text(0))))
         .add(
             "store addr",
             "<address>",
-            "show the store with that address",
+            "show the store at an address",
             (pd, a) -> pd.get(STORE + "/" + idOf(pd, a.text(0))))
         .add(
             "store check",
             "up|offline|tombstone|disconnected|down",
-            "show stores in a state",
+            "show stores in the given state",
             (pd, a) -> pd.get(STORES + "/check?state=" + PdHttp.encode(a.text(0))))
         .add(
             "store cancel-delete",
             "<id>",
-            "take a removal back",
+            "cancel the deletion of an offline store",
             (pd, a) -> pd.post(STORE + "/" + a.number(0) + "/state?state=Up", Map.of()))
-        .add("store label", "<id> <key>=<value>... [--rewrite]", "set labels", StoreVerbs::label)
+        .add(
+            "store label",
+            "<id> <key>=<value>... [--rewrite]",
+            "set a store's labels",
+            StoreVerbs::label)
         .add(
             "store label delete",
             "<id> <key>",
-            "remove a label",
+            "delete a store's label",
             (pd, a) ->
                 PdHttp.done(pd.send("DELETE", STORE + "/" + a.number(0) + "/label", a.text(1))))
         .add(
             "store weight",
             "<id> <leader> <region>",
-            "set the share of leaders and data",
+            "set a store's leader weight and region weight",
             (pd, a) ->
                 pd.post(
                     STORE + "/" + a.number(0) + "/weight",
@@ -66,12 +70,12 @@ final class StoreVerbs {
         .add(
             "store limit",
             "[<id>|all <rate> [add-peer|remove-peer]]",
-            "show or set peers per minute",
+            "show or set store limits, in peers added or removed per minute",
             StoreVerbs::limit)
         .add(
             "store remove-tombstone",
             "",
-            "forget removed stores",
+            "delete the records of tombstone stores",
             (pd, a) -> pd.delete(STORES + "/remove-tombstone"));
   }
 

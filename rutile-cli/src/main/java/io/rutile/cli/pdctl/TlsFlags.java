@@ -11,13 +11,16 @@ import picocli.CommandLine.Spec;
 
 /** The flags by which pd-ctl is given certificates; other commands that ask PD have them too. */
 public final class TlsFlags {
-  @Option(names = "--cacert", paramLabel = "FILE", description = "certificates that are trusted")
+  @Option(names = "--cacert", paramLabel = "FILE", description = "CA certificate for TLS")
   private @Nullable Path cacert;
 
-  @Option(names = "--cert", paramLabel = "FILE", description = "certificate to show")
+  @Option(names = "--cert", paramLabel = "FILE", description = "Client certificate for TLS")
   private @Nullable Path cert;
 
-  @Option(names = "--key", paramLabel = "FILE", description = "its private key")
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      description = "Private key of the client certificate")
   private @Nullable Path key;
 
   @Spec(Spec.Target.MIXEE)
@@ -34,7 +37,7 @@ public final class TlsFlags {
     }
     if (cacert == null || cert == null || key == null) {
       throw new ParameterException(
-          command.commandLine(), "--cacert, --cert and --key belong together");
+          command.commandLine(), "--cacert, --cert and --key must be given together");
     }
     return new TlsFiles(cacert, cert, key, AllowedNames.ANY);
   }

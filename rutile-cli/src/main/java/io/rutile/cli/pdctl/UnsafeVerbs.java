@@ -17,12 +17,12 @@ final class UnsafeVerbs {
         .add(
             "unsafe remove-failed-stores",
             "<id>[,<id>...] | --auto-detect [--timeout=SECONDS]",
-            "bring back regions whose majority was on these stores",
+            "recover regions that lost their quorum on the given stores; may lose data",
             UnsafeVerbs::begin)
         .add(
             "unsafe remove-failed-stores show",
             "",
-            "show how far that is",
+            "show the progress of unsafe recovery",
             (pd, a) -> pd.get(FAILED_STORES + "/show"));
   }
 

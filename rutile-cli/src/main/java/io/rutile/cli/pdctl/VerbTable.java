@@ -26,7 +26,7 @@ final class VerbTable {
 
   VerbTable add(String words, String arguments, String help, Verb.Action action) {
     if (verbs.putIfAbsent(words, new Verb(words, arguments, help, action)) != null) {
-      throw new IllegalArgumentException("two verbs " + words);
+      throw new IllegalArgumentException("duplicate subcommand " + words);
     }
     return this;
   }
@@ -52,8 +52,8 @@ final class VerbTable {
     }
     throw new PdCtlException(
         words.isEmpty()
-            ? "no verb given\n" + help("")
-            : "unknown verb " + String.join(" ", words) + "\n" + help(words.getFirst()));
+            ? "no subcommand given\n" + help("")
+            : "unknown subcommand " + String.join(" ", words) + "\n" + help(words.getFirst()));
   }
 
   private @Nullable Verb find(List<String> words) {

@@ -27,42 +27,43 @@ final class CompactVerbs {
         names = {"-d", "--db"},
         defaultValue = "kv",
         paramLabel = "kv",
-        description = "the engine: the Raft log needs no compaction")
+        description = "Database to compact; only kv, because the Raft log needs no compaction")
     String db;
 
     @Option(
         names = {"-c", "--cf"},
         defaultValue = "default",
         paramLabel = "CF",
-        description = "column family (default: ${DEFAULT-VALUE})")
+        description = "Column family (default: ${DEFAULT-VALUE})")
     String family;
 
     @Option(
         names = {"-f", "--from"},
         defaultValue = "",
         paramLabel = "KEY",
-        description = "first key of the engine, escaped")
+        description = "Start key, inclusive: an escaped engine key, with its z prefix")
     String from;
 
     @Option(
         names = {"-t", "--to"},
         defaultValue = "",
         paramLabel = "KEY",
-        description = "end, exclusive")
+        description = "End key, exclusive: an escaped engine key, with its z prefix")
     String to;
 
     @Option(
         names = {"-n", "--threads"},
         defaultValue = "8",
         paramLabel = "N",
-        description = "accepted for TiKV; the engine's own threads compact")
+        description = "Ignored; accepted for compatibility with TiKV")
     int threads;
 
     @Option(
         names = "--bottommost",
         defaultValue = "default",
         paramLabel = "skip|force|default",
-        description = "whether files of the last level are written anew (default: skip)")
+        description =
+            "Whether to compact the bottommost level: skip, force or default (default: skip)")
     String bottommost;
 
     CompactRequest request() {
@@ -86,7 +87,7 @@ final class CompactVerbs {
         case "default" -> BottommostLevelCompaction.IfHaveCompactionFilter;
         default ->
             throw new TikvCtlException(
-                "--bottommost " + bottommost + ": allowed are skip, force and default");
+                "--bottommost " + bottommost + ": must be skip, force or default");
       };
     }
   }
@@ -107,7 +108,7 @@ final class CompactVerbs {
   @Command(
       name = "compact",
       mixinStandardHelpOptions = true,
-      description = "Compacts a range of one column family.")
+      description = "Compacts a key range of one column family.")
   static final class Compact implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -116,7 +117,7 @@ final class CompactVerbs {
     @Option(
         names = {"-r", "--region"},
         paramLabel = "ID",
-        description = "the keys of this region")
+        description = "Compact the key range of this region")
     @Nullable Long region;
 
     @Override
@@ -142,7 +143,8 @@ final class CompactVerbs {
   @Command(
       name = "compact-cluster",
       mixinStandardHelpOptions = true,
-      description = "Compacts a range of one column family on all stores, one after the other.")
+      description =
+          "Compacts a key range of one column family on every store, one store at a time.")
   static final class CompactCluster implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 

@@ -17,23 +17,24 @@ final class Connection {
   @Option(
       names = "--host",
       paramLabel = "HOST:PORT",
-      description = "a running store, instead of the files of one that does not run")
+      description =
+          "Address of a running store (remote mode); otherwise the files of a stopped"
+              + " store are used")
   @Nullable String host;
 
-  @Option(
-      names = "--pd",
-      split = ",",
-      paramLabel = "HOST:PORT,...",
-      description = "members of the placement driver")
+  @Option(names = "--pd", split = ",", paramLabel = "HOST:PORT,...", description = "PD endpoints")
   @Nullable List<String> pd;
 
-  @Option(names = "--ca-path", paramLabel = "FILE", description = "certificates to trust")
+  @Option(names = "--ca-path", paramLabel = "FILE", description = "CA certificate for TLS")
   private @Nullable Path ca;
 
-  @Option(names = "--cert-path", paramLabel = "FILE", description = "certificate to show")
+  @Option(names = "--cert-path", paramLabel = "FILE", description = "Client certificate for TLS")
   private @Nullable Path cert;
 
-  @Option(names = "--key-path", paramLabel = "FILE", description = "its private key")
+  @Option(
+      names = "--key-path",
+      paramLabel = "FILE",
+      description = "Private key of the client certificate")
   private @Nullable Path key;
 
   /**
@@ -55,7 +56,7 @@ final class Connection {
       return null;
     }
     if (ca == null || cert == null || key == null) {
-      throw new TikvCtlException("--ca-path, --cert-path and --key-path are given together");
+      throw new TikvCtlException("--ca-path, --cert-path and --key-path must be given together");
     }
     return new TlsFiles(ca, cert, key, AllowedNames.ANY);
   }

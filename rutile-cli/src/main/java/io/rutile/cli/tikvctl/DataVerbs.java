@@ -18,14 +18,14 @@ final class DataVerbs {
   @Command(
       name = "size",
       mixinStandardHelpOptions = true,
-      description = "Prints how large regions are, by column family.")
+      description = "Prints region sizes by column family.")
   static final class Size implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
     @Option(
         names = {"-r", "--region"},
         paramLabel = "ID",
-        description = "the region (default: all)")
+        description = "Region ID (default: all regions)")
     @Nullable Long region;
 
     @Option(
@@ -33,7 +33,7 @@ final class DataVerbs {
         split = ",",
         defaultValue = "default,write,lock",
         paramLabel = "CF",
-        description = "column families (default: ${DEFAULT-VALUE})")
+        description = "Column families (default: ${DEFAULT-VALUE})")
     List<String> families;
 
     @Override
@@ -54,7 +54,7 @@ final class DataVerbs {
   @Command(
       name = "print",
       mixinStandardHelpOptions = true,
-      description = "Prints the value that stands under a key of the engine.")
+      description = "Prints the raw value of an engine key.")
   static final class Print implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -62,14 +62,14 @@ final class DataVerbs {
         names = {"-c", "--cf"},
         defaultValue = "default",
         paramLabel = "CF",
-        description = "column family (default: ${DEFAULT-VALUE})")
+        description = "Column family (default: ${DEFAULT-VALUE})")
     String family;
 
     @Option(
         names = {"-k", "--key"},
         required = true,
         paramLabel = "KEY",
-        description = "key of the engine, escaped")
+        description = "Escaped engine key, with its z prefix")
     String key;
 
     @Override
@@ -78,7 +78,7 @@ final class DataVerbs {
       return ctl.withView(store -> {
         byte[] value = store.get(cf, KeyText.unescape(key));
         if (value == null) {
-          throw new TikvCtlException("there is nothing under that key in " + family);
+          throw new TikvCtlException("key not found in column family " + family);
         }
         ctl.print("value: " + KeyText.escape(value));
       });
@@ -89,7 +89,7 @@ final class DataVerbs {
   @Command(
       name = "raw-scan",
       mixinStandardHelpOptions = true,
-      description = "Prints keys and values of the engine as they stand there.")
+      description = "Prints the raw engine keys and values in a range.")
   static final class RawScan implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -97,28 +97,28 @@ final class DataVerbs {
         names = {"-f", "--from"},
         defaultValue = "",
         paramLabel = "KEY",
-        description = "first key of the engine, escaped")
+        description = "Start key, inclusive: an escaped engine key, with its z prefix")
     String from;
 
     @Option(
         names = {"-t", "--to"},
         defaultValue = "",
         paramLabel = "KEY",
-        description = "end, exclusive")
+        description = "End key, exclusive: an escaped engine key, with its z prefix")
     String to;
 
     @Option(
         names = "--limit",
         defaultValue = "30",
         paramLabel = "N",
-        description = "most keys (default: ${DEFAULT-VALUE})")
+        description = "Maximum number of keys to print (default: ${DEFAULT-VALUE})")
     int limit;
 
     @Option(
         names = "--cf",
         defaultValue = "default",
         paramLabel = "CF",
-        description = "column family (default: ${DEFAULT-VALUE})")
+        description = "Column family (default: ${DEFAULT-VALUE})")
     String family;
 
     @Override

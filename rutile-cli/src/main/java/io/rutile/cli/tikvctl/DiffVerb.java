@@ -22,8 +22,8 @@ import picocli.CommandLine.ParentCommand;
     name = "diff",
     mixinStandardHelpOptions = true,
     description =
-        "Prints the keys of a region under which transactions left other things in two stores. Not"
-            + " for raw keys.")
+        "Prints the keys of a region whose MVCC data differs between two stores. Does"
+            + " not support RawKV data.")
 final class DiffVerb implements Callable<Integer> {
   private static final int PAGE_KEYS = 256;
 
@@ -33,7 +33,7 @@ final class DiffVerb implements Callable<Integer> {
       names = {"-r", "--region"},
       required = true,
       paramLabel = "ID",
-      description = "the region")
+      description = "Region ID")
   long id;
 
   @ArgGroup(multiplicity = "1")
@@ -41,10 +41,16 @@ final class DiffVerb implements Callable<Integer> {
 
   /** The other store. */
   static final class Other {
-    @Option(names = "--to-host", paramLabel = "HOST:PORT", description = "one that runs")
+    @Option(
+        names = "--to-host",
+        paramLabel = "HOST:PORT",
+        description = "Address of the running store to compare with")
     @Nullable String host;
 
-    @Option(names = "--to-data-dir", paramLabel = "DIR", description = "one that does not run")
+    @Option(
+        names = "--to-data-dir",
+        paramLabel = "DIR",
+        description = "Data directory of the stopped store to compare with")
     @Nullable String dataDir;
   }
 
@@ -81,9 +87,9 @@ final class DiffVerb implements Callable<Integer> {
       if (order == 0 && left != null && right != null && !left.info().equals(right.info())) {
         tell(left.key(), "differs");
       } else if (order < 0 && left != null) {
-        tell(left.key(), "only here");
+        tell(left.key(), "only in this store");
       } else if (order > 0 && right != null) {
-        tell(right.key(), "only there");
+        tell(right.key(), "only in the other store");
       }
       if (order <= 0) {
         one.next();

@@ -19,7 +19,7 @@ final class EngineKeys {
       byte[] encoded = key.length > 0 && key[0] == DataKeys.PREFIX ? DataKeys.origin(key) : key;
       return KeyCodec.decode(encoded);
     } catch (RuntimeException e) {
-      throw new TikvCtlException("no encoded key: " + e.getMessage());
+      throw new TikvCtlException("invalid encoded key: " + e.getMessage());
     }
   }
 
@@ -29,13 +29,13 @@ final class EngineKeys {
   static byte[] required(String what, String text) {
     byte[] key = KeyText.unescape(text);
     if (key.length == 0 || key[0] != DataKeys.PREFIX) {
-      throw new TikvCtlException(what + " must begin with \"z\", as all keys of data do");
+      throw new TikvCtlException(what + " must start with the data key prefix \"z\"");
     }
     return key;
   }
 
   static Cf family(String name) {
     return Cf.ofWireName(name)
-        .orElseThrow(() -> new TikvCtlException("there is no column family " + name));
+        .orElseThrow(() -> new TikvCtlException("unknown column family " + name));
   }
 }

@@ -33,7 +33,8 @@ final class FlashbackVerbs {
   @Command(
       name = "flashback",
       mixinStandardHelpOptions = true,
-      description = "Gives regions the data that they had at a timestamp, as new versions.")
+      description =
+          "Flashes regions back to a timestamp by writing their old data as new versions.")
   static final class Flashback implements Callable<Integer> {
     private static final int TRIES = 10;
 
@@ -48,24 +49,31 @@ final class FlashbackVerbs {
         names = {"-v", "--version-ts"},
         required = true,
         paramLabel = "TS",
-        description = "the timestamp")
+        description = "TSO timestamp to flash back to")
     long version;
 
     @Option(
         names = {"-r", "--regions"},
         split = ",",
         paramLabel = "ID",
-        description = "these regions; all when none and no range is given")
+        description =
+            "IDs of the regions to flash back (default: all regions, or those in the key range)")
     @Nullable Set<Long> ids;
 
     @Option(
         names = "--start",
         defaultValue = "",
         paramLabel = "HEX",
-        description = "regions that have keys from here on, as they are bounded; each as a whole")
+        description =
+            "Start of the key range, as an encoded key in hex; every region that overlaps"
+                + " the range is flashed back in full")
     String start;
 
-    @Option(names = "--end", defaultValue = "", paramLabel = "HEX", description = "and up to here")
+    @Option(
+        names = "--end",
+        defaultValue = "",
+        paramLabel = "HEX",
+        description = "End of the key range, exclusive, as an encoded key in hex")
     String end;
 
     @Override
@@ -75,7 +83,7 @@ final class FlashbackVerbs {
             List<Long> regions = regions(pd);
             long startTs = pd.tso().join();
             if (Long.compareUnsigned(version, startTs) >= 0) {
-              throw new TikvCtlException("timestamp " + version + " is yet to come");
+              throw new TikvCtlException("timestamp " + version + " is in the future");
             }
             for (long region : regions) {
               send(pd, channels, region, (store, to) -> prepare(store, to, startTs));
@@ -83,7 +91,7 @@ final class FlashbackVerbs {
             long commitTs = pd.tso().join();
             for (long region : regions) {
               send(pd, channels, region, (store, to) -> finish(store, to, startTs, commitTs));
-              ctl.print("region " + region + " is back at " + Long.toUnsignedString(version));
+              ctl.print("region " + region + " flashed back to " + Long.toUnsignedString(version));
             }
             return 0;
           }));
@@ -123,7 +131,7 @@ final class FlashbackVerbs {
         }
         Led led = Led.find(pd, region);
         if (led == null) {
-          refusal = Error.newBuilder().setMessage("it has no leader").build();
+          refusal = Error.newBuilder().setMessage("the region has no leader").build();
           continue;
         }
         refusal = request.apply(led.store(channels), led.context());
@@ -132,7 +140,10 @@ final class FlashbackVerbs {
         }
       }
       throw new TikvCtlException(
-          "region " + region + " refuses, run this again: " + refusal.getMessage());
+          "flashback of region "
+              + region
+              + " failed; run the command again: "
+              + refusal.getMessage());
     }
 
     private Error prepare(DebugClient store, Context context, long startTs) {
@@ -172,7 +183,7 @@ final class FlashbackVerbs {
   @Command(
       name = "reset-to-version",
       mixinStandardHelpOptions = true,
-      description = "Gives the whole cluster the data that it had at a timestamp.")
+      description = "Resets the data of the whole cluster to its state at a timestamp.")
   static final class ResetToVersion implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -180,7 +191,7 @@ final class FlashbackVerbs {
         names = {"-v", "--version-ts"},
         required = true,
         paramLabel = "TS",
-        description = "the timestamp")
+        description = "TSO timestamp to flash back to")
     long version;
 
     @Override

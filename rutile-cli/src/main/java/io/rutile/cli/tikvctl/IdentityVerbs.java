@@ -17,7 +17,7 @@ final class IdentityVerbs {
   @Command(
       name = "bad-regions",
       mixinStandardHelpOptions = true,
-      description = "Reads all records and logs and names the regions that could not be served.")
+      description = "Checks the metadata and Raft log of every region and lists the bad regions.")
   static final class BadRegions implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -38,8 +38,8 @@ final class IdentityVerbs {
       name = "bad-ssts",
       mixinStandardHelpOptions = true,
       description =
-          "Reads all data files of a store that does not run, even if it does not start, and names"
-              + " the damaged ones.")
+          "Checks all SST files of a stopped store, even one that fails to start, and"
+              + " lists the corrupt ones.")
   static final class BadFiles implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -51,11 +51,11 @@ final class IdentityVerbs {
       damaged.forEach((file, reason) -> ctl.print(file + ": " + reason));
       ctl.print(
           damaged.isEmpty()
-              ? "all data files are sound"
-              : "damaged files: "
+              ? "no corrupt SST files found"
+              : "corrupt files: "
                   + damaged.size()
-                  + "; start this store anew with an empty"
-                  + " directory, and its replicas are made from others");
+                  + "; restart this store with an empty data directory to rebuild its replicas"
+                  + " from other stores");
       return damaged.isEmpty() ? 0 : 1;
     }
   }
@@ -65,7 +65,7 @@ final class IdentityVerbs {
       name = "show-cluster-id",
       aliases = "cluster",
       mixinStandardHelpOptions = true,
-      description = "Prints the id of the cluster that the store belongs to.")
+      description = "Prints the store's cluster ID.")
   static final class ShowClusterId implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -80,7 +80,7 @@ final class IdentityVerbs {
   @Command(
       name = "store",
       mixinStandardHelpOptions = true,
-      description = "Prints the store's id and the API version of its data.")
+      description = "Prints the store ID and the API version of its data.")
   static final class StoreId implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 

@@ -40,7 +40,7 @@ final class KeyText {
     try {
       return HexFormat.of().parseHex(hex);
     } catch (IllegalArgumentException e) {
-      throw new TikvCtlException(hex + " is no hex: " + e.getMessage());
+      throw new TikvCtlException(hex + " is not valid hexadecimal: " + e.getMessage());
     }
   }
 
@@ -81,12 +81,12 @@ final class KeyText {
     for (int i = from; i < from + digits; i++) {
       int digit = i < bytes.length ? Character.digit((char) bytes[i], radix) : -1;
       if (digit < 0) {
-        throw new TikvCtlException("\"" + text + "\" has an escape that is none");
+        throw new TikvCtlException("\"" + text + "\" contains an invalid escape sequence");
       }
       value = value * radix + digit;
     }
     if (value > 0xFF) {
-      throw new TikvCtlException("\"" + text + "\" has an escape beyond \\377");
+      throw new TikvCtlException("\"" + text + "\" contains an octal escape greater than \\377");
     }
     return value;
   }

@@ -23,7 +23,7 @@ record Led(String address, Context context) {
     RegionInfo info =
         pd.getRegionById(region)
             .join()
-            .orElseThrow(() -> new TikvCtlException("there is no region " + region));
+            .orElseThrow(() -> new TikvCtlException("PD has no region " + region));
     Peer leader = info.leader();
     if (leader == null) {
       return null;

@@ -50,11 +50,13 @@ final class LocalStore implements StoreView {
     String directory = config.storage().dataDir();
     if (!EngineDirectory.exists(config.engineDir())) {
       throw new TikvCtlException(
-          directory + " holds no store: no " + config.engineDir().resolve(EngineDirectory.CURRENT));
+          directory
+              + " is not a store's data directory: missing "
+              + config.engineDir().resolve(EngineDirectory.CURRENT));
     }
     if (!SegmentRaftLog.exists(config.raftLogDir())) {
       throw new TikvCtlException(
-          directory + " holds no store: no Raft log in " + config.raftLogDir());
+          directory + " is not a store's data directory: no Raft log in " + config.raftLogDir());
     }
     TempDirectory.configureLibraries(Path.of(directory));
     try {

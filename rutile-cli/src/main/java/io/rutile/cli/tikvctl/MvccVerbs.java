@@ -29,13 +29,19 @@ final class MvccVerbs {
         split = ",",
         defaultValue = "default,lock,write",
         paramLabel = "CF",
-        description = "column families (default: ${DEFAULT-VALUE})")
+        description = "Column families (default: ${DEFAULT-VALUE})")
     Set<String> families;
 
-    @Option(names = "--start-ts", paramLabel = "TS", description = "of this transaction only")
+    @Option(
+        names = "--start-ts",
+        paramLabel = "TS",
+        description = "Show only records with this start_ts")
     @Nullable Long startTs;
 
-    @Option(names = "--commit-ts", paramLabel = "TS", description = "of this commit only")
+    @Option(
+        names = "--commit-ts",
+        paramLabel = "TS",
+        description = "Show only records with this commit_ts")
     @Nullable Long commitTs;
 
     boolean shows(Cf cf) {
@@ -55,7 +61,7 @@ final class MvccVerbs {
   @Command(
       name = "mvcc",
       mixinStandardHelpOptions = true,
-      description = "Prints what transactions left under one key.")
+      description = "Prints the MVCC records of a key.")
   static final class Mvcc implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -63,7 +69,7 @@ final class MvccVerbs {
         names = {"-k", "--key"},
         required = true,
         paramLabel = "KEY",
-        description = "key of the engine without a timestamp, escaped")
+        description = "Escaped engine key, with its z prefix and without a timestamp")
     String key;
 
     @Mixin Wanted wanted;
@@ -76,7 +82,7 @@ final class MvccVerbs {
         byte[] end = Bytes.next(KeyCodec.appendTimestamp(engineKey, 0));
         store.scan(engineKey, end, 1, (found, info) -> lines.addAll(lines(info, wanted)));
         if (lines.isEmpty()) {
-          throw new TikvCtlException("there is nothing under that key");
+          throw new TikvCtlException("no MVCC records found for the key");
         }
         ctl.print("key: " + KeyText.escape(engineKey));
         lines.forEach(ctl::print);
@@ -88,7 +94,7 @@ final class MvccVerbs {
   @Command(
       name = "scan",
       mixinStandardHelpOptions = true,
-      description = "Prints what transactions left under the keys of a range.")
+      description = "Prints the MVCC records of a key range.")
   static final class Scan implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -96,20 +102,20 @@ final class MvccVerbs {
         names = {"-f", "--from"},
         required = true,
         paramLabel = "KEY",
-        description = "first key of the engine, escaped")
+        description = "Start key, inclusive: an escaped engine key, with its z prefix")
     String from;
 
     @Option(
         names = {"-t", "--to"},
         paramLabel = "KEY",
-        description = "end, exclusive")
+        description = "End key, exclusive: an escaped engine key, with its z prefix")
     @Nullable String to;
 
     @Option(
         names = "--limit",
         defaultValue = "0",
         paramLabel = "N",
-        description = "most keys, 0 for all (default: ${DEFAULT-VALUE})")
+        description = "Maximum number of keys to print; 0 for no limit (default: ${DEFAULT-VALUE})")
     int limit;
 
     @Mixin Wanted wanted;
@@ -118,7 +124,7 @@ final class MvccVerbs {
     public Integer call() {
       byte[] lower = EngineKeys.required("--from", from);
       if (to == null && limit == 0) {
-        throw new TikvCtlException("--to or --limit is needed");
+        throw new TikvCtlException("--to or --limit is required");
       }
       byte[] upper = to == null ? Bytes.EMPTY : EngineKeys.required("--to", to);
       return ctl.withView(store ->

@@ -17,7 +17,7 @@ final class PropertyVerbs {
   @Command(
       name = "region-properties",
       mixinStandardHelpOptions = true,
-      description = "Counts the rows and versions of a region.")
+      description = "Prints the MVCC properties of a region, such as row and version counts.")
   static final class OfRegion implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -25,7 +25,7 @@ final class PropertyVerbs {
         names = {"-r", "--region"},
         required = true,
         paramLabel = "ID",
-        description = "the region")
+        description = "Region ID")
     long id;
 
     @Override
@@ -45,7 +45,7 @@ final class PropertyVerbs {
   @Command(
       name = "range-properties",
       mixinStandardHelpOptions = true,
-      description = "Counts the rows and versions of a range.")
+      description = "Prints the MVCC properties of a key range, such as row and version counts.")
   static final class OfRange implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -53,14 +53,15 @@ final class PropertyVerbs {
         names = "--start",
         defaultValue = "",
         paramLabel = "HEX",
-        description = "where it begins, as regions are bounded, without the \"z\" of the engine")
+        description = "Start key, inclusive, encoded like a region boundary (no z prefix)")
     String start;
 
     @Option(
         names = "--end",
         defaultValue = "",
         paramLabel = "HEX",
-        description = "where it ends, likewise; the end of all when empty")
+        description =
+            "End key, exclusive, encoded like a region boundary; empty for no upper bound")
     String end;
 
     @Override
@@ -76,7 +77,8 @@ final class PropertyVerbs {
   @Command(
       name = "get-region-read-progress",
       mixinStandardHelpOptions = true,
-      description = "Prints up to which timestamp a region's replica serves stale reads.")
+      description =
+          "Prints a replica's read progress: the timestamp up to which it serves stale reads.")
   static final class Progress implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -84,7 +86,7 @@ final class PropertyVerbs {
         names = {"-r", "--region"},
         required = true,
         paramLabel = "ID",
-        description = "the region")
+        description = "Region ID")
     long id;
 
     @Override

@@ -21,7 +21,7 @@ import picocli.CommandLine.ParentCommand;
     name = "raft",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
-    description = "Prints what is stored of regions and their logs.",
+    description = "Prints region metadata and Raft log entries.",
     subcommands = {RaftVerbs.RegionVerb.class, RaftVerbs.LogVerb.class})
 final class RaftVerbs {
   @ParentCommand TikvCtlCommand ctl;
@@ -30,7 +30,7 @@ final class RaftVerbs {
   @Command(
       name = "region",
       mixinStandardHelpOptions = true,
-      description = "Prints the records of regions as JSON.")
+      description = "Prints region metadata and Raft state as JSON.")
   static final class RegionVerb implements Callable<Integer> {
     @ParentCommand RaftVerbs parent;
 
@@ -41,10 +41,11 @@ final class RaftVerbs {
         names = "--limit",
         defaultValue = "16",
         paramLabel = "N",
-        description = "most regions to print, 0 for all (default: ${DEFAULT-VALUE})")
+        description =
+            "Maximum number of regions to print; 0 for no limit (default: ${DEFAULT-VALUE})")
     int limit;
 
-    @Option(names = "--skip-tombstone", description = "leaves out regions that were removed")
+    @Option(names = "--skip-tombstone", description = "Skip tombstone regions")
     boolean skipTombstone;
 
     @Override
@@ -69,7 +70,7 @@ final class RaftVerbs {
   @Command(
       name = "log",
       mixinStandardHelpOptions = true,
-      description = "Prints one entry of a region's log.")
+      description = "Prints one entry of a region's Raft log.")
   static final class LogVerb implements Callable<Integer> {
     @ParentCommand RaftVerbs parent;
 
@@ -77,17 +78,17 @@ final class RaftVerbs {
         names = {"-r", "--region"},
         required = true,
         paramLabel = "ID",
-        description = "the region")
+        description = "Region ID")
     long region;
 
     @Option(
         names = {"-i", "--index"},
         required = true,
         paramLabel = "INDEX",
-        description = "the entry")
+        description = "Index of the Raft log entry")
     long index;
 
-    @Option(names = "--binary", description = "prints the entry's data as it is, escaped")
+    @Option(names = "--binary", description = "Print the entry's raw data, escaped")
     boolean binary;
 
     @Override
@@ -95,7 +96,7 @@ final class RaftVerbs {
       return parent.ctl.withView(store -> {
         Entry entry = store.entry(region, index);
         if (entry == null) {
-          throw new TikvCtlException("region " + region + " has no entry " + index);
+          throw new TikvCtlException("region " + region + " has no Raft log entry " + index);
         }
         parent.ctl.print(
             "region id: "

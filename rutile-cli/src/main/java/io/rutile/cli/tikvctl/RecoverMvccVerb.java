@@ -33,15 +33,17 @@ import picocli.CommandLine.ParentCommand;
     name = "recover-mvcc",
     mixinStandardHelpOptions = true,
     description =
-        "Removes records of transactions whose values are lost. Do so on all stores of a region"
-            + " before any of them starts.")
+        "Removes MVCC records whose values are missing. Run it on every store of a"
+            + " region before restarting any of them.")
 final class RecoverMvccVerb implements Callable<Integer> {
   @ParentCommand TikvCtlCommand ctl;
 
   @ArgGroup(multiplicity = "1")
   SurgeryVerbs.Regions regions = new SurgeryVerbs.Regions();
 
-  @Option(names = "--read-only", description = "prints what would go, and changes nothing")
+  @Option(
+      names = "--read-only",
+      description = "Print the records that would be removed, without changing anything")
   boolean readOnly;
 
   private long found;
@@ -71,7 +73,7 @@ final class RecoverMvccVerb implements Callable<Integer> {
           if (write.type() == WriteType.PUT
               && write.shortValue() == null
               && isLost(engine, row, write.startTs())) {
-            remove(removals, Cf.WRITE, writes.key(), "its value is lost");
+            remove(removals, Cf.WRITE, writes.key(), "value is missing from the default CF");
           }
         }
       }
@@ -100,14 +102,14 @@ final class RecoverMvccVerb implements Callable<Integer> {
     if (lock.type() == LockType.PUT
         && lock.shortValue() == null
         && isLost(engine, row, lock.startTs())) {
-      return "its value is lost";
+      return "value is missing from the default CF";
     }
     byte[] newest = KeyCodec.appendTimestamp(row, -1);
     byte[] oldest = KeyCodec.appendTimestamp(row, lock.startTs() - 1);
     try (EngineIterator writes = engine.iterator(Cf.WRITE, newest, oldest, ReadOptions.DEFAULT)) {
       for (boolean valid = writes.seekToFirst(); valid; valid = writes.next()) {
         if (WriteCodec.decode(writes.value()).startTs() == lock.startTs()) {
-          return "its transaction is over";
+          return "stale lock of a finished transaction";
         }
       }
     }

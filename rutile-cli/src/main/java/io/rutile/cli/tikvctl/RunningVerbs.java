@@ -32,8 +32,8 @@ final class RunningVerbs {
         defaultValue = "prometheus",
         paramLabel = "TAG",
         description =
-            "prometheus, rocksdb_kv, rocksdb_raft and jemalloc, of which the last two are empty"
-                + " here (default: ${DEFAULT-VALUE})")
+            "Metrics to print: prometheus, rocksdb_kv, rocksdb_raft or jemalloc; the last"
+                + " two are always empty (default: ${DEFAULT-VALUE})")
     List<String> tags;
 
     @Override
@@ -54,7 +54,7 @@ final class RunningVerbs {
         case "rocksdb_kv" -> metrics.getRocksdbKv();
         case "rocksdb_raft" -> metrics.getRocksdbRaft();
         case "jemalloc" -> metrics.getJemalloc();
-        default -> throw new TikvCtlException("there is no tag " + tag);
+        default -> throw new TikvCtlException("unknown metrics tag " + tag);
       };
     }
   }
@@ -63,7 +63,7 @@ final class RunningVerbs {
   @Command(
       name = "modify-tikv-config",
       mixinStandardHelpOptions = true,
-      description = "Changes an item of the store's configuration while it runs.")
+      description = "Changes a configuration item of a running store.")
   static final class ModifyConfig implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -71,14 +71,14 @@ final class RunningVerbs {
         names = {"-n", "--config-name"},
         required = true,
         paramLabel = "ITEM",
-        description = "for example gc.max-write-bytes-per-sec")
+        description = "Name of the configuration item, such as gc.max-write-bytes-per-sec")
     String name;
 
     @Option(
         names = {"-v", "--config-value"},
         required = true,
         paramLabel = "VALUE",
-        description = "its new value")
+        description = "New value of the configuration item")
     String value;
 
     @Override
@@ -97,8 +97,8 @@ final class RunningVerbs {
       name = "consistency-check",
       mixinStandardHelpOptions = true,
       description =
-          "Has the replicas of a region compared that this store leads; one that differs stops its"
-              + " store.")
+          "Runs a consistency check on a region that this store leads. A store with an"
+              + " inconsistent replica stops.")
   static final class ConsistencyCheck implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -106,7 +106,7 @@ final class RunningVerbs {
         names = {"-r", "--region"},
         required = true,
         paramLabel = "ID",
-        description = "the region")
+        description = "Region ID")
     long region;
 
     @Override
@@ -124,7 +124,7 @@ final class RunningVerbs {
   @Command(
       name = "split-region",
       mixinStandardHelpOptions = true,
-      description = "Splits a region at a key, on the store that leads it.")
+      description = "Splits a region at a key.")
   static final class SplitRegion implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -132,14 +132,14 @@ final class RunningVerbs {
         names = {"-r", "--region"},
         required = true,
         paramLabel = "ID",
-        description = "the region")
+        description = "Region ID")
     long region;
 
     @Option(
         names = {"-k", "--key"},
         required = true,
         paramLabel = "KEY",
-        description = "the user's key at which the second part begins, escaped")
+        description = "Escaped user key to split at; it becomes the start key of the right region")
     String key;
 
     @Override
@@ -157,7 +157,7 @@ final class RunningVerbs {
         SplitRegionResponse split = led.store(channels).tikv(tikv -> tikv.splitRegion(request));
         if (split.hasRegionError()) {
           throw new TikvCtlException(
-              "region " + region + " was not split: " + split.getRegionError().getMessage());
+              "failed to split region " + region + ": " + split.getRegionError().getMessage());
         }
         ctl.print(
             "split region "

@@ -26,10 +26,10 @@ final class SurgeryVerbs {
         names = {"-r", "--regions"},
         split = ",",
         paramLabel = "ID",
-        description = "these regions")
+        description = "IDs of the regions to recover")
     @Nullable Set<Long> ids;
 
-    @Option(names = "--all-regions", description = "all regions of the store")
+    @Option(names = "--all-regions", description = "Recover all regions of the store")
     boolean all;
 
     /** Null for all. */
@@ -43,7 +43,7 @@ final class SurgeryVerbs {
       name = "unsafe-recover",
       mixinStandardHelpOptions = true,
       synopsisSubcommandLabel = "COMMAND",
-      description = "Lets regions go on that lost their majority for good. What they lost is lost.",
+      description = "Recovers regions that permanently lost their quorum. May lose committed data.",
       subcommands = {RemoveFailStores.class, DropUnapplied.class})
   static final class UnsafeRecover {
     @ParentCommand TikvCtlCommand ctl;
@@ -54,8 +54,8 @@ final class SurgeryVerbs {
       name = "remove-fail-stores",
       mixinStandardHelpOptions = true,
       description =
-          "Strikes all peers on lost stores off the regions of this store. Do so on all stores that"
-              + " are left before any of them starts.")
+          "Removes the peers on failed stores from this store's regions. Run it on every"
+              + " surviving store before restarting any of them.")
   static final class RemoveFailStores implements Callable<Integer> {
     @ParentCommand UnsafeRecover parent;
 
@@ -64,7 +64,7 @@ final class SurgeryVerbs {
         split = ",",
         required = true,
         paramLabel = "ID",
-        description = "stores that are lost")
+        description = "IDs of the failed stores")
     Set<Long> stores;
 
     @ArgGroup(multiplicity = "1")
@@ -72,7 +72,7 @@ final class SurgeryVerbs {
 
     @Option(
         names = "--promote-learner",
-        description = "makes a voter of a learner that is the only peer left")
+        description = "Promote a learner to voter if it is the only remaining peer")
     boolean promoteLearner;
 
     @Override
@@ -94,10 +94,10 @@ final class SurgeryVerbs {
         ctl.print("removed the failed stores from " + changes.size() + " regions");
         for (long id : surgery.unappliedMemberChanges(regions.chosen())) {
           ctl.print(
-              "warning: the log of region "
+              "warning: the Raft log of region "
                   + id
-                  + " holds a change of members that is yet to be applied and may bring lost peers"
-                  + " back; drop-unapplied-raftlog would drop it");
+                  + " has an unapplied conf change that may restore the failed peers; use"
+                  + " drop-unapplied-raftlog to drop it");
         }
       });
     }
@@ -113,7 +113,7 @@ final class SurgeryVerbs {
   @Command(
       name = "drop-unapplied-raftlog",
       mixinStandardHelpOptions = true,
-      description = "Cuts off what the logs of regions hold beyond the applied entry.")
+      description = "Drops the Raft log entries after each region's applied index.")
   static final class DropUnapplied implements Callable<Integer> {
     @ParentCommand UnsafeRecover parent;
 
@@ -124,8 +124,8 @@ final class SurgeryVerbs {
     public Integer call() {
       return parent.ctl.withStore(store -> {
         List<Long> cut = new StoreSurgery(store.records()).dropUnappliedLog(regions.chosen());
-        cut.forEach(id -> parent.ctl.print("region " + id + ": its log ends where it is applied"));
-        parent.ctl.print("cut the logs of " + cut.size() + " regions");
+        cut.forEach(id -> parent.ctl.print("region " + id + ": no unapplied Raft log entries"));
+        parent.ctl.print("dropped the unapplied Raft log entries of " + cut.size() + " regions");
       });
     }
   }
@@ -135,7 +135,8 @@ final class SurgeryVerbs {
       name = "tombstone",
       mixinStandardHelpOptions = true,
       description =
-          "Makes tombstones of regions whose peer was removed from this store; their data goes.")
+          "Sets regions whose peer was removed from this store to tombstone; their data"
+              + " is deleted.")
   static final class Tombstone implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -144,7 +145,7 @@ final class SurgeryVerbs {
         split = ",",
         required = true,
         paramLabel = "ID",
-        description = "these regions")
+        description = "IDs of the regions to set to tombstone")
     Set<Long> ids;
 
     @ArgGroup(multiplicity = "1")
@@ -156,10 +157,12 @@ final class SurgeryVerbs {
           names = {"-p", "--pd"},
           split = ",",
           paramLabel = "ADDR",
-          description = "the placement driver, which must have removed their peers")
+          description = "PD endpoints, used to check that the peers were removed")
       @Nullable List<String> pd;
 
-      @Option(names = "--force", description = "whatever the placement driver knows")
+      @Option(
+          names = "--force",
+          description = "Set the regions to tombstone without checking with PD")
       boolean force;
     }
 
@@ -177,7 +180,7 @@ final class SurgeryVerbs {
         } else {
           surgery.tombstone(known);
         }
-        ctl.print("made tombstones of " + ids.size() + " regions");
+        ctl.print("set " + ids.size() + " regions to tombstone");
       });
     }
   }
@@ -193,8 +196,8 @@ final class SurgeryVerbs {
       name = "recreate-region",
       mixinStandardHelpOptions = true,
       description =
-          "Founds a region that is lost on all stores anew, empty, with new ids and its only peer"
-              + " on this store.")
+          "Recreates a region that was lost on all stores as an empty region, with new"
+              + " IDs and a single peer on this store.")
   static final class RecreateRegion implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
@@ -203,14 +206,14 @@ final class SurgeryVerbs {
         split = ",",
         required = true,
         paramLabel = "ADDR",
-        description = "the placement driver, which knows the lost region")
+        description = "PD endpoints, used to look up the lost region")
     List<String> pd;
 
     @Option(
         names = {"-r", "--region"},
         required = true,
         paramLabel = "ID",
-        description = "the lost region")
+        description = "ID of the lost region")
     long id;
 
     @Override
@@ -220,11 +223,11 @@ final class SurgeryVerbs {
         Region founded = ctl.withPd(pd, client -> successor(client, storeId));
         new StoreSurgery(store.records()).recreate(founded);
         ctl.print(
-            "founded region "
+            "created region "
                 + founded.getId()
                 + " with peer "
                 + founded.getPeers(0).getId()
-                + " for the keys of region "
+                + " for the key range of region "
                 + id);
       });
     }

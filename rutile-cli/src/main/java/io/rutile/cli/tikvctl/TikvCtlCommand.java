@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "tikv-ctl",
     mixinStandardHelpOptions = true,
-    description = "Looks into a store, running or not, and works on it.",
+    description = "Inspects and repairs a running or stopped store.",
     synopsisSubcommandLabel = "COMMAND")
 public final class TikvCtlCommand implements Callable<Integer> {
   /** Its subcommands, in the order of its help. */
@@ -71,33 +71,36 @@ public final class TikvCtlCommand implements Callable<Integer> {
   @Option(
       names = {"-d", "--data-dir"},
       paramLabel = "DIR",
-      description = "the store's data directory")
+      description = "Data directory of a stopped store (local mode)")
   private @Nullable String dataDir;
 
   @Option(
       names = {"-c", "--config"},
       paramLabel = "FILE",
-      description = "the store's configuration file")
+      description = "Path of the store's configuration file")
   private @Nullable Path config;
 
   @Mixin Connection connection;
 
-  @Option(names = "--to-hex", paramLabel = "KEY", description = "prints an escaped key in hex")
+  @Option(names = "--to-hex", paramLabel = "KEY", description = "Convert an escaped key to hex")
   private @Nullable String toHex;
 
-  @Option(names = "--to-escaped", paramLabel = "HEX", description = "prints a key in hex escaped")
+  @Option(
+      names = "--to-escaped",
+      paramLabel = "HEX",
+      description = "Convert a hex key to escaped form")
   private @Nullable String toEscaped;
 
   @Option(
       names = "--encode",
       paramLabel = "KEY",
-      description = "prints an escaped key as regions are bounded by it")
+      description = "Encode an escaped key in the memcomparable format of region boundaries")
   private @Nullable String encode;
 
   @Option(
       names = "--decode",
       paramLabel = "KEY",
-      description = "prints the user's key of an escaped key of the engine")
+      description = "Decode an escaped engine key to the user key")
   private @Nullable String decode;
 
   @Spec CommandSpec spec;
@@ -134,7 +137,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
 
   TikvConfig loaded() {
     if (dataDir == null && config == null) {
-      throw new ParameterException(spec.commandLine(), "--data-dir or --config is needed");
+      throw new ParameterException(spec.commandLine(), "--data-dir or --config is required");
     }
     return configured();
   }
@@ -156,7 +159,8 @@ public final class TikvCtlCommand implements Callable<Integer> {
   int withRunning(Consumer<? super RemoteStore> work) {
     String host = connection.host;
     if (host == null) {
-      throw new ParameterException(spec.commandLine(), "--host is needed: a running store");
+      throw new ParameterException(
+          spec.commandLine(), "--host is required: this command needs a running store");
     }
     return withChannels(channels -> {
       work.accept(new RemoteStore(new DebugClient(channels, host)));
@@ -189,7 +193,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
   /** Lets {@code work} ask the placement driver that {@code --pd} names. */
   <T> T withPd(Function<PdClient, T> work) {
     if (connection.pd == null) {
-      throw new ParameterException(spec.commandLine(), "--pd is needed");
+      throw new ParameterException(spec.commandLine(), "--pd is required");
     }
     return withPd(connection.pd, work);
   }

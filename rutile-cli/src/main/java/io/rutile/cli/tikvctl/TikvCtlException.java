@@ -10,6 +10,6 @@ final class TikvCtlException extends RutileException {
   }
 
   static TikvCtlException noRegion(long id) {
-    return new TikvCtlException("there is no region " + id + " on this store");
+    return new TikvCtlException("region " + id + " not found on this store");
   }
 }

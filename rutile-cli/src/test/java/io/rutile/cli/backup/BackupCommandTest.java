@@ -197,7 +197,7 @@ class BackupCommandTest {
       CommandRun again = CommandRun.of("restore", full, "--pd", target.endpoint());
       assertThat(again.err()).contains("the cluster has data in the range of the backup");
     }
-    assertThat(CommandRun.of("backup", "verify", full).out()).contains("are as they were written");
+    assertThat(CommandRun.of("backup", "verify", full).out()).contains("files verified");
     Path file;
     try (Stream<Path> files = Files.walk(Path.of(full))) {
       file = files.filter(path -> path.toString().endsWith("write.sst")).findFirst().orElseThrow();
@@ -220,7 +220,7 @@ class BackupCommandTest {
     String method = "--log.crypter.method=aes128-ctr";
     String key = "--log.crypter.key=" + "5a".repeat(16);
     assertThat(CommandRun.of("log-backup", "start", log, key, "--pd", source.endpoint()).err())
-        .contains("encrypts nothing without --log.crypter.method");
+        .contains("has no effect without --log.crypter.method");
     run(source, "log-backup", "start", log, method, key);
     assertThat(CommandRun.of("log-backup", "start", log, "--pd", source.endpoint()).err())
         .contains("a task runs already");
@@ -243,11 +243,11 @@ class BackupCommandTest {
         .atMost(Duration.ofMinutes(5))
         .until(() -> timestampOf(run(source, "log-backup", "status")) >= last);
     run(source, "log-backup", "stop");
-    assertThat(run(source, "log-backup", "status").out()).contains("no task runs");
+    assertThat(run(source, "log-backup", "status").out()).contains("no log backup task is running");
     try (SmallCluster target = new SmallCluster(directory.resolve("moment"), Map.of())) {
       String to = Long.toUnsignedString(moment);
       assertThat(CommandRun.of("restore", full, "--log", log, "--pd", target.endpoint()).err())
-          .contains("the log is encrypted, and no key is given");
+          .contains("the log is encrypted, but no key was given");
       String wrongKey = "--log.crypter.key=" + "00".repeat(16);
       assertThat(
               CommandRun.of(

@@ -134,7 +134,7 @@ class InterruptionTest {
             .doesNotHaveDuplicates()
             .containsAll(files(half));
         assertThat(CommandRun.of("backup", "verify", each.toString()).out())
-            .contains("2 files are as they were written");
+            .contains("2 files verified");
       }
       assertThat(run(source, "backup", later, "--since", place).err()).isEmpty();
     }

@@ -185,8 +185,7 @@ class LogBackupTest {
     assertThat(globalCheckpoint()).isLessThan(meanwhile);
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> assertThat(run("status").out()).contains("has failed since: ", "NotFound"));
+        .untilAsserted(() -> assertThat(run("status").out()).contains("has failed: ", "NotFound"));
     Files.move(away, log);
     await().atMost(PATIENCE).until(() -> globalCheckpoint() >= meanwhile);
     assertThat(isDescribed("a", before)).isTrue();

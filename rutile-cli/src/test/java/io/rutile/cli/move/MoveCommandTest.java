@@ -68,7 +68,7 @@ class MoveCommandTest {
   void aClusterThatFitsHasNothingInTheWay() {
     CommandRun run = CommandRun.of("move", "--check", address);
     assertThat(run.err()).isEmpty();
-    assertThat(run.out().strip()).isEqualTo("nothing is in the way");
+    assertThat(run.out().strip()).isEqualTo("no blockers found");
     assertThat(run.exitCode()).isZero();
 
     pages.put("/config", SETTINGS.replace("\"api-version\": 1", "\"api-version\": 2"));
@@ -89,9 +89,9 @@ class MoveCommandTest {
     CommandRun run = CommandRun.of("move", "--check", address);
     assertThat(run.exitCode()).isOne();
     assertThat(run.out())
-        .contains("in the way: store 1 at a:20160, which runs TiKV 5.4.0")
-        .contains("in the way: store 1 encrypts its data")
-        .contains("in the way: placement rule g/w asks for witnesses");
+        .contains("blocker: store 1 at a:20160, which runs TiKV 5.4.0")
+        .contains("blocker: store 1 encrypts its data")
+        .contains("blocker: placement rule g/w requires witness replicas");
   }
 
   @Test
@@ -116,7 +116,7 @@ class MoveCommandTest {
       assertThat(check.exitCode()).isOne();
       assertThat(check.err()).startsWith("rutile: cannot reach PD at");
       assertThat(CommandRun.of("move", "--give-back", "http://" + silent).err())
-          .contains("does not answer");
+          .contains("is unreachable");
     }
     assertThat(CommandRun.of("move").exitCode()).isEqualTo(2);
   }

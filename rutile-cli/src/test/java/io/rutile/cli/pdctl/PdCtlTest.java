@@ -213,7 +213,7 @@ class PdCtlTest {
     assertThatThrownBy(() -> run("store 99"))
         .hasMessageContaining("[404]")
         .hasMessageContaining("99");
-    assertThatThrownBy(() -> run("fly away")).hasMessageContaining("unknown verb fly away");
+    assertThatThrownBy(() -> run("fly away")).hasMessageContaining("unknown subcommand fly away");
     assertThatThrownBy(() -> run("store weight 1")).hasMessageContaining("usage: store weight");
     assertThatThrownBy(() -> run("store delete addr 127.0.0.1:1"))
         .hasMessageContaining("address not found");
@@ -246,8 +246,8 @@ class PdCtlTest {
     }
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("max_peer_count")
-        .contains("Failed! unknown verb fly")
-        .contains("take a timestamp apart");
+        .contains("Failed! unknown subcommand fly")
+        .contains("parse a TSO into its physical and logical time");
     assertThat(history).content().contains("cluster");
   }
 

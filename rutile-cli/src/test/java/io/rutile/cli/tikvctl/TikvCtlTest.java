@@ -132,7 +132,7 @@ class TikvCtlTest {
     assertThat(done("raft", "log", "-r", "2", "-i", "6", "--binary"))
         .endsWith("data: \\n\\002\\010\\002\n");
     assertThat(run("raft", "log", "-r", "2", "-i", "7").err())
-        .isEqualTo("rutile: region 2 has no entry 7\n");
+        .isEqualTo("rutile: region 2 has no Raft log entry 7\n");
     assertThat(run("raft", "region", "-r", "9").err())
         .isEqualTo("rutile: region 9 not found on this store\n");
   }
@@ -152,9 +152,9 @@ class TikvCtlTest {
     assertThat(done("size", "-r", "2", "-c", "write"))
         .matches("region id: 2\ncf write region size: \\d+ B\n");
     assertThat(run("mvcc", "-k", "abc").err())
-        .isEqualTo("rutile: --key must begin with \"z\", as all keys of data do\n");
+        .isEqualTo("rutile: --key must start with the data key prefix \"z\"\n");
     assertThat(run("print", "-c", "none", "-k", "z").err())
-        .isEqualTo("rutile: there is no column family none\n");
+        .isEqualTo("rutile: unknown column family none\n");
   }
 
   @Test
@@ -169,9 +169,10 @@ class TikvCtlTest {
       engine.write(batch, true);
     }
     String lost = "write cf " + KeyText.escape(KeyCodec.appendTimestamp(key, 30));
-    String over = "lock cf " + KeyText.escape(key) + ": its transaction is over\n";
+    String over = "lock cf " + KeyText.escape(key) + ": stale lock of a finished transaction\n";
     assertThat(done("recover-mvcc", "--all-regions", "--read-only"))
-        .isEqualTo(lost + ": its value is lost\n" + over + "records to remove: 2\n");
+        .isEqualTo(
+            lost + ": value is missing from the default CF\n" + over + "records to remove: 2\n");
     assertThat(done("recover-mvcc", "-r", "2")).endsWith("records removed: 2\n");
     assertThat(done("recover-mvcc", "-r", "2")).isEqualTo("records removed: 0\n");
     assertThat(done("region-properties", "-r", "2"))
@@ -197,7 +198,10 @@ class TikvCtlTest {
     }
     CommandRun run = run("diff", "-r", "2", "--to-data-dir", here.toString());
     assertThat(run.exitCode()).isEqualTo(1);
-    assertThat(run.out()).contains(" only here").contains("1 keys differ").doesNotContain("there");
+    assertThat(run.out())
+        .contains(" only in this store")
+        .contains("1 keys differ")
+        .doesNotContain("other store");
   }
 
   @Test
@@ -205,7 +209,7 @@ class TikvCtlTest {
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks())) {
       engine.flush(Cf.DEFAULT);
     }
-    assertThat(done("bad-ssts")).isEqualTo("all data files are sound\n");
+    assertThat(done("bad-ssts")).isEqualTo("no corrupt SST files found\n");
     try (DirectoryStream<Path> files = Files.newDirectoryStream(config().engineDir(), "*.sst")) {
       Path file = files.iterator().next();
       byte[] bytes = Files.readAllBytes(file);
@@ -213,7 +217,7 @@ class TikvCtlTest {
       Files.write(file, bytes);
       CommandRun run = run("bad-ssts");
       assertThat(run.exitCode()).isEqualTo(1);
-      assertThat(run.out()).startsWith(file + ": ").contains("damaged files: 1");
+      assertThat(run.out()).startsWith(file + ": ").contains("corrupt files: 1");
     }
   }
 
@@ -228,11 +232,13 @@ class TikvCtlTest {
                 + "removed the failed stores from 1 regions\n");
     assertThat(done("raft", "region", "-r", "2")).doesNotContain("\"store_id\": 7");
     assertThat(done("unsafe-recover", "drop-unapplied-raftlog", "-r", "2"))
-        .isEqualTo("region 2: its log ends where it is applied\ncut the logs of 1 regions\n");
+        .isEqualTo(
+            "region 2: no unapplied Raft log entries\n"
+                + "dropped the unapplied Raft log entries of 1 regions\n");
     assertThat(done("raft", "region", "-r", "2")).contains("\"last_index\": 5", "\"commit\": 5");
     assertThat(run("unsafe-recover", "remove-fail-stores", "-s", "1", "--all-regions").err())
         .isEqualTo("rutile: store 1 is the local store and cannot be listed as failed\n");
-    assertThat(done("tombstone", "-r", "2", "--force")).isEqualTo("made tombstones of 1 regions\n");
+    assertThat(done("tombstone", "-r", "2", "--force")).isEqualTo("set 1 regions to tombstone\n");
     assertThat(done("raft", "region", "--all-regions")).contains("\"state\": \"Tombstone\"");
     assertThat(done("raft", "region", "--all-regions", "--skip-tombstone"))
         .doesNotContain("Tombstone");
@@ -249,7 +255,7 @@ class TikvCtlTest {
     Path nowhere = directory.resolve("nowhere");
     CommandRun run = CommandRun.of("tikv-ctl", "--data-dir", nowhere.toString(), "bad-regions");
     assertThat(run.exitCode()).isEqualTo(1);
-    assertThat(run.err()).startsWith("rutile: " + nowhere + " holds no store");
+    assertThat(run.err()).startsWith("rutile: " + nowhere + " is not a store's data directory");
     assertThat(Files.exists(nowhere)).isFalse();
     assertThat(CommandRun.of("tikv-ctl", "bad-regions").exitCode()).isEqualTo(2);
   }

@@ -20,7 +20,7 @@ final class KeyErrors {
 
   static KvException alreadyExists(ByteString key) {
     return new KvException(
-        KvException.Kind.ALREADY_EXISTS, "key exists: " + Bytes.hex(key.toByteArray()));
+        KvException.Kind.ALREADY_EXISTS, "key already exists: " + Bytes.hex(key.toByteArray()));
   }
 
   static KvException toException(KeyError error) {

@@ -180,7 +180,7 @@ final class LockResolver {
       if (!response.getError().hasTxnNotFound()) {
         throw KeyErrors.toException(response.getError());
       }
-      backoff.pause("the primary's lock is not written yet");
+      backoff.pause("the primary lock has not been written yet");
     }
   }
 

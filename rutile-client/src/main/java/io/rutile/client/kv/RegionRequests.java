@@ -94,7 +94,7 @@ final class RegionRequests {
       try {
         Optional<CachedRegion> located = locate(regionKey, backoff);
         if (located.isEmpty()) {
-          backoff.pause("no region holds key " + Bytes.hex(key));
+          backoff.pause("no region found for key " + Bytes.hex(key));
           continue;
         }
         Optional<A> answer = attempt(located.get(), rpc, request, backoff);
@@ -121,7 +121,7 @@ final class RegionRequests {
       byte[] regionKey = mode.toRegion(keyOf.apply(item));
       Optional<CachedRegion> region = locate(regionKey, backoff);
       while (region.isEmpty()) {
-        backoff.pause("no region holds key " + Bytes.hex(keyOf.apply(item)));
+        backoff.pause("no region found for key " + Bytes.hex(keyOf.apply(item)));
         region = locate(regionKey, backoff);
       }
       groups.computeIfAbsent(region.get(), any -> new ArrayList<>()).add(item);
@@ -237,8 +237,7 @@ final class RegionRequests {
   /** PD's failure is the outcome only if no attempt may have taken effect before. */
   private static RutileException endedBy(PdException failure, Backoff backoff) {
     return backoff.undetermined()
-        ? new KvException(
-            KvException.Kind.UNDETERMINED, "placement driver: " + failure.getMessage(), failure)
+        ? new KvException(KvException.Kind.UNDETERMINED, "PD: " + failure.getMessage(), failure)
         : failure;
   }
 

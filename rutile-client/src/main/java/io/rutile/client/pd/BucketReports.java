@@ -65,7 +65,7 @@ final class BucketReports {
         .whenComplete((members, failure) -> {
           @Nullable String leader = failure == null ? members.leader() : null;
           if (leader == null) {
-            LOG.debug("PD has no leader to report buckets to", failure);
+            LOG.debug("failed to report buckets: PD has no leader", failure);
             next();
           } else {
             send(leader, members.clusterId(), taken);
@@ -88,7 +88,7 @@ final class BucketReports {
 
               @Override
               public void onError(Throwable reason) {
-                LOG.debug("PD did not take a report of buckets", reason);
+                LOG.debug("failed to report buckets to PD", reason);
                 next();
               }
 

@@ -173,7 +173,7 @@ final class HeartbeatStream implements RegionHeartbeats {
 
     @Override
     public void onCompleted() {
-      broken(this, "completed by PD");
+      broken(this, "stream closed by PD");
     }
   }
 }

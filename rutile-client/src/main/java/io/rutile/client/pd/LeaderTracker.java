@@ -149,7 +149,7 @@ final class LeaderTracker {
             } else if (!response.hasLeader() || response.getLeader().getClientUrlsCount() == 0) {
               failed(url, "knows no leader");
             } else if (response.getHeader().getClusterId() == 0) { // it has only just started
-              failed(url, "does not know its cluster yet");
+              failed(url, "has no cluster ID yet");
             } else {
               named(url, response);
             }
@@ -162,7 +162,7 @@ final class LeaderTracker {
         synchronized (this) {
           doubtful = response;
         }
-        failed(url, "names " + leader + ", which failed");
+        failed(url, "reports leader " + leader + ", which failed");
       } else if (end()) {
         adopt(response, result);
       }

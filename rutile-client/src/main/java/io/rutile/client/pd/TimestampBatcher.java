@@ -82,14 +82,14 @@ final class TimestampBatcher {
         .discover()
         .thenAccept(members -> {
           if (!late.leader.equals(members.leader())) {
-            late.requests().cancel("another member of PD leads", null);
+            late.requests().cancel("the PD leader has changed", null);
           }
         });
   }
 
   CompletableFuture<Long> get(int count) {
     if (count <= 0) {
-      throw new IllegalArgumentException("count of timestamps must be positive: " + count);
+      throw new IllegalArgumentException("timestamp count must be positive: " + count);
     }
     CompletableFuture<Long> result = new CompletableFuture<>();
     synchronized (this) {
@@ -198,7 +198,7 @@ final class TimestampBatcher {
     }
     if (next != last) {
       throw new IllegalStateException(
-          "PD answered a request for other than " + response.getCount() + " timestamps");
+          "PD returned an unexpected number of timestamps: " + response.getCount());
     }
   }
 

@@ -179,7 +179,7 @@ public final class PackedRow {
     ends = from + shape.beginning.length;
     values = ends + shape.count * (shape.big ? Integer.BYTES : Short.BYTES);
     if (values > to) {
-      throw corrupt("it ends before its values");
+      throw corrupt("truncated before its values");
     }
   }
 
@@ -198,7 +198,7 @@ public final class PackedRow {
 
   private Shape parse(byte[] row, int from, int to) {
     if (to - from < HEADER_BYTES || (row[from] & 0xff) != VERSION) {
-      throw corrupt("it has no header");
+      throw corrupt("missing header");
     }
     boolean big = (row[from + 1] & BIG) != 0;
     int idBytes = big ? Integer.BYTES : 1;
@@ -206,7 +206,7 @@ public final class PackedRow {
     int nulls = PackedValues.unsignedShort(row, from + 4);
     int length = HEADER_BYTES + (count + nulls) * idBytes;
     if (to - from < length) {
-      throw corrupt("it ends within its column ids");
+      throw corrupt("truncated in its column IDs");
     }
     int[] places = new int[ids.length];
     int first = from + HEADER_BYTES;
@@ -257,12 +257,12 @@ public final class PackedRow {
             ? PackedValues.intAt(bytes, ends + place * Integer.BYTES)
             : PackedValues.unsignedShort(bytes, ends + place * Short.BYTES);
     if (end < 0 || end > limit - values) {
-      throw corrupt("a value ends behind it");
+      throw corrupt("a value extends past the end of the row");
     }
     return values + end;
   }
 
   static CorruptionException corrupt(String what) {
-    return new CorruptionException(ErrorCodes.CODEC_IO, "a stored row is damaged: " + what);
+    return new CorruptionException(ErrorCodes.CODEC_IO, "corrupt row data: " + what);
   }
 }

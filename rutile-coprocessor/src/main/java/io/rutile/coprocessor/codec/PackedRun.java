@@ -68,7 +68,7 @@ public final class PackedRun {
 
   private void set(int i, int values, int start, int end) {
     if (start < 0 || start > end || end > rowLengths[from + i] - values) {
-      throw PackedRow.corrupt("a value ends behind it");
+      throw PackedRow.corrupt("a value extends past the end of the row");
     }
     starts[i] = rows[from + i] + values + start;
     lengths[i] = end - start;

@@ -59,7 +59,7 @@ public final class TableKeys {
   public static long handle(byte[] keys, int from, int to) {
     checkRecord(keys, from, to);
     if (to - from < PREFIX_BYTES + Long.BYTES) {
-      throw Datums.invalid("the key " + hex(keys, from, to) + " has no number as its handle");
+      throw Datums.invalid("the key " + hex(keys, from, to) + " does not have an integer handle");
     }
     return number(keys, from + PREFIX_BYTES);
   }

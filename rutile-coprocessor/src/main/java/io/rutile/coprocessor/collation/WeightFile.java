@@ -23,7 +23,7 @@ final class WeightFile {
   static List<String> read(String name) {
     try (InputStream file = WeightFile.class.getResourceAsStream(name)) {
       if (file == null) {
-        throw new IllegalStateException("no resource " + name);
+        throw new IllegalStateException("missing resource " + name);
       }
       return new BufferedReader(new InputStreamReader(file, UTF_8))
           .lines()

@@ -63,7 +63,7 @@ final class EntryKeys {
   private static int number(IndexLookUp plan, Executor source) {
     if (plan.getIndexHandleOffsetsCount() != 1
         || source.schema().get(plan.getIndexHandleOffsets(0)).evalType() != EvalType.INT) {
-      throw new PlanException("The handle of a row should be one column of numbers");
+      throw new PlanException("The row handle must be a single integer column");
     }
     return plan.getIndexHandleOffsets(0);
   }

@@ -60,7 +60,9 @@ final class Truth {
       case VECTOR -> values.endAt(row) - values.startAt(row) > Integer.BYTES;
       case JSON ->
           Json.of(values.bytes(), values.startAt(row), values.endAt(row)).compareTo(ZERO) != 0;
-      case BYTES -> throw new IllegalStateException("text was to be made a number");
+      case BYTES ->
+          throw new IllegalStateException(
+              "text must be cast to a number before it is used as a condition");
     };
   }
 

@@ -103,7 +103,7 @@ public final class StringCasts {
               }
               if (argument.tp() == MysqlType.BIT) {
                 if (site.constants().getFirst() != null) {
-                  throw new PlanException("Bits come from columns only");
+                  throw new PlanException("BIT values are supported only as column references");
                 }
                 return Signature.strict(ofBits(site.type().flen()));
               }

@@ -111,7 +111,7 @@ final class SystemMath {
   }
 
   private static IllegalStateException failed(String name, Throwable cause) {
-    return new IllegalStateException("the C library's " + name + " cannot be called", cause);
+    return new IllegalStateException("failed to call the C library function " + name, cause);
   }
 
   @SuppressWarnings("restricted") // Numbers in, a number out.

@@ -172,7 +172,7 @@ public final class QueryMemory {
     private static final long serialVersionUID = 1;
 
     BatchTooLargeException() {
-      super("the batch needs too much memory", null, false, false);
+      super("the batch exceeds its memory limit", null, false, false);
     }
   }
 }

@@ -51,13 +51,13 @@ public final class Coprocessor {
   public record Settings(
       @Setting(
               key = "end-point-request-max-handle-duration",
-              about = "Time for a pushed-down query whose client names none.",
+              about = "Timeout of a coprocessor request whose client does not set one.",
               byDefault = "60s",
               min = "1ms")
           Duration maxDuration,
       @Setting(
               key = "end-point-recursion-limit",
-              about = "How deep the expressions of a pushed-down query may nest.",
+              about = "Maximum nesting depth of the expressions in a coprocessor request.",
               byDefault = "1000",
               min = "1")
           int recursionLimit) {
@@ -173,7 +173,7 @@ public final class Coprocessor {
     try {
       return parser.parseFrom(in);
     } catch (InvalidProtocolBufferException e) {
-      throw new PlanException("the request cannot be read: " + e.getMessage());
+      throw new PlanException("failed to decode the coprocessor request: " + e.getMessage());
     }
   }
 }

@@ -82,7 +82,7 @@ public final class QueryParts {
     try {
       answer = SelectResponse.parseFrom(page.getData());
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("an answer of this store cannot be read", e);
+      throw new IllegalStateException("failed to decode a partial coprocessor response", e);
     }
     StreamResponse.Builder part =
         StreamResponse.newBuilder()

@@ -196,7 +196,8 @@ public final class DirectColumns implements RowSink {
           case UNSIGNED -> run.appendIntegers(place, true, into);
           case DOUBLE -> run.appendDoubles(place, into);
           case BYTES -> run.appendBytes(place, into);
-          case HANDLE -> throw new IllegalStateException("a handle is not in the value");
+          case HANDLE ->
+              throw new IllegalStateException("the handle is missing from the index value");
         }
       }
     }

@@ -253,7 +253,7 @@ public final class StoredColumns {
       case DATUM -> new ByteReader(block.values(), starts[at], ends[at]);
       case KEY_DATUM -> new ByteReader(block.keys(), starts[at], ends[at]);
       case DEFAULT -> new ByteReader(defaults[column]);
-      default -> throw new IllegalStateException("column " + column + " was not looked for");
+      default -> throw new IllegalStateException("column " + column + " was not requested");
     };
   }
 

@@ -163,7 +163,7 @@ public final class Decimal implements Comparable<Decimal> {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     Decimal value = parse(bytes, 0, bytes.length);
     if (value == null) {
-      throw new NumberFormatException("\"" + text + "\" is no decimal");
+      throw new NumberFormatException("\"" + text + "\" is not a valid decimal");
     }
     return value;
   }

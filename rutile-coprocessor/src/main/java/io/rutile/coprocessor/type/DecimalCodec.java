@@ -78,7 +78,7 @@ public final class DecimalCodec {
     int precision = in.array()[in.position()] & 0xFF;
     int fraction = in.array()[in.position() + 1] & 0xFF;
     if (precision < fraction) {
-      throw corrupt("precision " + precision + " is less than its fraction " + fraction);
+      throw corrupt("precision " + precision + " is less than scale " + fraction);
     }
     return 2 + digitBytes(precision - fraction) + digitBytes(fraction);
   }
@@ -94,7 +94,7 @@ public final class DecimalCodec {
     int fraction = in.readUnsignedByte();
     int integer = precision - fraction;
     if (precision == 0 || wordsOf(integer) + wordsOf(fraction) > MAX_WORDS) {
-      throw corrupt("it has " + precision + " digits, " + fraction + " in its fraction");
+      throw corrupt("invalid precision " + precision + " and scale " + fraction);
     }
     if (in.remaining() < length - 2) {
       throw corrupt("too short");
@@ -174,7 +174,11 @@ public final class DecimalCodec {
     boolean negative = in.readByte() != 0;
     int size = wordsOf(integer) + wordsOf(fraction);
     if (size > MAX_WORDS || shown > Decimal.MAX_DIGITS) {
-      throw corrupt("it has " + integer + " digits before the point, " + fraction + " after it");
+      throw corrupt(
+          integer
+              + " digits before the decimal point and "
+              + fraction
+              + " after it are out of range");
     }
     int[] words = new int[size];
     for (int i = 0; i < MAX_WORDS; i++) {

@@ -131,7 +131,7 @@ public final class Json implements Comparable<Json> {
   /** The document in {@code data[from, to)}. */
   public static Json of(byte[] data, int from, int to) {
     if (from >= to) {
-      throw corrupt("it is empty");
+      throw corrupt("the document is empty");
     }
     Type type = Type.of(data[from]);
     return new Json(type, data, from + 1, valueEnd(type, data, from + 1, to), 1);
@@ -161,7 +161,7 @@ public final class Json implements Comparable<Json> {
   /** The same text. Fails with {@link EvalException} where it is not UTF-8. */
   public static byte[] checkText(byte[] text) {
     if (!Utf8.isValid(text, 0, text.length)) {
-      throw new EvalException(EvalException.UNKNOWN, "A text for JSON is not UTF-8");
+      throw new EvalException(EvalException.UNKNOWN, "JSON text is not valid UTF-8");
     }
     return text;
   }
@@ -345,7 +345,7 @@ public final class Json implements Comparable<Json> {
     int entry = keyEntry(index) + Integer.BYTES;
     int length = data[entry] & 0xFF | (data[entry + 1] & 0xFF) << 8;
     if (length > end - from) {
-      throw corrupt("a key reaches past its object");
+      throw corrupt("a key extends past the end of its object");
     }
     return from + length;
   }
@@ -497,7 +497,7 @@ public final class Json implements Comparable<Json> {
           case ARRAY, OBJECT -> containerLength(type, data, from, limit);
         };
     if (length > limit - from) {
-      throw corrupt("a value of type " + type + " reaches past its end");
+      throw corrupt("a value of type " + type + " is truncated");
     }
     return (int) (from + length);
   }
@@ -511,7 +511,7 @@ public final class Json implements Comparable<Json> {
         return length + at + 1 - from;
       }
     }
-    throw corrupt("a string's length has no end");
+    throw corrupt("a string length is truncated");
   }
 
   private static long containerLength(Type type, byte[] data, int from, int limit) {

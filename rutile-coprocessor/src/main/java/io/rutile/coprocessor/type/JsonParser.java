@@ -76,7 +76,8 @@ final class JsonParser {
         if (next == '-' || isDigit(next)) {
           yield number();
         }
-        throw illegal(next == END ? "the text ends before a value" : "a value is expected");
+        throw illegal(
+            next == END ? "unexpected end of input, expected a value" : "expected a value");
       }
     };
   }
@@ -84,7 +85,7 @@ final class JsonParser {
   private Json word(String word, Json value) {
     for (int i = 0; i < word.length(); i++, at++) {
       if (peek() != word.charAt(i)) {
-        throw illegal("a value is expected");
+        throw illegal("expected a value");
       }
     }
     return value;
@@ -92,7 +93,7 @@ final class JsonParser {
 
   private void enter() {
     if (++nesting > MAX_NESTING) {
-      throw illegal("arrays and objects are nested too deep");
+      throw illegal("arrays and objects are nested too deeply");
     }
     at++;
   }
@@ -123,7 +124,7 @@ final class JsonParser {
         }
         byte[] key = string();
         if (skipSpaces() != ':') {
-          throw illegal("a colon is expected");
+          throw illegal("expected a colon");
         }
         at++;
         members.put(key, value());
@@ -137,7 +138,7 @@ final class JsonParser {
   private boolean another(int last) {
     int next = skipSpaces();
     if (next != ',' && next != last) {
-      throw illegal("a comma or '" + (char) last + "' is expected");
+      throw illegal("expected a comma or '" + (char) last + "'");
     }
     at++;
     return next == ',';
@@ -151,10 +152,10 @@ final class JsonParser {
     while (true) {
       int next = peek();
       if (next == END) {
-        throw illegal("the text ends inside a string");
+        throw illegal("unterminated string");
       }
       if (next < ' ') {
-        throw illegal("a string has a control character");
+        throw illegal("control character in a string");
       }
       if (next != '"' && next != '\\') {
         at++;
@@ -187,7 +188,7 @@ final class JsonParser {
       case 'r' -> out.writeByte('\r');
       case 't' -> out.writeByte('\t');
       case 'u' -> Utf8.write(out, escapedCharacter());
-      default -> throw illegal("an escape sequence is unknown");
+      default -> throw illegal("invalid escape sequence");
     }
   }
 
@@ -206,7 +207,7 @@ final class JsonParser {
         }
       }
     }
-    throw illegal("half of a surrogate pair stands alone");
+    throw illegal("unpaired surrogate");
   }
 
   private int fourHexDigits() {
@@ -214,7 +215,7 @@ final class JsonParser {
     for (int i = 0; i < 4; i++, at++) {
       int digit = peek() < 0x80 ? Character.digit(peek(), 16) : -1;
       if (digit < 0) {
-        throw illegal("four hexadecimal digits are expected");
+        throw illegal("expected four hexadecimal digits");
       }
       value = value << 4 | digit;
     }
@@ -232,12 +233,12 @@ final class JsonParser {
     }
     int first = peek();
     if (!isDigit(first)) {
-      throw illegal("a digit is expected");
+      throw illegal("expected a digit");
     }
     long significand = (long) first - '0';
     at++;
     if (first == '0' && isDigit(peek())) {
-      throw illegal("a number begins with a zero");
+      throw illegal("leading zero in a number");
     }
     int dropped = 0;
     for (; isDigit(peek()); at++) {
@@ -275,7 +276,7 @@ final class JsonParser {
   private double fraction(long integral, int exponent) {
     at++;
     if (!isDigit(peek())) {
-      throw illegal("a digit is expected behind the point");
+      throw illegal("expected a digit after the decimal point");
     }
     long significand = integral;
     int scale = exponent;
@@ -301,7 +302,7 @@ final class JsonParser {
       at++;
     }
     if (!isDigit(peek())) {
-      throw illegal("a digit is expected in the exponent");
+      throw illegal("expected a digit in the exponent");
     }
     long exponent = 0;
     for (; isDigit(peek()); at++) {

@@ -159,7 +159,7 @@ public final class Times {
       case MysqlType.DATE -> parts >>> DATE_SHIFT << DATE_SHIFT | DATE_BITS;
       case MysqlType.DATETIME -> parts & ~0xfL | (long) fsp << 1 | DATETIME_BITS;
       case MysqlType.TIMESTAMP -> parts & ~0xfL | (long) fsp << 1 | TIMESTAMP_BITS;
-      default -> throw new IllegalArgumentException("no time type: " + type);
+      default -> throw new IllegalArgumentException("not a time type: " + type);
     };
   }
 

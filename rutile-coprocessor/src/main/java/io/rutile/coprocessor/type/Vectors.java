@@ -32,12 +32,12 @@ public final class Vectors {
     }
     if ((end - start) % Float.BYTES != 0
         || (int) INT.get(bytes, start) != (end - start) / Float.BYTES - 1) {
-      throw corrupt("its length is not that of its dimensions");
+      throw corrupt("its length does not match its dimensions");
     }
     int count = (int) INT.get(bytes, start);
     for (int i = 0; i < count; i++) {
       if (!Float.isFinite(at(bytes, start, i))) {
-        throw corrupt("it has a number that is not finite");
+        throw corrupt("it contains NaN or infinity");
       }
     }
     return count;
@@ -48,7 +48,7 @@ public final class Vectors {
   }
 
   private static CorruptionException corrupt(String what) {
-    return new CorruptionException(ErrorCodes.CODEC_IO, "not a vector: " + what);
+    return new CorruptionException(ErrorCodes.CODEC_IO, "invalid vector: " + what);
   }
 
   /** By the first dimension that differs; a vector comes after its beginnings. */

@@ -88,7 +88,7 @@ public abstract class InPlaceCursor implements AutoCloseable {
    * @param count its number, from 1 on
    */
   public void skip(int count) {
-    throw new IllegalStateException("no entries were shown");
+    throw new IllegalStateException("no entries have been exposed for reading in place");
   }
 
   /** Sets {@link #valueAddress}, not to 0, and {@link #valueLength} to those of the entry. */

@@ -81,11 +81,12 @@ public final class EncodedBatch implements WriteBatch {
   public void deleteRange(Cf cf, byte[] start, byte[] end) {
     if (end.length == 0) {
       throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "a range deletion must name its end");
+          EngineException.Kind.INVALID_ARGUMENT, "a range deletion requires an end key");
     }
     if (Arrays.compareUnsigned(start, end) > 0) {
       throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "a range deletion ends before it starts");
+          EngineException.Kind.INVALID_ARGUMENT,
+          "the end key of a range deletion is before its start key");
     }
     deletesRanges = true;
     begin(DELETE_RANGE, FAMILY_DELETE_RANGE, cf, (long) start.length + end.length);
@@ -175,7 +176,9 @@ public final class EncodedBatch implements WriteBatch {
         case DELETE_RANGE -> visitor.deleteRange(Cf.DEFAULT, at.bytes(), at.bytes());
         case FAMILY_DELETE_RANGE ->
             visitor.deleteRange(FAMILIES[at.varint()], at.bytes(), at.bytes());
-        default -> throw new IllegalStateException("tag " + tag + " at " + at.position);
+        default ->
+            throw new IllegalStateException(
+                "unknown write batch tag " + tag + " at offset " + at.position);
       }
     }
   }
@@ -228,7 +231,7 @@ public final class EncodedBatch implements WriteBatch {
       if (needed > Integer.MAX_VALUE - 16) {
         throw new EngineException(
             EngineException.Kind.INVALID_ARGUMENT,
-            "a write batch cannot hold more than 2 GiB, it has " + size + " bytes");
+            "write batch of " + size + " bytes exceeds the limit of 2 GiB");
       }
       long grown = Math.min(Integer.MAX_VALUE - 16, Math.max(needed, buffer.length * 2L));
       buffer = Arrays.copyOf(buffer, (int) grown);

@@ -40,7 +40,7 @@ public final class FileCipher {
       }
       cipher.update(bytes, from, length, bytes, from);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("a file cannot be encrypted", e);
+      throw new IllegalStateException("failed to encrypt or decrypt file data", e);
     }
   }
 
@@ -55,7 +55,7 @@ public final class FileCipher {
     try {
       return Cipher.getInstance("AES/CTR/NoPadding");
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has AES in counter mode", e);
+      throw new IllegalStateException("the JDK does not provide AES in CTR mode", e);
     }
   }
 }

@@ -118,8 +118,7 @@ public final class FileKeys {
             .orElseThrow(() ->
                 new EngineException(
                     EngineException.Kind.INVALID_ARGUMENT,
-                    file
-                        + ": the master key does not open it, and neither does previous-master-key"));
+                    file + ": failed to decrypt with either master-key or previous-master-key"));
     file.write(master, entries);
     return new FileKeys(file, master, method, rotation, clock, entries);
   }

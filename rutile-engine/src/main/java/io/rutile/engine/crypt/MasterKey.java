@@ -43,7 +43,7 @@ public final class MasterKey {
       text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
     } catch (IOException e) {
       throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "the master key cannot be read: " + e, e);
+          EngineException.Kind.INVALID_ARGUMENT, "failed to read the master key: " + e, e);
     }
     try {
       byte[] key = HexFormat.of().parseHex(text);
@@ -55,7 +55,9 @@ public final class MasterKey {
     }
     throw new EngineException(
         EngineException.Kind.INVALID_ARGUMENT,
-        file + ": a master key is 64 hexadecimal digits, as 'openssl rand -hex 32' prints them");
+        file
+            + ": a master key must be 64 hexadecimal digits; generate one with 'openssl rand"
+            + " -hex 32'");
   }
 
   /** A nonce, the encrypted bytes, and the tag that proves them. */
@@ -68,7 +70,7 @@ public final class MasterKey {
       byte[] sealed = cipher.doFinal(plain);
       return ByteBuffer.allocate(nonce.length + sealed.length).put(nonce).put(sealed).array();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has " + MODE, e);
+      throw new IllegalStateException("the JDK does not provide " + MODE, e);
     }
   }
 
@@ -84,7 +86,7 @@ public final class MasterKey {
     } catch (AEADBadTagException e) {
       return Optional.empty();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has " + MODE, e);
+      throw new IllegalStateException("the JDK does not provide " + MODE, e);
     }
   }
 }

@@ -171,7 +171,8 @@ public final class LockIndex {
       first = before;
     }
     if (first == null) {
-      throw new IllegalStateException("too many places, but none at the last lock");
+      throw new IllegalStateException(
+          "lock index is inconsistent: too many slots, but none at the last lock");
     }
     SortedTree<Place> joined = places;
     byte[] end = Bytes.EMPTY;

@@ -172,7 +172,7 @@ final class LockIterator implements EngineIterator {
       value = shown;
     }
     if (shown == null) {
-      throw new IllegalStateException("a lock without a value");
+      throw new IllegalStateException("lock entry has no value");
     }
     return shown;
   }

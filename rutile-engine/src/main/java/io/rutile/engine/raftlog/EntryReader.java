@@ -159,7 +159,7 @@ final class EntryReader {
         throw Segment.corrupt(
             segment.path,
             start + header,
-            "entry " + (first + i) + " of group " + group.groupId + " is damaged");
+            "entry " + (first + i) + " of group " + group.groupId + " is corrupt");
       }
       return LogChange.entryBytes(bytes, header);
     }
@@ -174,7 +174,7 @@ final class EntryReader {
                 + GroupIndex.segmentOf(locations[0])
                 + " of entry "
                 + first
-                + " is gone");
+                + " is missing");
       }
     }
   }

@@ -190,7 +190,7 @@ public final class LogBatch implements RaftLogBatch {
       if (needed > MAX_BYTES) {
         throw new EngineException(
             EngineException.Kind.INVALID_ARGUMENT,
-            "a raft log batch cannot hold more than 1 GiB, it has " + size + " bytes");
+            "raft log batch of " + size + " bytes exceeds the limit of 1 GiB");
       }
       buffer =
           Arrays.copyOf(buffer, (int) Math.min(MAX_BYTES, Math.max(needed, 2L * buffer.length)));

@@ -117,11 +117,12 @@ public final class LogChange {
           at = skipEntries(buffer, at + 28, count);
         }
         case TRIM -> visitor.trim(id);
-        default -> throw new IllegalStateException("unknown change " + tag);
+        default -> throw new IllegalStateException("unknown raft log record type " + tag);
       }
     }
     if (at != to) {
-      throw new IllegalStateException("the last change ends " + (at - to) + " bytes too late");
+      throw new IllegalStateException(
+          "the last record overruns its frame by " + (at - to) + " bytes");
     }
   }
 

@@ -41,13 +41,13 @@ public final class LogRange {
   public void append(long groupId, long firstIndex, int count) {
     if (!established) {
       if (firstIndex < 1) {
-        throw refused(groupId, "append at index " + firstIndex);
+        throw refused(groupId, "cannot append at index " + firstIndex);
       }
       established = true;
       first = firstIndex;
     } else if (firstIndex < first || firstIndex > last + 1) {
       throw refused(
-          groupId, "append at index " + firstIndex + " to entries " + first + ".." + last);
+          groupId, "cannot append at index " + firstIndex + " to entries " + first + ".." + last);
     }
     last = firstIndex + count - 1;
   }
@@ -58,7 +58,8 @@ public final class LogRange {
       return;
     }
     if (firstKept > last + 1) {
-      throw refused(groupId, "compaction to " + firstKept + " of entries " + first + ".." + last);
+      throw refused(
+          groupId, "cannot compact to index " + firstKept + " with entries " + first + ".." + last);
     }
     first = firstKept;
   }
@@ -66,7 +67,7 @@ public final class LogRange {
   /** Starts anew, without entries, at {@code firstIndex}. */
   public void reset(long groupId, long firstIndex) {
     if (firstIndex < 1) {
-      throw refused(groupId, "reset to index " + firstIndex);
+      throw refused(groupId, "cannot reset to index " + firstIndex);
     }
     set(firstIndex, firstIndex - 1);
   }

@@ -96,7 +96,7 @@ final class LogRecovery {
           previous.position(),
           "frame "
               + (lastSequence + 1)
-              + " is missing or damaged; the next segment begins with "
+              + " is missing or corrupt; the next segment begins with "
               + segment.firstSequence);
     }
   }
@@ -113,7 +113,7 @@ final class LogRecovery {
         throw Segment.corrupt(
             segment.path,
             offset,
-            "frame " + frame.sequence() + " where " + (lastSequence + 1) + " is due");
+            "found frame " + frame.sequence() + ", expected frame " + (lastSequence + 1));
       }
       apply(segment, frame);
       lastSequence = frame.sequence();
@@ -136,11 +136,11 @@ final class LogRecovery {
             end,
             "frame "
                 + (lastSequence + 1)
-                + " is damaged, but frame "
+                + " is corrupt, but frame "
                 + later.sequence()
                 + " at offset "
                 + later.offset()
-                + " was written after it was durable");
+                + " was written after it was synced");
       }
       eraseTo = later.end();
     }
@@ -148,11 +148,11 @@ final class LogRecovery {
       segment.zero(end, eraseTo);
     }
     if (eraseTo > 0 || hasTornFrame(segment, end)) {
-      LOG.warn(
-          "cut a torn tail off the raft log [file={}] [offset={}] [last_sequence={}]",
-          segment.path,
-          end,
-          lastSequence);
+      LOG.atWarn()
+          .addKeyValue("path", segment.path)
+          .addKeyValue("offset", end)
+          .addKeyValue("last_sequence", lastSequence)
+          .log("truncated an incomplete write at the end of the Raft log");
     }
     segment.force();
   }

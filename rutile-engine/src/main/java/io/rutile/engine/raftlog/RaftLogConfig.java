@@ -11,7 +11,7 @@ import java.util.Map;
 public record RaftLogConfig(
     @Setting(
             key = "target-file-size",
-            about = "Bytes at which a segment is closed.",
+            about = "Target size of a Raft log segment file.",
             byDefault = "128MB",
             min = "4KB",
             max = "1GB",
@@ -19,13 +19,15 @@ public record RaftLogConfig(
         long targetFileSizeBytes,
     @Setting(
             key = "purge-threshold",
-            about = "Bytes of all segments above which regions that pin old ones compact.",
+            about =
+                "Total Raft log size above which regions that still use old segments are"
+                    + " forced to compact their logs.",
             byDefault = "10GB",
             bytes = true)
         long purgeThresholdBytes,
     @Setting(
             key = "enable-log-recycle",
-            about = "Whether segments are written over, which halves the cost of a sync.",
+            about = "Whether to recycle Raft log segment files, which makes syncs cheaper.",
             byDefault = "true")
         boolean recycle) {
 

@@ -74,12 +74,12 @@ final class Segment {
       }
       int version = in.getInt();
       if (in.getInt() != crc(bytes)) {
-        throw corrupt(path, 0, "the header's checksum is wrong");
+        throw corrupt(path, 0, "header checksum mismatch");
       }
       if (version != FORMAT_VERSION) {
         throw new EngineException(
             EngineException.Kind.INVALID_ARGUMENT,
-            path + ": format version " + version + ", this program reads " + FORMAT_VERSION);
+            path + ": unsupported format version " + version + ", expected " + FORMAT_VERSION);
       }
       return new Header(in.getLong(), in.getLong(), in.getLong());
     }

@@ -131,7 +131,8 @@ final class SegmentDirectory {
       open.read(header, 0);
       Segment.Header decoded = Segment.Header.decode(file, header);
       if (decoded.id() != id) {
-        throw Segment.corrupt(file, 0, "the header says segment " + decoded.id());
+        throw Segment.corrupt(
+            file, 0, "file name does not match the header's segment ID " + decoded.id());
       }
       return new Segment(file, open, decoded, config.targetFileSizeBytes());
     } catch (RuntimeException | IOException e) {

@@ -94,7 +94,7 @@ final class SegmentFile implements Closeable {
     ByteBuffer buffer = ByteBuffer.wrap(into);
     while (buffer.hasRemaining()) {
       if (channel.read(buffer, position + buffer.position()) < 0) {
-        throw new EOFException("the file ends before " + (position + into.length));
+        throw new EOFException("unexpected end of file before offset " + (position + into.length));
       }
     }
   }

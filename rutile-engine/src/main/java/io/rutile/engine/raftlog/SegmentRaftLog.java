@@ -175,7 +175,7 @@ public final class SegmentRaftLog implements RaftLog {
       GroupIndex group = groups.get(groupId);
       if (group == null) {
         throw new CorruptionException(
-            CORRUPTION_CODE, directory.path() + ": no raft log of group " + groupId);
+            CORRUPTION_CODE, directory.path() + ": no raft log for group " + groupId);
       }
       return reader.entries(group, low, high, maxBytes);
     } finally {
@@ -217,7 +217,7 @@ public final class SegmentRaftLog implements RaftLog {
   public void write(RaftLogBatch batch, boolean sync) {
     if (!(batch instanceof LogBatch changes)) {
       throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "not a batch of this raft log");
+          EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different raft log");
     }
     int slot = enter();
     writeLock.lock();
@@ -297,7 +297,7 @@ public final class SegmentRaftLog implements RaftLog {
       }
       directory.close();
     } catch (IOException e) {
-      throw translated(directory.path() + ": the raft log cannot be closed", e);
+      throw translated(directory.path() + ": failed to close the raft log", e);
     } finally {
       writeLock.unlock();
     }
@@ -359,7 +359,8 @@ public final class SegmentRaftLog implements RaftLog {
     if (cause != null) {
       throw new EngineException(
           EngineException.Kind.IO,
-          directory.path() + ": the raft log failed and takes no calls until a restart",
+          directory.path()
+              + ": the raft log failed and rejects all operations until the store restarts",
           cause);
     }
   }
@@ -458,7 +459,7 @@ public final class SegmentRaftLog implements RaftLog {
 
   private RutileException failedWrite(IOException e) {
     return NoSpace.isCauseOf(e)
-        ? translated(directory.path() + ": the raft log cannot grow", e)
+        ? translated(directory.path() + ": failed to extend the raft log", e)
         : fatal(e);
   }
 

@@ -12,7 +12,7 @@ import java.util.Map;
 public record CfConfig(
     @Setting(
             key = "block-size",
-            about = "Bytes of a block, before compression.",
+            about = "Size of an SST data block before compression.",
             byDefault = "32KB",
             min = "1KB",
             max = "1GB",
@@ -20,27 +20,27 @@ public record CfConfig(
         long blockSizeBytes,
     @Setting(
             key = "write-buffer-size",
-            about = "Bytes of one memtable.",
+            about = "Size of one memtable.",
             byDefault = "128MB",
             min = "64KB",
             bytes = true,
             online = true)
         long writeBufferSizeBytes,
     @Setting(
-            about = "Memtables held before writes stop.",
+            about = "Maximum number of memtables; writes stop when it is reached.",
             byDefault = "5",
             min = "2",
             online = true)
         int maxWriteBufferNumber,
     @Setting(
-            about = "Bytes of the first sorted level.",
+            about = "Target total size of the base level (L1).",
             byDefault = "512MB",
             min = "1MB",
             bytes = true,
             online = true)
         long maxBytesForLevelBase,
     @Setting(
-            about = "Bytes of a data file there.",
+            about = "Target size of an SST file in the base level.",
             byDefault = "8MB",
             min = "64KB",
             bytes = true,
@@ -48,41 +48,41 @@ public record CfConfig(
         long targetFileSizeBase,
     @Setting(
             key = "level0-file-num-compaction-trigger",
-            about = "Files of level 0 at which compaction begins.",
+            about = "Number of L0 files that triggers a compaction.",
             byDefault = "4",
             min = "1",
             online = true)
         int level0CompactionTrigger,
     @Setting(
             key = "level0-slowdown-writes-trigger",
-            about = "Files of level 0 at which writes slow down.",
+            about = "Number of L0 files at which writes are slowed down.",
             byDefault = "20",
             min = "1",
             online = true)
         int level0SlowdownTrigger,
     @Setting(
             key = "level0-stop-writes-trigger",
-            about = "Files of level 0 at which writes stop.",
+            about = "Number of L0 files at which writes stop.",
             byDefault = "20",
             min = "1",
             online = true)
         int level0StopTrigger,
     @Setting(
             key = "soft-pending-compaction-bytes-limit",
-            about = "Bytes awaiting compaction at which writes slow down.",
+            about = "Pending compaction bytes at which writes are slowed down.",
             byDefault = "192GB",
             bytes = true,
             online = true)
         long softPendingCompactionBytes,
     @Setting(
             key = "hard-pending-compaction-bytes-limit",
-            about = "Bytes awaiting compaction at which writes stop.",
+            about = "Pending compaction bytes at which writes stop.",
             byDefault = "1TB",
             bytes = true,
             online = true)
         long hardPendingCompactionBytes,
     @Setting(
-            about = "Bytes of the files that one compaction reads at most.",
+            about = "Maximum total size of the input files of one compaction.",
             byDefault = "2GB",
             min = "1MB",
             bytes = true,
@@ -90,7 +90,7 @@ public record CfConfig(
         long maxCompactionBytes,
     @Setting(
             key = "max-bytes-for-level-multiplier",
-            about = "How much larger each level is than the one above.",
+            about = "Size ratio between one LSM level and the previous one.",
             byDefault = "10",
             min = "2",
             max = "1000",
@@ -98,17 +98,20 @@ public record CfConfig(
         int levelMultiplier,
     @Setting(
             key = "bloom-filter-bits-per-key",
-            about = "Bits of the filter that saves reads of absent keys; no filter when 0.",
+            about = "Bloom filter bits per key; 0 disables the filter.",
             byDefault = "10",
             min = "0",
             max = "64")
         int bloomBitsPerKey,
     @Setting(
-            about = "Compression of each of the seven levels.",
+            about = "Compression algorithm for each of the seven LSM levels.",
             byDefault = "no,no,lz4,lz4,lz4,zstd,zstd",
             oneOf = {"no", "lz4", "zstd", "snappy"})
         List<String> compressionPerLevel,
-    @Setting(about = "Whether nothing is compacted by itself.", byDefault = "false", online = true)
+    @Setting(
+            about = "Whether to disable automatic compactions.",
+            byDefault = "false",
+            online = true)
         boolean disableAutoCompactions,
     TitanConfig titan) {
 

@@ -21,11 +21,11 @@ final class OpenFiles {
     }
     int allowed = allowed(configured, unix.getMaxFileDescriptorCount());
     if (allowed != configured) {
-      LOG.warn(
-          "the engine keeps {} files open instead of {}: this process may open {} (ulimit -n)",
-          allowed,
-          configured,
-          unix.getMaxFileDescriptorCount());
+      LOG.atWarn()
+          .addKeyValue("max_open_files", allowed)
+          .addKeyValue("configured", configured)
+          .addKeyValue("limit", unix.getMaxFileDescriptorCount())
+          .log("lowered rocksdb.max-open-files to fit the process limit; raise it with ulimit -n");
     }
     return allowed;
   }

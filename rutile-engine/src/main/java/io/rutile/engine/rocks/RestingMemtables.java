@@ -52,7 +52,7 @@ final class RestingMemtables {
     try (FlushOptions how = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
       database.flush(how, family);
     } catch (RocksDBException e) {
-      LOG.info("a resting memtable stays in memory: {}", e.getMessage());
+      LOG.atInfo().addKeyValue("err", e.getMessage()).log("failed to flush an idle memtable");
     }
   }
 }

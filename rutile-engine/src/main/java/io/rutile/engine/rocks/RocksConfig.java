@@ -108,7 +108,7 @@ public record RocksConfig(
             byDefault = "false")
         boolean titan,
     @Setting(
-            about = "Whether flow control holds writers back before the engine has to.",
+            about = "Whether flow control throttles writes before RocksDB stalls them.",
             byDefault = "false",
             internal = true)
         boolean flowControl,

@@ -222,7 +222,7 @@ public final class RocksKvEngine implements KvEngine {
   public void write(WriteBatch batch, boolean sync) {
     if (!(batch instanceof EncodedBatch encoded)) {
       throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "not a batch of this engine");
+          EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different engine");
     }
     if (!encoded.deletesRanges()) {
       apply(encoded, sync);
@@ -458,7 +458,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       database.closeE();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": not closed cleanly", e);
+      throw RocksErrors.translate(name + ": failed to close the engine cleanly", e);
     } finally {
       database.close();
       options.close();

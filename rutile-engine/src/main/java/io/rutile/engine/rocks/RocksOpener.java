@@ -116,7 +116,8 @@ final class RocksOpener {
   private static void requireOwnFormat(Path path) throws IOException {
     Path file = path.resolve(FORMAT_FILE);
     if (!Files.exists(file)) {
-      throw refused(path, "a RocksDB directory of another program (no file " + FORMAT_FILE + ")");
+      throw refused(
+          path, "the RocksDB directory was not created by Rutile (no " + FORMAT_FILE + " file)");
     }
     String found = Files.readString(file, StandardCharsets.ISO_8859_1);
     if (found.isEmpty()) {
@@ -126,7 +127,8 @@ final class RocksOpener {
     }
     if (!found.equals(FORMAT)) {
       throw refused(
-          file, "format \"" + found.strip() + "\", this program reads \"" + FORMAT.strip() + "\"");
+          file,
+          "unsupported format \"" + found.strip() + "\", expected \"" + FORMAT.strip() + "\"");
     }
   }
 
@@ -149,7 +151,7 @@ final class RocksOpener {
           path.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
     }
     if (!found.equals(expected)) {
-      throw refused(path, "column families " + found + " instead of " + expected);
+      throw refused(path, "found column families " + found + ", expected " + expected);
     }
   }
 
@@ -159,7 +161,7 @@ final class RocksOpener {
       if (number != cf.ordinal()) {
         NativeObjects.closeAll(List.of(opened.families));
         opened.database.close();
-        throw refused(path, "column family " + cf.wireName() + " has number " + number);
+        throw refused(path, "column family " + cf.wireName() + " has unexpected ID " + number);
       }
     }
   }

@@ -98,7 +98,7 @@ final class RocksOptions implements AutoCloseable {
   ColumnFamilyOptions family(Cf cf) {
     ColumnFamilyOptions options = families.get(cf);
     if (options == null) {
-      throw new IllegalStateException("no options of " + cf);
+      throw new IllegalStateException("no options for column family " + cf);
     }
     return options;
   }
@@ -138,7 +138,7 @@ final class RocksOptions implements AutoCloseable {
       try {
         owned.removeLast().close();
       } catch (Exception e) {
-        throw new IllegalStateException("an option object cannot be freed", e);
+        throw new IllegalStateException("failed to free a RocksDB options object", e);
       }
     }
   }
@@ -272,7 +272,7 @@ final class RocksOptions implements AutoCloseable {
       case "snappy" -> CompressionType.SNAPPY_COMPRESSION;
       default ->
           throw new IllegalArgumentException(
-              "compression is one of no, lz4, zstd, snappy; not " + name);
+              "compression must be one of no, lz4, zstd, snappy; got " + name);
     };
   }
 }

@@ -128,7 +128,7 @@ final class RocksSstWriter extends NativeChild implements SstWriter {
 
   private void requireUnfinished() {
     if (finished) {
-      throw new EngineException(EngineException.Kind.CLOSED, file + " is finished");
+      throw new EngineException(EngineException.Kind.CLOSED, file + " is already finished");
     }
   }
 }

@@ -9,32 +9,34 @@ import io.rutile.base.config.Setting;
  */
 public record TitanConfig(
     @Setting(
-            about = "Whether large values go to blob files, or back to the keys.",
+            about =
+                "Whether to store large values in blob files. When off, compactions move them"
+                    + " back into SST files.",
             byDefault = FALLBACK,
             oneOf = {"normal", FALLBACK},
             online = true)
         String blobRunMode,
     @Setting(
             key = "min-blob-size",
-            about = "Bytes from which a value is large.",
+            about = "Minimum size of a value that is stored in a blob file.",
             byDefault = "32KB",
             bytes = true,
             online = true)
         long minBlobSizeBytes,
     @Setting(
             key = "blob-file-compression",
-            about = "Compression of blob files.",
+            about = "Compression algorithm for blob files.",
             byDefault = "zstd",
             oneOf = {"no", "lz4", "zstd", "snappy"})
         String compression,
     @Setting(
-            about = "Bytes at which a blob file is closed.",
+            about = "Target size of a blob file.",
             byDefault = "256MB",
             bytes = true,
             internal = true)
         long blobFileSizeBytes,
     @Setting(
-            about = "Share of garbage at which blob files are rewritten.",
+            about = "Ratio of garbage at which blob files are rewritten.",
             byDefault = "0.5",
             min = "0",
             max = "1",

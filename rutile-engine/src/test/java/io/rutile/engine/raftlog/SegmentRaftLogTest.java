@@ -206,7 +206,7 @@ class SegmentRaftLogTest {
     }
     assertThatThrownBy(() -> log.lastIndex(1))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining("until a restart");
+        .hasMessageContaining("until the store restarts");
     log.close();
     try (SegmentRaftLog reopened = open(temporary.resolve("log"))) {
       assertThat(reopened.lastIndex(1)).isEqualTo(1);

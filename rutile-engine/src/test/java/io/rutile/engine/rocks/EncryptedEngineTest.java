@@ -119,7 +119,7 @@ class EncryptedEngineTest {
     RocksKvEngine.open(directory.resolve("db"), RocksConfig.small(), null, keys("ab")).close();
     assertThatThrownBy(() -> keys("cd"))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining("the master key does not open it");
+        .hasMessageContaining("failed to decrypt with either master-key");
   }
 
   /** What a power cut may leave of data that was not synced. */

@@ -240,7 +240,7 @@ class RocksKvEngineTest {
     assertThatThrownBy(() -> open(other))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining(other.toString())
-        .hasMessageContaining("another program");
+        .hasMessageContaining("not created by Rutile");
     Files.writeString(other.resolve("RUTILE"), "rutile-engine 1\n");
     assertThatThrownBy(() -> open(other)).hasMessageContaining("column families [default]");
 

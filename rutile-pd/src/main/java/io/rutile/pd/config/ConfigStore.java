@@ -75,7 +75,7 @@ public final class ConfigStore {
               .removeIf(item -> fits(initial, usable, Map.of(item.getKey(), item.getValue())));
     }
     open.forEach((item, value) ->
-        left.accept("the setting " + item + " = " + value + " has no effect here"));
+        left.accept("the setting " + item + " = " + value + " has no effect in Rutile"));
     return usable;
   }
 

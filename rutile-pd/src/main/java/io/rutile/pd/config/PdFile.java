@@ -100,7 +100,7 @@ public record PdFile(
       long set = List.of(cacertPath, certPath, keyPath).stream().filter(p -> !p.isEmpty()).count();
       if (set != 0 && set != 3) {
         throw new IllegalArgumentException(
-            "cacert-path, cert-path and key-path are set together or not at all");
+            "cacert-path, cert-path and key-path must be set together or not at all");
       }
     }
 
@@ -119,7 +119,7 @@ public record PdFile(
 
   public PdFile {
     if (!initialCluster.isEmpty() && !join.isEmpty()) {
-      throw new IllegalArgumentException("initial-cluster and join exclude each other");
+      throw new IllegalArgumentException("initial-cluster and join are mutually exclusive");
     }
   }
 
@@ -192,10 +192,9 @@ public record PdFile(
     String told = advertiseClientUrls.isEmpty() ? clientUrls : advertiseClientUrls;
     if (WildcardHost.is(URI.create(told).getHost())) {
       throw new io.rutile.base.config.ConfigException(
-          "clients and stores would be told to connect to \""
+          "clients and stores cannot connect to the advertised URL \""
               + told
-              + "\", which they cannot: set advertise-client-urls to a URL of this machine that"
-              + " they reach");
+              + "\": set advertise-client-urls to a URL of this machine that they can reach");
     }
     if (!advertisePeerUrls.isEmpty()) {
       checkUrl("advertise-peer-urls", advertisePeerUrls, scheme);

@@ -56,9 +56,9 @@ public final class DashboardRoutes {
 
   public void addTo(Router router) {
     Map<String, String> links = new LinkedHashMap<>();
-    links.put("/metrics", "Metrics for Prometheus");
-    links.put("/pd/api/v1/health", "Health of the members");
-    links.put("/pd/api/v1/stores", "Stores, as JSON");
+    links.put("/metrics", "Prometheus metrics");
+    links.put("/pd/api/v1/health", "PD member health");
+    links.put("/pd/api/v1/stores", "Stores (JSON)");
     DashboardFiles.addTo(router, links);
     router
         .get(API + "/about", this::about)

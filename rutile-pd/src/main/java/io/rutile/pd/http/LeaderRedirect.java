@@ -57,7 +57,7 @@ public final class LeaderRedirect implements AutoCloseable {
 
   private synchronized HttpClient client() throws IOException {
     if (closed) {
-      throw new IOException("this member is stopping");
+      throw new IOException("this PD member is shutting down");
     }
     HttpClient made = client;
     if (made == null) {
@@ -103,7 +103,7 @@ public final class LeaderRedirect implements AutoCloseable {
     try {
       return send(onward.build());
     } catch (IOException e) {
-      throw new HttpException(503, "leader " + leader.getName() + " does not answer: " + e);
+      throw new HttpException(503, "leader " + leader.getName() + " is unreachable: " + e);
     }
   }
 

@@ -97,10 +97,10 @@ public final class ServerPages {
       }
       return client.send(onward.build());
     } catch (IOException | IllegalArgumentException e) {
-      throw new HttpException(502, who + " does not answer at " + server + ": " + e);
+      throw new HttpException(502, who + " is unreachable at " + server + ": " + e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new HttpException(503, "this member is stopping");
+      throw new HttpException(503, "this PD member is shutting down");
     }
   }
 }

@@ -69,7 +69,7 @@ public final class ControllerSettings {
     if (value instanceof Number number && number.doubleValue() >= 0) {
       return number.doubleValue();
     }
-    throw new ConfigException(name + " must be a number from 0 on, not " + value);
+    throw new ConfigException(name + " must be a non-negative number, not " + value);
   }
 
   /** Keeps the kind of the present value: a duration, true or false, or any text. */

@@ -101,7 +101,7 @@ public final class SchedulerTable {
         wanted = SchedulerFactory.withStore(known == null ? Map.of() : known, storeId, ranges);
       } else if (!ranges.equals(KeyRanges.ALL)) {
         if (!SchedulerFactory.hasRanges(name)) {
-          throw new SchedulerException(name + " is always for all keys");
+          throw new SchedulerException(name + " does not support key ranges");
         }
         wanted = SchedulerFactory.ranged(ranges);
       }

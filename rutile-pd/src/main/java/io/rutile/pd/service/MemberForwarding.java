@@ -44,7 +44,8 @@ public final class MemberForwarding implements ServerInterceptor {
     }
     if (member == 0) {
       call.close(
-          Status.INVALID_ARGUMENT.withDescription("forwarded host " + target + " is no member"),
+          Status.INVALID_ARGUMENT.withDescription(
+              "forwarded host " + target + " is not a PD member"),
           new Metadata());
       return new ServerCall.Listener<>() {};
     }

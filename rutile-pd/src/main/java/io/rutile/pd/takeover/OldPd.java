@@ -76,7 +76,7 @@ public final class OldPd implements AutoCloseable {
         }
         failure = url + " has no cluster";
       } catch (StatusRuntimeException e) {
-        failure = url + " does not answer: " + reason(e);
+        failure = url + " is unreachable: " + reason(e);
       }
     }
     channels.close();

@@ -206,7 +206,7 @@ public final class Translation {
     try {
       return JSON.readValue(value.toByteArray(), MAP);
     } catch (JacksonException e) {
-      remarks.add(what + " cannot be read and is not taken over");
+      remarks.add(what + " cannot be read and was not taken over");
       return null;
     }
   }

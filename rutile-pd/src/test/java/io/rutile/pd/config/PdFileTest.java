@@ -114,7 +114,7 @@ class PdFileTest {
         "schedule.low-space-ratio = 0.6 | :1: [schedule]: schedule.low-space-ratio must be greater"
             + " than"
             + " schedule.high-space-ratio",
-        "security.cert-path = '/cert' | :1: [security]: cacert-path, cert-path and key-path are set"
+        "security.cert-path = '/cert' | :1: [security]: cacert-path, cert-path and key-path must be set"
             + " together or not at all"
       })
   void refusesWhatCannotBe(String toml, String message) throws Exception {
@@ -136,7 +136,7 @@ class PdFileTest {
   void joiningAndFoundingExcludeEachOther() {
     Map<String, String> both = Map.of("join", "http://a:1", "initial-cluster", "a=http://a:1");
     assertThatThrownBy(() -> PdFile.load(null, both, "host7"))
-        .hasMessage("initial-cluster and join exclude each other");
+        .hasMessage("initial-cluster and join are mutually exclusive");
   }
 
   @Test

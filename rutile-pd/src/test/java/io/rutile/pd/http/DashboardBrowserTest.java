@@ -28,7 +28,7 @@ class DashboardBrowserTest {
   @Test
   void keysAreShownAsTextAndEverySectionOpens() throws Exception {
     try (PdHarness pd = new PdHarness(directory.resolve("pd"))) {
-      assertThat(open(pd, "")).contains("The cluster has no store yet.");
+      assertThat(open(pd, "")).contains("The cluster has no stores yet.");
       pd.bootstrap(3);
       pd.report(
           healthy(region(2, "", KEY, 2, 1, 2, 3)).build(),
@@ -41,7 +41,7 @@ class DashboardBrowserTest {
           .doesNotContain(KEY);
       assertThat(open(pd, "hot")).contains("Heat map: 2 key ranges");
       assertThat(open(pd, "settings")).contains("replication.max-replicas");
-      assertThat(open(pd, "operators")).contains("Ended lately");
+      assertThat(open(pd, "operators")).contains("Recently finished");
     }
   }
 

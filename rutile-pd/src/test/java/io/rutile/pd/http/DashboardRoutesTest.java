@@ -122,7 +122,7 @@ class DashboardRoutesTest {
     HttpResponse<String> silent = pd.send("GET", "/dashboard/api/stores/9/load", "");
     assertThat(silent.statusCode()).isEqualTo(502);
     assertThat(silent.body())
-        .startsWith("store 9 does not answer at http://127.0.0.1:" + store.getAddress().getPort());
+        .startsWith("store 9 is unreachable at http://127.0.0.1:" + store.getAddress().getPort());
   }
 
   @Test

@@ -112,8 +112,8 @@ class ResourceRoutesTest {
       value = {
         "{\"no-such-thing\": 1}                     | config item no-such-thing not found",
         "{\"request-unit\": 1}                      | config item request-unit not found",
-        "{\"read-base-cost\": \"much\"}             | must be a number",
-        "{\"write-base-cost\": -1}                  | must be a number",
+        "{\"read-base-cost\": \"much\"}             | must be a non-negative number",
+        "{\"write-base-cost\": -1}                  | must be a non-negative number",
         "{\"degraded-mode-wait-duration\": \"x\"}   | degraded-mode-wait-duration",
         "{\"enable-controller-trace-log\": \"no\"}  | must be true or false"
       })

@@ -204,13 +204,13 @@ class SchedulingRoutesTest {
         config,
         "{\"ranges\":[{\"start-key\":\"62\",\"end-key\":\"61\"}]}",
         400,
-        "must begin before it ends");
+        "must be less than its end key");
     assertAnswer(
         "POST",
         "/schedulers",
         "{\"name\":\"label-scheduler\",\"start_key\":\"a\"}",
         400,
-        "always for all keys");
+        "does not support key ranges");
   }
 
   @Test

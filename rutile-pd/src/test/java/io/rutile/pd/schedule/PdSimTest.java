@@ -287,7 +287,7 @@ class PdSimTest {
     for (int i = 0; i < 30 && !waiting.isEmpty(); i++) {
       waiting.removeIf(id -> {
         String refusal = sim.scheduling.scatter(sim.image(), id, "g", false);
-        assertThat(refusal).isIn(null, "store limit is used up");
+        assertThat(refusal).isIn(null, "store limit exceeded");
         return refusal == null;
       });
       sim.runSeconds(4);

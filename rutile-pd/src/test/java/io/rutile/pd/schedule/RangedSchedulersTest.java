@@ -169,7 +169,7 @@ class RangedSchedulersTest {
             SchedulerFactory.create(
                 "grant-hot-region-scheduler", Map.of("store-id", "3;4", "store-leader-id", "3")))
         .isInstanceOf(SchedulerException.class)
-        .hasMessageContaining("numbers with commas between");
+        .hasMessageContaining("comma-separated store IDs");
   }
 
   @Test

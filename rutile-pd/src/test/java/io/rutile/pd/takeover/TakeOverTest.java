@@ -223,7 +223,7 @@ class TakeOverTest {
       silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       List<String> nobody = List.of("http://127.0.0.1:" + silent.getLocalPort());
       assertThatThrownBy(() -> PdServer.takeOver(config, nobody))
-          .hasMessageContaining("does not answer")
+          .hasMessageContaining("is unreachable")
           .hasMessageNotContaining("\tat ");
     }
   }

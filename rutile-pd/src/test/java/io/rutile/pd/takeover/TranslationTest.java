@@ -68,8 +68,8 @@ class TranslationTest {
     assertThat(config.schedule().maxSnapshotCount()).isEqualTo(3);
     assertThat(remarks)
         .containsExactly(
-            "the setting schedule.low-space-ratio = 7 has no effect here",
-            "the setting schedule.x = 1 has no effect here");
+            "the setting schedule.low-space-ratio = 7 has no effect in Rutile",
+            "the setting schedule.x = 1 has no effect in Rutile");
   }
 
   @Test

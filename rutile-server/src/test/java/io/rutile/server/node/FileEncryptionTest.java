@@ -82,7 +82,7 @@ class FileEncryptionTest {
         .isInstanceOf(EngineException.class)
         .hasMessageContaining("security.encryption.master-key is not set");
     assertThatThrownBy(() -> FileEncryption.prepare(config(encryption("cd")), Clock.system()))
-        .hasMessageContaining("the master key does not open it");
+        .hasMessageContaining("failed to decrypt with either master-key");
 
     assertThat(FileEncryption.prepare(decrypting(), Clock.system())).isNull();
     assertThat(FileEncryption.prepare(plain, Clock.system())).isNull();

@@ -153,7 +153,7 @@ class StatusRoutesTest {
         .contains("application/protobuf");
     HttpResponse<String> picture = get("/debug/pprof/profile?seconds=1&format=svg");
     assertThat(picture.headers().firstValue("content-type")).contains("image/svg+xml");
-    assertThat(picture.body()).contains("Processor time: store &lt;7&gt;, 1 s");
+    assertThat(picture.body()).contains("CPU time: store &lt;7&gt;, 1 s");
     HttpRequest goTool =
         request("/debug/pprof/heap?seconds=1").header("user-agent", "Go-http-client/1.1").build();
     assertThat(

@@ -351,7 +351,7 @@ class CoprocessorOverGrpcTest {
             .tikv()
             .coprocessor(
                 query(timestamp(), 0, 6, 9).setData(ByteString.copyFrom("?!", UTF_8)).build());
-    assertThat(garbled.getOtherError()).contains("cannot be read");
+    assertThat(garbled.getOtherError()).contains("failed to decode the coprocessor request");
   }
 
   @Test

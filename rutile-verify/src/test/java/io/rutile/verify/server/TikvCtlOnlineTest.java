@@ -95,7 +95,7 @@ class TikvCtlOnlineTest {
         .matches("region id: " + id + "\ncf write region size: \\d+ B\n");
     assertThat(Ctl.done(atHost("print", "-k", "zk"))).isEqualTo("value: v\n");
     assertThat(Ctl.run(atHost("print", "-k", "zx")).err())
-        .isEqualTo("rutile: there is nothing under that key in default\n");
+        .isEqualTo("rutile: key not found in column family default\n");
     assertThat(Ctl.run(atHost("size", "-r", "99")).err())
         .isEqualTo("rutile: region 99 not found on this store\n");
   }
@@ -110,12 +110,13 @@ class TikvCtlOnlineTest {
     assertThat(Ctl.done(atHost("raft", "log", "-r", id, "-i", last.group(1))))
         .startsWith("region id: " + id + "\nlog index: " + last.group(1) + "\nterm: ");
     assertThat(Ctl.run(atHost("raft", "log", "-r", id, "-i", "99999")).err())
-        .isEqualTo("rutile: region " + id + " has no entry 99999\n");
+        .isEqualTo("rutile: region " + id + " has no Raft log entry 99999\n");
     assertThat(Ctl.done(atHost("region-properties", "-r", id)))
         .contains("mvcc.num_rows: ", "mvcc.num_puts: ", "region.start_key: ");
     assertThat(Ctl.done(atHost("range-properties", "--start", "", "--end", "")))
         .contains("mvcc.min_ts: 20\n", "mvcc.num_versions: ");
-    assertThat(Ctl.run(atHost("range-properties", "--start", "x")).err()).contains("x is no hex");
+    assertThat(Ctl.run(atHost("range-properties", "--start", "x")).err())
+        .contains("x is not valid hexadecimal");
     assertThat(Ctl.done(atHost("get-region-read-progress", "-r", id)))
         .startsWith("Region read progress:\n    safe_ts: ");
     assertThat(Ctl.run(atHost("get-region-read-progress", "-r", "99")).err())
@@ -182,7 +183,7 @@ class TikvCtlOnlineTest {
         "flashback", "-v", Long.toString(then), "-r", Long.toString(context.getRegionId())
       };
       assertThat(Ctl.done(with("--pd", node.pd.clientUrl(), back)))
-          .isEqualTo("region " + context.getRegionId() + " is back at " + then + "\n");
+          .isEqualTo("region " + context.getRegionId() + " flashed back to " + then + "\n");
       GetRequest get =
           GetRequest.newBuilder()
               .setContext(context)
@@ -191,7 +192,8 @@ class TikvCtlOnlineTest {
               .build();
       assertThat(client.tikv().kvGet(get).getValue().toStringUtf8()).isEqualTo("old");
       String[] ahead = {"reset-to-version", "-v", Long.toString(Long.MAX_VALUE)};
-      assertThat(Ctl.run(with("--pd", node.pd.clientUrl(), ahead)).err()).contains("yet to come");
+      assertThat(Ctl.run(with("--pd", node.pd.clientUrl(), ahead)).err())
+          .contains("is in the future");
     }
   }
 

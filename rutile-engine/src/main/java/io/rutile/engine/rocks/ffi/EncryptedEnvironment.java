@@ -197,7 +197,8 @@ public final class EncryptedEnvironment {
         () -> {
           byte[] bytes = keys.newPrefix();
           if (bytes.length != length) {
-            throw new IllegalStateException("a file begins with " + length + " bytes");
+            throw new IllegalStateException(
+                "unexpected encryption header length: " + length + " bytes");
           }
           MemorySegment.copy(bytes, 0, MEMORY, JAVA_BYTE, prefix, bytes.length);
         });
@@ -298,7 +299,7 @@ public final class EncryptedEnvironment {
       while (copy.get(JAVA_LONG, at) != address) {
         at += Long.BYTES;
         if (at == copy.byteSize()) {
-          throw new IllegalStateException("this RocksDB has no " + function + " in " + name);
+          throw new IllegalStateException("the RocksDB library has no " + function + " in " + name);
         }
       }
       copy.set(JAVA_LONG, at, replacement);

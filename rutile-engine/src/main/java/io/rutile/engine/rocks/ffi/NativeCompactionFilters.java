@@ -103,7 +103,7 @@ public final class NativeCompactionFilters {
       long factory = (long) CREATE_FACTORY.invokeExact((long) place, FACTORY_GONE, BEGIN, NAME_OF);
       SET_FACTORY.invokeExact(options.getNativeHandle(), factory);
     } catch (Throwable e) {
-      throw new IllegalStateException("a compaction filter cannot be set", e);
+      throw new IllegalStateException("failed to install the compaction filter", e);
     }
   }
 
@@ -136,7 +136,7 @@ public final class NativeCompactionFilters {
         Thread.ofVirtual().name("compaction-end").start(() -> awaitEnd(compacting, run));
       }
     } catch (Throwable e) {
-      LOG.error("a compaction drops nothing", e);
+      LOG.error("failed to start GC compaction filter; all versions kept", e);
     }
     return newFilter();
   }
@@ -145,7 +145,7 @@ public final class NativeCompactionFilters {
     try {
       return (long) CREATE_FILTER.invokeExact(JVM, DETACH_THREAD, FILTER, NAME_OF);
     } catch (Throwable e) {
-      LOG.error("a compaction runs without its filter", e);
+      LOG.error("failed to create compaction filter; compacting without it", e);
       return NO_FILTER;
     }
   }
@@ -158,7 +158,7 @@ public final class NativeCompactionFilters {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      LOG.error("the end of a filtered compaction failed", e);
+      LOG.error("failed to finish GC compaction filter", e);
     }
   }
 
@@ -179,7 +179,7 @@ public final class NativeCompactionFilters {
       }
       return run.drops(copy(value, valueLength)) ? DROP : KEEP;
     } catch (Throwable e) {
-      LOG.debug("a record that the compaction filter cannot judge stays", e);
+      LOG.debug("GC compaction filter failed on a record; record kept", e);
       return KEEP;
     }
   }
@@ -223,13 +223,13 @@ public final class NativeCompactionFilters {
       MemorySegment count = arena.allocate(JAVA_INT);
       int failure = (int) created.invokeExact(jvm, 1, count);
       if (failure != 0 || count.get(JAVA_INT, 0) != 1) {
-        throw new IllegalStateException("the JVM does not tell its JNI handle: " + failure);
+        throw new IllegalStateException("failed to get the JVM's JNI handle: " + failure);
       }
       return jvm.get(ADDRESS, 0).address();
     } catch (RuntimeException e) {
       throw e;
     } catch (Throwable e) {
-      throw new IllegalStateException("the JVM's JNI handle cannot be asked for", e);
+      throw new IllegalStateException("failed to get the JVM's JNI handle", e);
     }
   }
 

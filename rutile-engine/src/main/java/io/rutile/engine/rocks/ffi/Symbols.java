@@ -26,6 +26,6 @@ final class Symbols {
     if (e instanceof Error error) {
       throw error;
     }
-    return new IllegalStateException("a call into RocksDB failed", e);
+    return new IllegalStateException("native call into RocksDB failed", e);
   }
 }

@@ -185,7 +185,7 @@ public final class BlockReader implements AutoCloseable {
       for (LevelFiles level : lists.of(family.handle, lower, upper, how.around())) {
         for (List<String> names : level.runs(lower, upper)) {
           if (runs.size() > RUNS_MAX) {
-            throw new FallbackException("too many files have to be merged");
+            throw new FallbackException("too many SST files to merge");
           }
           SstBlockIterator run =
               new SstBlockIterator(files, names, level.isUnordered(), reads, sequence);

@@ -64,7 +64,7 @@ final class FileLists {
     try {
       return database.getLongProperty(family, VERSION);
     } catch (RocksDBException e) {
-      throw new FallbackException("the version of the files is not known");
+      throw new FallbackException("the current version of the SST file set is unknown");
     }
   }
 

@@ -52,7 +52,7 @@ final class MemtableIterator extends SortedRun {
 
   private boolean load(long deletionsBefore) {
     if (SkippedDeletions.count() != deletionsBefore) {
-      throw new FallbackException("a memtable has a deletion");
+      throw new FallbackException("a memtable contains a tombstone");
     }
     valid = IteratorCalls.valid(iteratorPlace);
     if (valid) {

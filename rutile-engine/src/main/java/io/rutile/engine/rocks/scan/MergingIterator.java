@@ -202,7 +202,7 @@ final class MergingIterator implements AutoCloseable {
     if (run.entrySequence == other.entrySequence
         || run.entrySequence == 0
         || other.entrySequence == 0) {
-      throw new FallbackException("two files have a key, and neither is known to be newer");
+      throw new FallbackException("two SST files contain the same key and their order is unknown");
     }
     return run.entrySequence > other.entrySequence;
   }
@@ -239,7 +239,7 @@ final class MergingIterator implements AutoCloseable {
       }
     }
     if (nearest == null) {
-      throw new IllegalStateException("no run is on an entry");
+      throw new IllegalStateException("no sorted run is positioned on an entry");
     }
     return nearest;
   }

@@ -129,14 +129,14 @@ final class SelfCheck {
     database.delete(key(KEYS / 4 + 2));
     flush();
     putEvery(13);
-    require(compare(), "the reader falls back on plain data");
+    require(compare(), "the block reader fell back to the iterator on plain data");
 
     database.delete(key(KEYS / 2));
-    require(!compare(), "a tombstone in the memtable goes unnoticed");
+    require(!compare(), "the block reader missed a tombstone in the memtable");
 
     database.deleteRange(key(1), key(KEYS / 2));
     flush();
-    require(!compare(), "a range tombstone in a file goes unnoticed");
+    require(!compare(), "the block reader missed a range tombstone in an SST file");
   }
 
   private void putEvery(int step) throws RocksDBException {
@@ -185,7 +185,7 @@ final class SelfCheck {
           scan.skip(ahead, shown);
         }
       }
-      require(!expected.isValid(), "the reader misses entries");
+      require(!expected.isValid(), "the block reader missed entries");
       return true;
     } catch (FallbackException e) {
       return false;
@@ -201,7 +201,7 @@ final class SelfCheck {
         expected.isValid()
             && holds(key, keyLength, expected.key())
             && holds(value, valueLength, expected.value()),
-        "the reader returns an entry that the iterator does not");
+        "the block reader returned an entry that the iterator did not");
     expected.next();
   }
 

@@ -43,7 +43,7 @@ abstract class SortedRun implements AutoCloseable {
 
   /** Moves to the entry of this number, from 1 on, of those that were shown. */
   void skip(EntriesAhead shown, int count) {
-    throw new IllegalStateException("no entries were shown");
+    throw new IllegalStateException("no entries have been exposed for reading in place");
   }
 
   /** Whether another run may have newer and older entries than this. */

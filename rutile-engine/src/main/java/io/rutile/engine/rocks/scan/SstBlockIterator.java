@@ -131,7 +131,7 @@ final class SstBlockIterator extends SortedRun {
                   || (same == 0 && OffHeap.equal(at, keyAddress, stored - TRAILER)));
       if (!repeats) {
         if (rest < TRAILER || stored > KEY_MAX + TRAILER || same > storedLength) {
-          throw new FallbackException("an entry is not understood");
+          throw new FallbackException("failed to decode an SST entry");
         }
         long trailer = OffHeap.getLong(at + rest - TRAILER);
         requireKnown(trailer);
@@ -265,7 +265,7 @@ final class SstBlockIterator extends SortedRun {
   private void requireKnown(long trailer) {
     byte kind = (byte) trailer;
     if ((kind != PUT && kind != DELETION) || trailer >>> Byte.SIZE > sequence) {
-      throw new FallbackException("an entry is of an unknown kind, or newer than the snapshot");
+      throw new FallbackException("an SST entry has an unknown type or is newer than the snapshot");
     }
   }
 
@@ -300,7 +300,7 @@ final class SstBlockIterator extends SortedRun {
   /** Takes over the entry that the file's iterator is on after a move. */
   private boolean load(long deletionsBefore) {
     if (deletions() != deletionsBefore) {
-      throw new FallbackException("a deletion begins a block");
+      throw new FallbackException("a data block starts with a tombstone");
     }
     if (!IteratorCalls.valid(iteratorPlace)) {
       checkStatus();
@@ -313,7 +313,7 @@ final class SstBlockIterator extends SortedRun {
       throw new FallbackException("a key is too long");
     }
     if (OffHeap.getByte(found + length - 1) != OffHeap.getByte(value - TRAILER - 1)) {
-      throw new FallbackException("a value does not lie behind its key");
+      throw new FallbackException("a value is not stored directly after its key");
     }
     long trailer = OffHeap.getLong(value - TRAILER);
     requireKnown(trailer);

@@ -58,12 +58,12 @@ final class SstFile {
 
   private static @Nullable String refusal(TableProperties properties) {
     if (properties.getNumRangeDeletions() != 0 || properties.getNumMergeOperands() != 0) {
-      return "a file has deletions of ranges, or merges";
+      return "an SST file contains range tombstones or merge operands";
     }
     if (!BYTEWISE.equals(properties.getComparatorName())
         || properties.getFormatVersion() < FORMAT_MIN
         || properties.getFormatVersion() > FORMAT_MAX) {
-      return "a file has an unknown format";
+      return "an SST file has an unknown format";
     }
     return null;
   }
@@ -76,7 +76,7 @@ final class SstFile {
       throw new FallbackException(refusal);
     }
     if (sequence < visibleFrom) {
-      throw new FallbackException("a file may be newer than the snapshot");
+      throw new FallbackException("an SST file may be newer than the snapshot");
     }
   }
 

@@ -67,7 +67,7 @@ final class SstFileCache implements AutoCloseable {
       opened.closeIfUnused();
       return other;
     } catch (RocksDBException e) {
-      throw new FallbackException("a file is gone");
+      throw new FallbackException("an SST file has been deleted");
     }
   }
 

@@ -50,7 +50,7 @@ final class WriterIdentity {
     int end = bytes.length - Integer.BYTES;
     int restarts = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(end);
     if (restarts < 0 || restarts > end / Integer.BYTES) {
-      throw new IOException("not a plain block");
+      throw new IOException("not an uncompressed block");
     }
     ByteReader entries = new ByteReader(bytes, 0, end - restarts * Integer.BYTES);
     Map<String, byte[]> found = new HashMap<>();
@@ -70,7 +70,7 @@ final class WriterIdentity {
   private static byte[] read(DataFiles files, Path file, long offset, long length)
       throws IOException {
     if (length < 0 || length > BLOCK_BYTES_MAX) {
-      throw new IOException("a block of " + length + " bytes");
+      throw new IOException("unexpected block size: " + length + " bytes");
     }
     try (InputStream in = files.read(file)) {
       in.skipNBytes(offset);

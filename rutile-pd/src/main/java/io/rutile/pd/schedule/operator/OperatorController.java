@@ -168,7 +168,7 @@ public final class OperatorController {
       return "too many operators of kind " + operator.kind().wireName();
     }
     if (operator.kind() != OperatorKind.ADMIN && !isWithinStoreLimits(image, operator)) {
-      return "store limit is used up";
+      return "store limit exceeded";
     }
     return null;
   }

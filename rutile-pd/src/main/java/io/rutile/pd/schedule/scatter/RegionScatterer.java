@@ -76,7 +76,7 @@ public final class RegionScatterer {
     if (operator != null
         && !skipStoreLimit
         && !planning.operators().isWithinStoreLimits(planning.image(), operator)) {
-      return Proposal.nothing("store limit is used up");
+      return Proposal.nothing("store limit exceeded");
     }
     group.take(chosen, leader);
     return operator == null ? Proposal.nothing("") : Proposal.of(operator);

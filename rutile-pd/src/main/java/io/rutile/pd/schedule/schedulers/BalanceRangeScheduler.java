@@ -73,7 +73,7 @@ public final class BalanceRangeScheduler implements Scheduler {
         return new BalanceRangeScheduler(jobs).settings();
       }
     }
-    throw new SchedulerException("there is no job " + id);
+    throw new SchedulerException("no job with id " + id);
   }
 
   @Override

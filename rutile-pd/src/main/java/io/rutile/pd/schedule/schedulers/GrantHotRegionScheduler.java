@@ -56,7 +56,7 @@ public final class GrantHotRegionScheduler implements Scheduler {
     try {
       return Arrays.stream(text.split(",", -1)).map(id -> Long.parseLong(id.strip())).toList();
     } catch (NumberFormatException e) {
-      throw new SchedulerException("stores must be numbers with commas between, not " + text);
+      throw new SchedulerException("stores must be comma-separated store IDs, not " + text);
     }
   }
 

@@ -80,7 +80,7 @@ public record KeyRanges(List<KeyRange> ranges) {
         return ALL;
       }
       if (end.length > 0 && Bytes.compare(start, end) >= 0) {
-        throw new SchedulerException("a key range must begin before it ends");
+        throw new SchedulerException("the start key of a range must be less than its end key");
       }
       ranges.add(new KeyRange(start, end));
     }

@@ -40,7 +40,7 @@ public final class ShuffleHotRegionScheduler implements Scheduler {
   public Proposal propose(Planning planning) {
     if (planning.operators().count(OperatorKind.HOT_REGION) >= limit
         || !planning.operators().isAllowed(OperatorKind.HOT_REGION, planning.schedule())) {
-      return Proposal.nothing("the limit of hot region operators is reached");
+      return Proposal.nothing("hot-region-schedule-limit is reached");
     }
     HotKind kind = planning.random().nextBoolean() ? HotKind.READ : HotKind.WRITE;
     List<HotPeer> leaders = new ArrayList<>();
