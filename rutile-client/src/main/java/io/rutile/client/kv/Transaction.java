@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * lock TTL of its options.
  *
  * <p>Keys and values are copied on the way in and out. After {@link #commit} or {@link #rollback},
- * reads, writes and another commit throw {@link IllegalStateException}. Owned by one thread at a
+ * writes, locks and another commit throw {@link IllegalStateException}. Owned by one thread at a
  * time.
  */
 public final class Transaction {
@@ -80,18 +81,16 @@ public final class Transaction {
   }
 
   public Optional<byte[]> get(byte[] key) {
-    checkActive();
-    Optional<ByteString> own = buffer.writes().get(requestKey(key));
+    Optional<ByteString> own = ownWrites().get(requestKey(key));
     return own != null ? own.map(ByteString::toByteArray) : snapshot.get(key);
   }
 
   /** The keys that exist with their values, own writes included, in no particular order. */
   public List<RawClient.Pair> batchGet(List<byte[]> keys) {
-    checkActive();
     List<RawClient.Pair> found = new ArrayList<>();
     List<byte[]> unwritten = new ArrayList<>();
     for (byte[] key : keys) {
-      Optional<ByteString> own = buffer.writes().get(requestKey(key));
+      Optional<ByteString> own = ownWrites().get(requestKey(key));
       if (own == null) {
         unwritten.add(key);
       } else {
@@ -107,14 +106,13 @@ public final class Transaction {
    * unbounded.
    */
   public List<RawClient.Pair> scan(byte[] start, byte[] end, int limit) {
-    checkActive();
     if (limit <= 0 || (end.length > 0 && Bytes.compare(start, end) >= 0)) {
       return List.of();
     }
     Map<ByteString, Optional<ByteString>> own =
         end.length == 0
-            ? buffer.writes().tailMap(requestKey(start))
-            : buffer.writes().subMap(requestKey(start), requestKey(end));
+            ? ownWrites().tailMap(requestKey(start))
+            : ownWrites().subMap(requestKey(start), requestKey(end));
     // Each delete can hide one pair of the snapshot.
     long wanted = limit + own.values().stream().filter(Optional::isEmpty).count();
     Map<byte[], byte[]> merged = new TreeMap<>(Bytes.ORDER);
@@ -129,6 +127,12 @@ public final class Transaction {
         .limit(limit)
         .map(entry -> new RawClient.Pair(entry.getKey(), entry.getValue()))
         .toList();
+  }
+
+  /** The writes that reads see: none once the transaction has ended without success. */
+  private NavigableMap<ByteString, Optional<ByteString>> ownWrites() {
+    boolean discarded = state == State.ROLLED_BACK || state == State.COMMIT_FAILED;
+    return discarded ? new WriteBuffer().writes() : buffer.writes();
   }
 
   /** The data as of the start ts, without this transaction's own writes. */

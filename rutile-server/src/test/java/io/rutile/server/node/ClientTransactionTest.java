@@ -144,7 +144,21 @@ class ClientTransactionTest {
   }
 
   @Test
-  void anEndedTransactionRefusesEveryOperation() {
+  void anEndedTransactionStillReadsButNotItsDiscardedWrites() {
+    Transaction rolledBack = client.begin(TxnOptions.DEFAULT);
+    rolledBack.put(left, right);
+    rolledBack.rollback();
+    Transaction committed = client.begin(TxnOptions.DEFAULT);
+    committed.put(left, right);
+    committed.commit();
+
+    assertThat(committed.get(left)).contains(right);
+    assertThat(rolledBack.get(left)).isEmpty();
+    assertThat(rolledBack.batchGet(List.of(left))).isEmpty();
+  }
+
+  @Test
+  void anEndedTransactionRefusesWritesAndLocks() {
     Transaction committed = client.begin(TxnOptions.DEFAULT);
     committed.commit();
     Transaction rolledBack = client.begin(TxnOptions.DEFAULT);
@@ -154,10 +168,7 @@ class ClientTransactionTest {
             txn -> txn.put(left, left),
             txn -> txn.insert(left, left),
             txn -> txn.delete(left),
-            txn -> txn.get(left),
             txn -> txn.getForUpdate(left),
-            txn -> txn.batchGet(List.of(left)),
-            txn -> txn.scan(left, right, 1),
             Transaction::commit);
 
     for (Consumer<Transaction> operation : operations) {
