@@ -117,7 +117,7 @@ final class ImportFolder {
     Path file = file(meta);
     try {
       Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
-      Directories.sync(directory);
+      Directories.force(directory);
     } catch (IOException e) {
       throw ImportException.io("failed to rename SST file to " + file, e);
     }

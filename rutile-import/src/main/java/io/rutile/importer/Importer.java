@@ -11,6 +11,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.engine.api.Cf;
@@ -381,7 +382,7 @@ public final class Importer {
             .setMessage("The file which would be ingested doest not exist.")
             .build();
     return new RegionErrorException(
-        "KV:Raftstore:StaleCommand", ErrorCategory.RETRY_ELSEWHERE, error);
+        ErrorCodes.RAFTSTORE_STALE_COMMAND, ErrorCategory.RETRY_ELSEWHERE, error);
   }
 
   private static Error error(Throwable failure) {

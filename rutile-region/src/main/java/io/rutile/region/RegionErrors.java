@@ -3,6 +3,7 @@ package io.rutile.region;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.errorpb.BucketVersionNotMatch;
 import io.rutile.proto.errorpb.DataIsNotReady;
 import io.rutile.proto.errorpb.DiskFull;
@@ -148,7 +149,7 @@ public final class RegionErrors {
 
   public static RegionErrorException maxTimestampNotSynced() {
     return new RegionErrorException(
-        "KV:Storage:MaxTimestampNotSynced",
+        ErrorCodes.STORAGE_MAX_TIMESTAMP_NOT_SYNCED,
         ErrorCategory.RETRY_LATER,
         Error.newBuilder()
             .setMaxTimestampNotSynced(MaxTimestampNotSynced.getDefaultInstance())
@@ -246,11 +247,11 @@ public final class RegionErrors {
   }
 
   public static RegionErrorException missingEpoch() {
-    return message("KV:Raftstore:Unknown", ErrorCategory.CALLER, "missing epoch!");
+    return message(ErrorCodes.RAFTSTORE_UNKNOWN, ErrorCategory.CALLER, "missing epoch!");
   }
 
   public static RegionErrorException closing() {
-    return message("KV:Storage:Closed", ErrorCategory.RETRY_ELSEWHERE, "TiKV is Closing");
+    return message(ErrorCodes.STORAGE_CLOSED, ErrorCategory.RETRY_ELSEWHERE, "TiKV is Closing");
   }
 
   /** An error that has no field of its own, only a text. */

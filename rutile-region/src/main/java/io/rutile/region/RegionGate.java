@@ -1,6 +1,7 @@
 package io.rutile.region;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.kvrpcpb.Context;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -76,7 +77,7 @@ public interface RegionGate {
   default CompletionStage<Void> setFlashback(RegionContext context, long startTs) {
     return CompletableFuture.failedFuture(
         RegionErrors.message(
-            "KV:Raftstore:Unknown",
+            ErrorCodes.RAFTSTORE_UNKNOWN,
             ErrorCategory.CALLER,
             "this region does not support flashback"));
   }

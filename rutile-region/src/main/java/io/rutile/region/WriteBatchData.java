@@ -51,10 +51,6 @@ public record WriteBatchData(
     return new WriteBatchData(modifies, diskFull, flags, count, before);
   }
 
-  public WriteBatchData withFlags(Flags newFlags) {
-    return new WriteBatchData(modifies, diskFull, newFlags, requests, before);
-  }
-
   public WriteBatchData withBefore(List<ValueBefore> known) {
     return new WriteBatchData(modifies, diskFull, flags, requests, known);
   }

@@ -2,6 +2,7 @@ package io.rutile.backup.log;
 
 import com.github.luben.zstd.util.Native;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.file.TempDirectory;
 
@@ -12,7 +13,7 @@ final class ZstdLibrary {
   private static final class LoadException extends RutileException {
     LoadException(LinkageError cause) {
       super(
-          "KV:Server:Io",
+          ErrorCodes.SERVER_IO,
           ErrorCategory.CALLER,
           "failed to load zstd's native library ("
               + String.valueOf(cause.getMessage()).lines().findFirst().orElse("")

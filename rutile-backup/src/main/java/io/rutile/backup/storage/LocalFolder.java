@@ -78,7 +78,7 @@ public final class LocalFolder implements ObjectStorage {
         throw new FileSystemException(directory.toString(), null, "Not a directory");
       }
     }
-    Directories.sync(parent(directory));
+    Directories.force(parent(directory));
   }
 
   private static Path parent(Path path) {
@@ -181,7 +181,7 @@ public final class LocalFolder implements ObjectStorage {
       channel.force(true);
     }
     Files.move(draft, object, StandardCopyOption.ATOMIC_MOVE);
-    Directories.sync(parent(object));
+    Directories.force(parent(object));
     return object;
   }
 

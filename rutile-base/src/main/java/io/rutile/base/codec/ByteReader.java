@@ -126,10 +126,6 @@ public final class ByteReader {
     return out;
   }
 
-  public byte[] readRemaining() {
-    return readBytes(remaining());
-  }
-
   public void skip(int length) {
     if (length < 0 || length > remaining()) {
       throw ended(length);

@@ -112,14 +112,6 @@ public final class ByteWriter {
     return write(source);
   }
 
-  public ByteWriter writeMemComparable(byte[] source) {
-    int length = MemComparable.encodedLength(source.length);
-    ensure(length);
-    MemComparable.encode(source, 0, source.length, bytes, size);
-    size += length;
-    return this;
-  }
-
   /** A copy of what was written. */
   public byte[] toByteArray() {
     return Arrays.copyOf(bytes, size);

@@ -47,11 +47,4 @@ public final class Directories {
       throw new UncheckedIOException(e);
     }
   }
-
-  /** Makes the names of its files durable. */
-  public static void sync(Path directory) throws IOException {
-    try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
-      names.force(true);
-    }
-  }
 }

@@ -1,6 +1,7 @@
 package io.rutile.base.file;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +33,7 @@ public final class TempDirectory {
   public static final class UnusableException extends RutileException {
     private UnusableException(String need, List<Path> tried) {
       super(
-          "KV:Server:Io",
+          ErrorCodes.SERVER_IO,
           ErrorCategory.CALLER,
           "no temporary directory is "
               + need

@@ -40,15 +40,6 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
     return bounds;
   }
 
-  /** {@code count} upper bounds, {@code width} apart. */
-  public static double[] linearBuckets(double start, double width, int count) {
-    double[] bounds = new double[count];
-    for (int i = 0; i < count; i++) {
-      bounds[i] = start + i * width;
-    }
-    return bounds;
-  }
-
   /** The upper bounds of the buckets but for the last, which has none. */
   public double[] bounds() {
     return bounds.clone();

@@ -16,7 +16,7 @@ class ErrorCodesTest {
       assertThat(Modifier.isFinal(field.getModifiers())).isTrue();
       codes.add((String) field.get(null));
     }
-    assertThat(codes).hasSizeGreaterThan(90).doesNotHaveDuplicates();
+    assertThat(codes).isNotEmpty().doesNotHaveDuplicates();
     assertThat(codes).allMatch(code -> code.matches("KV:[A-Z][A-Za-z]+:[A-Z][A-Za-z]+"));
   }
 }

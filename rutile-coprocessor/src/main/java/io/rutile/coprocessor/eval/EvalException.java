@@ -1,6 +1,7 @@
 package io.rutile.coprocessor.eval;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
 /** The evaluation of an expression failed: TiDB gets MySQL's code and message. */
@@ -19,7 +20,7 @@ public final class EvalException extends RutileException {
   private final int mysqlCode;
 
   public EvalException(int mysqlCode, String message) {
-    super("KV:Coprocessor:Eval", ErrorCategory.CALLER, message);
+    super(ErrorCodes.COPROCESSOR_EVAL, ErrorCategory.CALLER, message);
     this.mysqlCode = mysqlCode;
   }
 

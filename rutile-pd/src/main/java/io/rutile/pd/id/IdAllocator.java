@@ -60,19 +60,6 @@ public final class IdAllocator {
     }
   }
 
-  /** Makes every id up to {@code end} one that is never given again. */
-  public void skipTo(long end) {
-    lock.lock();
-    try {
-      if (end > durableEnd) {
-        reserve(end);
-      }
-      lastGiven = Math.max(lastGiven, end);
-    } finally {
-      lock.unlock();
-    }
-  }
-
   private void reserve(long end) {
     meta.put(path, MetaKv.number(end));
     durableEnd = end;

@@ -105,10 +105,6 @@ public final class TimestampOracle {
     }
   }
 
-  public boolean isServing() {
-    return serving != null;
-  }
-
   /**
    * Follows the clock and renews the window when it is nearly used up. Call every few tens of
    * milliseconds. Blocks when it saves; throws what saving throws.

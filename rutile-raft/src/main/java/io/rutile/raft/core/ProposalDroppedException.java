@@ -1,6 +1,7 @@
 package io.rutile.raft.core;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
 /** A proposal was not appended, for certain. Carries no stack trace: it is an ordinary outcome. */
@@ -24,7 +25,8 @@ public final class ProposalDroppedException extends RutileException {
   private final Reason reason;
 
   public ProposalDroppedException(Reason reason) {
-    super("KV:Raft:ProposalDropped", ErrorCategory.RETRY_LATER, "proposal dropped: " + reason);
+    super(
+        ErrorCodes.RAFT_PROPOSAL_DROPPED, ErrorCategory.RETRY_LATER, "proposal dropped: " + reason);
     this.reason = reason;
   }
 

@@ -1,6 +1,7 @@
 package io.rutile.raft.core;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
 /** The caller asked for what a node cannot do; the node's state is as before. */
@@ -11,12 +12,12 @@ public final class RaftException extends RutileException {
 
   static RaftException requestSnapshotDropped(String why) {
     return new RaftException(
-        "KV:Raft:RequestSnapshotDropped",
+        ErrorCodes.RAFT_REQUEST_SNAPSHOT_DROPPED,
         ErrorCategory.RETRY_LATER,
         "snapshot request dropped: " + why);
   }
 
   static RaftException config(String why) {
-    return new RaftException("KV:Raft:ConfigInvalid", ErrorCategory.CALLER, why);
+    return new RaftException(ErrorCodes.RAFT_CONFIG_INVALID, ErrorCategory.CALLER, why);
   }
 }

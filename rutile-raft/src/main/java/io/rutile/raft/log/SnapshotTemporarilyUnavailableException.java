@@ -1,6 +1,7 @@
 package io.rutile.raft.log;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
 /**
@@ -9,7 +10,7 @@ import io.rutile.base.error.RutileException;
  */
 public final class SnapshotTemporarilyUnavailableException extends RutileException {
   public SnapshotTemporarilyUnavailableException(String message) {
-    super("KV:Raft:Store", ErrorCategory.RETRY_LATER, message);
+    super(ErrorCodes.RAFT_STORE, ErrorCategory.RETRY_LATER, message);
   }
 
   @Override

@@ -14,12 +14,6 @@ import io.rutile.base.thread.Fatal;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;
 import io.rutile.coprocessor.request.Coprocessor;
-import io.rutile.engine.api.DiskUse;
-import io.rutile.engine.api.KvEngine;
-import io.rutile.engine.crypt.FileKeys;
-import io.rutile.engine.raftlog.SegmentRaftLog;
-import io.rutile.engine.rocks.RocksKvEngine;
-import io.rutile.importer.StoredFiles;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.rpc.channel.ChannelOptions;
@@ -31,7 +25,6 @@ import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.config.LiveConfig;
-import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.join.JoinCheck;
 import io.rutile.server.join.PdRelease;
@@ -50,12 +43,8 @@ import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.StoreOptions;
 import io.rutile.store.StoreRefusedException;
-import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.pd.PdAnswers;
-import io.rutile.store.rowcache.RowCache;
-import io.rutile.store.rowcache.RowCachingEngine;
 import io.rutile.store.transport.GrpcRaftTransport;
-import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.pool.TaskPools;
 import io.rutile.txn.scheduler.EngineFlowControl;
 import io.rutile.txn.storage.StorageOptions;
@@ -102,9 +91,6 @@ public final class StoreNode implements AutoCloseable {
 
   /** How long requests that are under way when the store stops may take. */
   private static final Duration LAST_ANSWERS = Duration.ofSeconds(2);
-
-  /** A flush writes the file, and begins with a new write-ahead log, allocated as a whole. */
-  private static final int FLUSH_NEEDS = 2;
 
   private static final int FORWARD_CONNECTIONS = 4;
 
@@ -165,19 +151,6 @@ public final class StoreNode implements AutoCloseable {
       ChannelOptions options,
       ChannelPool channels) {}
 
-  /**
-   * What a store keeps on disk.
-   *
-   * @param filter which the engine asks when it compacts
-   * @param imports files that clients have sent
-   */
-  private record Data(
-      KvEngine engine,
-      VersionFilter filter,
-      SegmentRaftLog log,
-      DiskSpace space,
-      StoredFiles imports) {}
-
   private void startParts() throws IOException {
     StartReport.log(live);
     Path directory = StoreDirectories.prepare(config);
@@ -192,7 +165,7 @@ public final class StoreNode implements AutoCloseable {
     PdClient pd = opened(connectToPd(wire));
     ClientPdGateway gateway = opened(new ClientPdGateway(pd, new PdMetrics(metrics, clock)));
     StoreAddresses addresses = new StoreAddresses(gateway);
-    Data data = openData(directory);
+    StoreData data = StoreData.open(directory, live, metrics, clock, started::push);
     meetCluster(wire, gateway, Store.isMember(data.engine()));
     live.onChange(changed -> metrics.setBrief(changed.server().simplifyMetrics()));
     metrics.setBrief(config.server().simplifyMetrics());
@@ -297,35 +270,6 @@ public final class StoreNode implements AutoCloseable {
     return new Wire(loops, timers, tls, options, opened(new ChannelPool(options, loops)));
   }
 
-  private Data openData(Path directory) throws IOException {
-    SpaceReserve.free(directory);
-    FileKeys keys = FileEncryption.prepare(config, clock);
-    RowCache rows = new RowCache(MemoryPlan.hotRowBytes(Runtime.getRuntime().maxMemory()));
-    VersionFilter filter = new VersionFilter();
-    RocksKvEngine rocks =
-        opened(RocksKvEngine.open(config.engineDir(), config.rocks(), filter, keys));
-    live.onChange(changed -> rocks.configure(changed.rocks()));
-    KvEngine engine = new RowCachingEngine(rocks, rows);
-    metrics
-        .gauge("rutile_row_cache_bytes", "Memory used by the row cache, in bytes")
-        .labels()
-        .callback(rows::sizeBytes);
-    SegmentRaftLog log = opened(StoreDirectories.openRaftLog(config, engine, keys));
-    SpaceReserve.hold(directory, config.storage().reservedBytes());
-    DiskSpace space =
-        new FileDiskSpace(
-            directory,
-            config.storage().capacityBytes(),
-            config.storage().reservedBytes(),
-            () -> {
-              DiskUse data = engine.diskUse();
-              return new FileDiskSpace.Use(
-                  data.usedBytes() + log.usedBytes(), FLUSH_NEEDS * data.unflushedBytes());
-            },
-            clock);
-    return new Data(engine, filter, log, space, new StoredFiles(config.importDir()));
-  }
-
   private GrpcRaftTransport transport(
       Wire wire, ClientPdGateway gateway, AtomicReference<@Nullable Store> serving) {
     GrpcRaftTransport transport =
@@ -352,7 +296,7 @@ public final class StoreNode implements AutoCloseable {
   }
 
   private Store openStore(
-      Data data,
+      StoreData data,
       ClientPdGateway gateway,
       GrpcRaftTransport transport,
       ReplicationHooks hooks,
@@ -379,7 +323,7 @@ public final class StoreNode implements AutoCloseable {
   }
 
   private TxnStorage startTransactions(
-      Wire wire, Data data, Store store, PdClient pd, StoreAddresses addresses) {
+      Wire wire, StoreData data, Store store, PdClient pd, StoreAddresses addresses) {
     TxnStorage storage =
         opened(
             TxnStorage.start(
@@ -516,7 +460,7 @@ public final class StoreNode implements AutoCloseable {
       OnePortServer server,
       Store store,
       TxnStorage storage,
-      Data data,
+      StoreData data,
       Wire wire,
       DataMovement movement) {
     Coprocessor queries = new Coprocessor(storage, clock, Randoms.system(), config.queries());

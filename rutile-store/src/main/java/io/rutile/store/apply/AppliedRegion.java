@@ -3,6 +3,7 @@ package io.rutile.store.apply;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.WriteBatch;
@@ -484,7 +485,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     reader.reset(change.getContext());
     if (reader.admin() == null) {
       throw new CorruptionException(
-          "KV:Raftstore:Unknown",
+          ErrorCodes.RAFTSTORE_UNKNOWN,
           image + ": conf change entry " + entry.getIndex() + " carries no command");
     }
     outcomes.add(admin.changePeers(entry, reader.header(), reader.admin(), change));
@@ -506,7 +507,7 @@ final class AppliedRegion implements EntryReader.Visitor {
           .build();
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
-          "KV:Raftstore:Protobuf", "conf change entry cannot be decoded", e);
+          ErrorCodes.RAFTSTORE_PROTOBUF, "conf change entry cannot be decoded", e);
     }
   }
 

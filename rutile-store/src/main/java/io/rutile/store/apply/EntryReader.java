@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftcmdpb.AdminRequest;
@@ -253,6 +254,6 @@ final class EntryReader {
 
   private static CorruptionException corrupt(IOException cause) {
     return new CorruptionException(
-        "KV:Raftstore:Protobuf", "failed to decode committed Raft entry", cause);
+        ErrorCodes.RAFTSTORE_PROTOBUF, "failed to decode committed Raft entry", cause);
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.SSTMeta;
@@ -28,7 +29,7 @@ final class IngestCheck {
       return IngestSSTRequest.parseFrom(request).getSst();
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
-          "KV:Raftstore:Protobuf", "failed to decode committed Raft entry", e);
+          ErrorCodes.RAFTSTORE_PROTOBUF, "failed to decode committed Raft entry", e);
     }
   }
 
@@ -63,6 +64,6 @@ final class IngestCheck {
   }
 
   private static RegionErrorException invalid(String text) {
-    return RegionErrors.message("KV:Raftstore:Unknown", ErrorCategory.CALLER, text);
+    return RegionErrors.message(ErrorCodes.RAFTSTORE_UNKNOWN, ErrorCategory.CALLER, text);
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.store.apply;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.RegionErrors;
 
@@ -49,7 +50,7 @@ public final class MergePlan {
       merged.setEndKey(source.getEndKey());
     } else {
       throw RegionErrors.message(
-          "KV:Raftstore:Unknown",
+          ErrorCodes.RAFTSTORE_UNKNOWN,
           ErrorCategory.CALLER,
           "regions " + source.getId() + " and " + target.getId() + " are not adjacent");
     }

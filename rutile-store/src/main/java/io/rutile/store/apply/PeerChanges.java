@@ -1,6 +1,7 @@
 package io.rutile.store.apply;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
@@ -167,7 +168,7 @@ public final class PeerChanges {
 
   private static RegionErrorException refused(Region region, String why) {
     return RegionErrors.message(
-        "KV:Raftstore:Unknown",
+        ErrorCodes.RAFTSTORE_UNKNOWN,
         ErrorCategory.CALLER,
         "invalid conf change for region " + region.getId() + ": " + why);
   }

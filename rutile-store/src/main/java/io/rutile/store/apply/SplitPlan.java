@@ -3,6 +3,7 @@ package io.rutile.store.apply;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
@@ -101,6 +102,6 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
   }
 
   private static RegionErrorException refused(String why) {
-    return RegionErrors.message("KV:Raftstore:Unknown", ErrorCategory.CALLER, why);
+    return RegionErrors.message(ErrorCodes.RAFTSTORE_UNKNOWN, ErrorCategory.CALLER, why);
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.store.apply;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
 /**
@@ -9,6 +10,6 @@ import io.rutile.base.error.RutileException;
  */
 final class UnknownEntryException extends RutileException {
   UnknownEntryException(String what) {
-    super("KV:Raftstore:Unknown", ErrorCategory.RETRY_LATER, what);
+    super(ErrorCodes.RAFTSTORE_UNKNOWN, ErrorCategory.RETRY_LATER, what);
   }
 }

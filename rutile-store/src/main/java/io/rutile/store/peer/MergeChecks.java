@@ -2,6 +2,7 @@ package io.rutile.store.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.metapb.PeerRole;
@@ -148,7 +149,7 @@ final class MergeChecks {
               || admin.getCompactLog().getCompactIndex() > matched);
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
-          "KV:Raftstore:Protobuf", "entry " + entry.getIndex() + " cannot be decoded", e);
+          ErrorCodes.RAFTSTORE_PROTOBUF, "entry " + entry.getIndex() + " cannot be decoded", e);
     }
   }
 }

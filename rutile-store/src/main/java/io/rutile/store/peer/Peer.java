@@ -211,10 +211,6 @@ public final class Peer {
     return leadership.leading();
   }
 
-  public boolean isDestroyed() {
-    return destroyed;
-  }
-
   /** A frozen peer does nothing and hears nothing, so that it can be handed over as it is. */
   public boolean isFrozen() {
     return replica.isFrozen();

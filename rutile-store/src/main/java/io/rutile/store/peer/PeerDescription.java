@@ -2,6 +2,7 @@ package io.rutile.store.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.EntryType;
@@ -78,7 +79,7 @@ final class PeerDescription {
       return RaftCmdRequest.parseFrom(entry.getData());
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
-          "KV:Raftstore:Protobuf", "entry " + entry.getIndex() + " cannot be decoded", e);
+          ErrorCodes.RAFTSTORE_PROTOBUF, "entry " + entry.getIndex() + " cannot be decoded", e);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.store.read;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
@@ -114,7 +115,7 @@ public final class SharedSnapshots implements AutoCloseable {
 
   private static final class StoreClosedException extends RutileException {
     StoreClosedException() {
-      super("KV:Storage:Closed", ErrorCategory.RETRY_ELSEWHERE, "the store is closed");
+      super(ErrorCodes.STORAGE_CLOSED, ErrorCategory.RETRY_ELSEWHERE, "the store is closed");
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.txn.keymode;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.kvrpcpb.APIVersion;
 
 /** Why {@link ApiVersionGate} does not let a request through. */
@@ -16,7 +17,7 @@ public sealed interface ModeViolation {
       implements ModeViolation {
     @Override
     public String code() {
-      return "KV:Storage:ApiVersionNotMatched";
+      return ErrorCodes.STORAGE_API_VERSION_NOT_MATCHED;
     }
 
     @Override
@@ -34,7 +35,7 @@ public sealed interface ModeViolation {
   record WrongKeyMode(String command, APIVersion storage, byte[] key) implements ModeViolation {
     @Override
     public String code() {
-      return "KV:Storage:InvalidKeyMode";
+      return ErrorCodes.STORAGE_INVALID_KEY_MODE;
     }
 
     @Override
@@ -53,7 +54,7 @@ public sealed interface ModeViolation {
       implements ModeViolation {
     @Override
     public String code() {
-      return "KV:Storage:InvalidKeyMode";
+      return ErrorCodes.STORAGE_INVALID_KEY_MODE;
     }
 
     @Override

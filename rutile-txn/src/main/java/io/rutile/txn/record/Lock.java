@@ -77,11 +77,6 @@ public record Lock(
     return type == LockType.PESSIMISTIC;
   }
 
-  /** Whether the transaction that holds this lock is a pessimistic one. */
-  public boolean isOfPessimisticTxn() {
-    return forUpdateTs != 0;
-  }
-
   /** Whether {@code rawKey} is the primary of this lock's transaction. */
   public boolean isPrimary(byte[] rawKey) {
     return Arrays.equals(primary, rawKey);

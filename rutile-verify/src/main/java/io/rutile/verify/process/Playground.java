@@ -85,10 +85,6 @@ public final class Playground implements AutoCloseable {
     return "127.0.0.1:" + pdPort;
   }
 
-  public String statusEndpoint() {
-    return "127.0.0.1:" + statusPort;
-  }
-
   public String kvEndpoint() {
     return "127.0.0.1:" + kvPort;
   }

@@ -1,0 +1,78 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.DiskUse;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.raftlog.SegmentRaftLog;
+import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.importer.StoredFiles;
+import io.rutile.server.config.LiveConfig;
+import io.rutile.server.config.MemoryPlan;
+import io.rutile.server.config.TikvConfig;
+import io.rutile.store.disk.DiskSpace;
+import io.rutile.store.rowcache.RowCache;
+import io.rutile.store.rowcache.RowCachingEngine;
+import io.rutile.txn.gc.VersionFilter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/**
+ * What a store keeps on disk.
+ *
+ * @param filter the GC compaction filter of the engine
+ * @param imports SST files that wait to be ingested
+ */
+record StoreData(
+    KvEngine engine,
+    VersionFilter filter,
+    SegmentRaftLog log,
+    DiskSpace space,
+    StoredFiles imports) {
+  /** Disk space per unflushed byte: a flush writes an SST and preallocates a new WAL. */
+  private static final int FLUSH_NEEDS = 2;
+
+  /**
+   * Opens the engine and the Raft log.
+   *
+   * @param owner receives each as soon as it is open, and closes it, even if a later step fails
+   */
+  static StoreData open(
+      Path directory,
+      LiveConfig live,
+      MetricRegistry metrics,
+      Clock clock,
+      Consumer<AutoCloseable> owner)
+      throws IOException {
+    TikvConfig config = live.current();
+    SpaceReserve.free(directory);
+    FileKeys keys = FileEncryption.prepare(config, clock);
+    RowCache rows = new RowCache(MemoryPlan.hotRowBytes(Runtime.getRuntime().maxMemory()));
+    VersionFilter filter = new VersionFilter();
+    RocksKvEngine rocks = RocksKvEngine.open(config.engineDir(), config.rocks(), filter, keys);
+    owner.accept(rocks);
+    live.onChange(changed -> rocks.configure(changed.rocks()));
+    KvEngine engine = new RowCachingEngine(rocks, rows);
+    metrics
+        .gauge("rutile_row_cache_bytes", "Memory used by the row cache, in bytes")
+        .labels()
+        .callback(rows::sizeBytes);
+    SegmentRaftLog log = StoreDirectories.openRaftLog(config, engine, keys);
+    owner.accept(log);
+    SpaceReserve.hold(directory, config.storage().reservedBytes());
+    DiskSpace space =
+        new FileDiskSpace(
+            directory,
+            config.storage().capacityBytes(),
+            config.storage().reservedBytes(),
+            () -> {
+              DiskUse data = engine.diskUse();
+              return new FileDiskSpace.Use(
+                  data.usedBytes() + log.usedBytes(), FLUSH_NEEDS * data.unflushedBytes());
+            },
+            clock);
+    return new StoreData(engine, filter, log, space, new StoredFiles(config.importDir()));
+  }
+}
