@@ -103,7 +103,7 @@ class MoveCommandTest {
         "{\"action\": \"removing\", \"progress\": 0.25, \"current_speed\": 1, \"left_seconds\":"
             + " 90}");
     assertThat(CommandRun.of("move", "--progress", address).out())
-        .contains("stores that leave: 25 % done, 90 s left");
+        .contains("removing stores: 25 % done, 90 s left");
   }
 
   @Test
