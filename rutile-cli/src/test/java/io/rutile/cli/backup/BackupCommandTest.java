@@ -223,7 +223,7 @@ class BackupCommandTest {
         .contains("has no effect without --log.crypter.method");
     run(source, "log-backup", "start", log, method, key);
     assertThat(CommandRun.of("log-backup", "start", log, "--pd", source.endpoint()).err())
-        .contains("a task runs already");
+        .contains("a log backup task exists already");
     for (int i = 0; i < 20; i++) {
       transfer(client, random);
     }
