@@ -88,6 +88,17 @@ class StoredFilesTest {
     }
   }
 
+  @Test
+  void clearingAPrefixSparesTheImportDirectoryItself() {
+    StoredFiles files = new StoredFiles(directory);
+    SSTMeta waiting = stored(files, meta(1, "write", 3), "za");
+    for (String prefix : List.of(".", "a/..", ".temp")) {
+      assertThatThrownBy(() -> files.folder().clear(prefix))
+          .hasMessageContaining("running imports");
+    }
+    assertThat(files.folder().has(waiting)).isTrue();
+  }
+
   /** An archive has no links. */
   @Test
   void filesAreCopiedWhereNoLinkCanBeMade() throws Exception {

@@ -1,6 +1,6 @@
 /**
- * {@code rutile backup} and {@code rutile restore}: whole ranges of a cluster as files, and back.
- * The stores do the work; these commands ask each of them for its part until nothing is missing.
+ * {@code rutile backup}, {@code restore} and {@code log-backup}. The commands parse flags and print
+ * results; the work is done in {@code rutile-backup}.
  */
 @NullMarked
 package io.rutile.cli.backup;
