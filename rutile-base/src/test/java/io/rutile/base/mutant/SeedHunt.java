@@ -29,7 +29,12 @@ public record SeedHunt(
       long start = System.nanoTime();
       String caught = hunt(mutant, 1);
       seconds.add((System.nanoTime() - start) / 1e9);
-      System.out.printf("mutant %-60s %s%n", mutant, caught == null ? "SURVIVED" : caught);
+      System.out.printf(
+          "mutant %-60s %s%n",
+          mutant,
+          caught == null
+              ? "SURVIVED"
+              : caught.substring(0, Math.min(SHOWN_CHARACTERS, caught.length())));
       if (caught == null) {
         survivors.add(mutant.name());
       }
@@ -55,10 +60,7 @@ public record SeedHunt(
             .as("%s, seed %d: %s", mutant, seed, broken)
             .isEqualTo(violation.getName());
         String promise = String.valueOf(broken.getCause().getMessage()).replaceAll("\\s+", " ");
-        return "seed "
-            + seed
-            + ": "
-            + promise.substring(0, Math.min(SHOWN_CHARACTERS, promise.length()));
+        return "seed " + seed + ": " + promise;
       }
     }
     return null;

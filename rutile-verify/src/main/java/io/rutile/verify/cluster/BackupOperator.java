@@ -25,6 +25,8 @@ final class BackupOperator {
   static final StorageBackend LOG = SimBucket.backend("log");
 
   private static final long INTERVAL_NANOS_MAX = 40 * SimWorld.SECOND;
+  private static final long OUTAGE_NANOS = 30 * SimWorld.SECOND;
+  private static final long CATCH_UP_NANOS = 120 * SimWorld.SECOND;
   private static final long RETRY_NANOS = 2 * SimWorld.SECOND;
 
   /**
@@ -136,25 +138,33 @@ final class BackupOperator {
     world.probes.hit("log backup stopped");
   }
 
-  /** As after an outage that is longer than the TTL of the service safe points. */
+  /** The end of a storage outage that has outlasted the TTL of the service safe points. */
   private void expireHolds() {
     holdsExpired = true;
     source.safePoints.expireHolds();
+    source.bucket.failFor(OUTAGE_NANOS);
   }
 
   /** Runs the cluster until the checkpoint has reached a timestamp, or the task has ended. */
   void awaitCheckpoint(long timestamp) {
+    long deadline = world.now() + CATCH_UP_NANOS;
     source.run(
-        "log backup's catching up",
+        "status",
         self -> {
-          while (!stopped && audit.storedCheckpoint() < timestamp && !hasFailed()) {
+          while (!stopped && audit.storedCheckpoint() < timestamp) {
+            LogTask task = persistently(admin::status).getFirst();
+            if (hasFailed(task)) {
+              return;
+            }
+            require(
+                world.now() < deadline,
+                "the checkpoint does not catch up: " + task.currentErrors());
             self.sleep(RETRY_NANOS);
           }
         });
   }
 
-  private boolean hasFailed() {
-    LogTask task = persistently(admin::status).getFirst();
+  private boolean hasFailed(LogTask task) {
     if (task.state() == LogTask.State.RUNNING) {
       return false;
     }

@@ -78,7 +78,6 @@ final class MovementStore implements SimUpper.Extension {
   private final int index;
   private final Path directory;
   private final MovementCluster cluster;
-
   private final ResolvedTs resolvedTs = new ResolvedTs(RESOLVED_TS);
   private final StoredFiles files;
   private final Settings settings;
@@ -115,33 +114,39 @@ final class MovementStore implements SimUpper.Extension {
     startFeeds(with);
     LogCluster others = new SimLogCluster(cluster, id());
     startLog(with, others);
-    importer =
-        new Importer(
-            new Importer.Parts(
-                with.store(),
-                with.engine(),
-                files,
-                this::replicate,
-                new GapRecorder(cluster.pd, others, with.fibers()),
-                new SimDisk(),
-                APIVersion.V1,
-                with.fibers(),
-                cluster.bucket.opener(index),
-                memory),
-            ConfigRecords.defaults(ImportSettings.class));
-    backups =
-        new BackupEndpoint(
-            new BackupEndpoint.Parts(
-                with.store(),
-                with.engine(),
-                with.storage().concurrency(),
-                APIVersion.V1,
-                directory.resolve("backup"),
-                with.fibers(),
-                with.fibers(),
-                cluster.bucket.opener(index),
-                memory),
-            settings.backup());
+    importer = newImporter(with, others);
+    backups = newBackupEndpoint(with);
+  }
+
+  private Importer newImporter(SimUpper.Parts with, LogCluster others) {
+    return new Importer(
+        new Importer.Parts(
+            with.store(),
+            with.engine(),
+            files,
+            this::replicate,
+            new GapRecorder(cluster.pd, others, with.fibers()),
+            new SimDisk(),
+            APIVersion.V1,
+            with.fibers(),
+            cluster.bucket.opener(index),
+            memory),
+        ConfigRecords.defaults(ImportSettings.class));
+  }
+
+  private BackupEndpoint newBackupEndpoint(SimUpper.Parts with) {
+    return new BackupEndpoint(
+        new BackupEndpoint.Parts(
+            with.store(),
+            with.engine(),
+            with.storage().concurrency(),
+            APIVersion.V1,
+            directory.resolve("backup"),
+            with.fibers(),
+            with.fibers(),
+            cluster.bucket.opener(index),
+            memory),
+        settings.backup());
   }
 
   @Override

@@ -46,6 +46,7 @@ final class SimBucket {
   private BiConsumer<String, byte[]> onStored = (name, content) -> {};
   private Health health = Health.HEALTHY;
   private int affected = EVERYBODY;
+  private boolean unreachable;
   private long traceHash;
 
   SimBucket(SplittableRandom random, Probes probes) {
@@ -96,6 +97,13 @@ final class SimBucket {
         });
   }
 
+  /** Fails every request for so long, whatever else goes on; blocks meanwhile. */
+  void failFor(long nanos) {
+    unreachable = true;
+    Fiber.current().sleep(nanos);
+    unreachable = false;
+  }
+
   /** One way of a request: to the bucket, or back. */
   private void travel(int caller, String name) {
     Health now = affected == EVERYBODY || affected == caller ? health : Health.HEALTHY;
@@ -103,7 +111,7 @@ final class SimBucket {
       probes.hit("storage slow");
     }
     Fiber.current().sleep(random.nextLong(now == Health.SLOW ? SLOW_NANOS_MAX : LATENCY_NANOS_MAX));
-    if (now == Health.DOWN || (now == Health.FLAKY && random.nextInt(4) == 0)) {
+    if (unreachable || now == Health.DOWN || (now == Health.FLAKY && random.nextInt(4) == 0)) {
       probes.hit("storage failed");
       throw StorageException.disturbed(name + " timed out", new IOException("simulated outage"));
     }

@@ -69,6 +69,7 @@ final class SimGarbage {
     this.probes = probes;
   }
 
+  /** From now on safe points go through the registry. */
   void use(Registry given) {
     registry = given;
   }
