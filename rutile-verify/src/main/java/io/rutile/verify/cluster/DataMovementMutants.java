@@ -42,12 +42,12 @@ public final class DataMovementMutants {
 
   public static List<Fault> all() {
     return List.of(
-        new Fault(cancelledScanIsDone(), "passed a change", 1),
-        new Fault(overflowIsDropped(), "passed a change", 1),
-        new Fault(gcIsNotHeld(), "stopped without a reason", 1),
-        new Fault(scanIgnoresGc(), "passed a change", 1),
+        new Fault(cancelledScanIsDone(), "passed a change", 9),
+        new Fault(overflowIsDropped(), "passed a change", 6),
+        new Fault(gcIsNotHeld(), "stopped without a reason", 3),
+        new Fault(scanIgnoresGc(), "passed a change", 2),
         new Fault(storeCheckpointIsGlobal(), "passed a change", 1),
-        new Fault(abandonedLockStays(), "does not catch up", 1),
+        new Fault(abandonedLockStays(), "does not catch up", 2),
         new Fault(ingestIsNotRecorded(), "the restored cluster has", 1),
         new Fault(flashbackIsNotOnePhase(), "COMMIT without PREWRITE", 1),
         new Fault(overlappedRollbackIsNotSent(), "PREWRITE never matched", 1),
