@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TaskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(TaskHealth.class);
+  private static final long REPEAT_MILLIS = 30_000;
 
   /** The jobs of a session, most fundamental first. */
   enum Job {
@@ -86,11 +87,14 @@ final class TaskHealth {
     }
   }
 
-  /** Returns whether the message is news. */
+  /** Returns whether the message is news. Retries fail with ever new object names, which is not. */
   private synchronized boolean set(Job job, String message, boolean failure) {
     Problem before = problems.get(job);
-    if (before != null && before.message().equals(message)) {
-      return false;
+    if (before != null && before.failure() == failure) {
+      long ageMillis = Math.abs(clock.wallMillis() - before.sinceMillis());
+      if (before.message().equals(message) || (failure && ageMillis < REPEAT_MILLIS)) {
+        return false;
+      }
     }
     problems.put(job, new Problem(message, failure, clock.wallMillis()));
     return true;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rutile.backup.storage.StorageException;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.backup.StreamBackupError;
@@ -331,6 +332,21 @@ class LogSessionTest {
     assertThat(List.of(answer.join(), errors()))
         .allSatisfy(text ->
             assertThat(text).contains("signature mismatch").doesNotContain(LogFixture.SECRET));
+  }
+
+  @Test
+  void outageIsNotReportedAgainForEveryRetry() {
+    store.storage.beforeChange =
+        name -> {
+          throw StorageException.refused(name);
+        };
+    store.flush();
+    String first = errors();
+    store.flush();
+    assertThat(errors()).contains("flush failed").isEqualTo(first);
+    store.pass(Duration.ofMinutes(1));
+    store.flush();
+    assertThat(errors()).isNotEqualTo(first);
   }
 
   @Test
