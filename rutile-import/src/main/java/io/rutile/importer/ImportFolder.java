@@ -155,11 +155,6 @@ final class ImportFolder {
       throw ImportException.badFormat(
           "the prefix \"" + prefix + "\" covers files in use by imports");
     }
-    if (unfinished.toAbsolutePath().normalize().startsWith(copies)
-        || links.toAbsolutePath().normalize().startsWith(copies)) {
-      throw ImportException.badFormat(
-          "prefix " + prefix + " would delete the files of running imports");
-    }
     if (Files.exists(copies)) {
       Directories.delete(copies);
     }

@@ -94,7 +94,7 @@ class StoredFilesTest {
     SSTMeta waiting = stored(files, meta(1, "write", 3), "za");
     for (String prefix : List.of(".", "a/..", ".temp")) {
       assertThatThrownBy(() -> files.folder().clear(prefix))
-          .hasMessageContaining("running imports");
+          .hasMessageContaining("in use by imports");
     }
     assertThat(files.folder().has(waiting)).isTrue();
   }
