@@ -1,6 +1,6 @@
 ------------------------------ MODULE Percolator ------------------------------
 (*
-How transactions commit: what docs/transactions.md explains, as a program that can be checked.
+How transactions commit: docs/internals/transactions.md as a program that can be checked.
 
 The problem. A transaction changes several keys, which lie in regions of different stores. Its client
 may die between any two steps. Messages get lost, come late, or come twice. Others read and write the

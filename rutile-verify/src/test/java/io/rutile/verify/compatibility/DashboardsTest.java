@@ -38,11 +38,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Holds the metrics pages of a store that has worked and of its PD against what TiKV's dashboards
- * and alerts ask for. The table in {@code docs/operate.md} says how much of each dashboard is there
- * at least, since some metrics come with what happens; {@code -Drewrite=true} brings it up to date.
+ * and alerts ask for. The table in {@code docs/monitoring.md} says how much of each dashboard is
+ * there at least, since some metrics come with what happens; {@code -Drewrite=true} brings it up to
+ * date.
  */
 class DashboardsTest {
-  private static final Path PAGE = Path.of("../docs/operate.md");
+  private static final Path PAGE = Path.of("../docs/monitoring.md");
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
   /** Alerts without a series on a store that has no trouble, and why. */
@@ -224,7 +225,7 @@ class DashboardsTest {
         there[board] += names.contains(parts[0]) ? 1 : 0;
       }
     }
-    StringBuilder table = new StringBuilder("| dashboard | metrics there | of |\n|---|---|---|\n");
+    StringBuilder table = new StringBuilder("| dashboard | exported | total |\n|---|---|---|\n");
     for (int i = 0; i < asked.length; i++) {
       table.append("| ").append(boards.get(i)).append(" | ").append(there[i]);
       table.append(" | ").append(asked[i]).append(" |\n");
