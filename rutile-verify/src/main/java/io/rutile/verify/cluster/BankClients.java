@@ -112,7 +112,7 @@ final class BankClients implements SimGarbage.Clients {
             } catch (TxnCalls.GivenUp e) {
               // Nothing was read in time: nothing is moved.
             }
-            world.sleep(self, random.nextLong(SimWorld.SECOND));
+            self.sleep(random.nextLong(SimWorld.SECOND));
           }
         });
   }
@@ -136,7 +136,7 @@ final class BankClients implements SimGarbage.Clients {
             } catch (TxnCalls.GivenUp e) {
               // No answer in time: no sum.
             }
-            world.sleep(self, random.nextLong(2 * SimWorld.SECOND));
+            self.sleep(random.nextLong(2 * SimWorld.SECOND));
           }
         });
   }
@@ -153,7 +153,7 @@ final class BankClients implements SimGarbage.Clients {
             self.await(() -> !committing.isEmpty(), untilNanos);
             List<String> accounts = committing;
             committing = List.of();
-            world.sleep(self, random.nextLong(GLANCE_NANOS_MAX));
+            self.sleep(random.nextLong(GLANCE_NANOS_MAX));
             try {
               read(self, accounts, world.placement.timestamp(), world.now());
             } catch (TxnCalls.GivenUp e) {

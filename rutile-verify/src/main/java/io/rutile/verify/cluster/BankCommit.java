@@ -157,7 +157,7 @@ final class BankCommit {
       throw new Died();
     }
     if (random.nextInt(PAUSES_ONE_IN) == 0) {
-      world.sleep(self, random.nextLong(PAUSE_NANOS_MAX));
+      self.sleep(random.nextLong(PAUSE_NANOS_MAX));
     }
   }
 

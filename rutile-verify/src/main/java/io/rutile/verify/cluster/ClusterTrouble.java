@@ -186,7 +186,7 @@ final class ClusterTrouble {
     world.start(
         "notice-" + store,
         self -> {
-          world.sleep(self, delay);
+          self.sleep(delay);
           if (cluster.isUp(store)) {
             world.probes.hit("broken link noticed");
             cluster.store(store).onStoreUnreachable(other);

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The oracle of {@link DataMovementSim}: every version that was committed, as its client knows it.
- * Nothing here is read from a store, a feed, a log or a backup.
+ * A client that lost the response to its commit asks the primary key for the commit ts; no value is
+ * ever read from a store, a feed, a log or a backup.
  */
 final class CommitHistory {
   /** What wrote a version. */

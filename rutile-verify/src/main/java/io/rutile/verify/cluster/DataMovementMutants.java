@@ -47,7 +47,7 @@ public final class DataMovementMutants {
         new Fault(gcIsNotHeld(), "stopped without a reason", 3),
         new Fault(scanIgnoresGc(), "passed a change", 2),
         new Fault(storeCheckpointIsGlobal(), "passed a change", 1),
-        new Fault(abandonedLockStays(), "does not catch up", 2),
+        new Fault(abandonedLockStays(), "does not catch up", 3),
         new Fault(ingestIsNotRecorded(), "the restored cluster has", 1),
         new Fault(flashbackIsNotOnePhase(), "COMMIT without PREWRITE", 1),
         new Fault(overlappedRollbackIsNotSent(), "PREWRITE never matched", 1),

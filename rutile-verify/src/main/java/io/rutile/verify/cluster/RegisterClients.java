@@ -74,7 +74,7 @@ final class RegisterClients {
               seen = call(self, id, new Call.Get(key));
               call(self, id, new Call.CompareAndSwap(key, seen, id + "." + values++));
             }
-            world.sleep(self, random.nextLong(700 * SimWorld.MILLI));
+            self.sleep(random.nextLong(700 * SimWorld.MILLI));
           }
         });
   }

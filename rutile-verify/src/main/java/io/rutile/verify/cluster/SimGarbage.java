@@ -118,7 +118,7 @@ final class SimGarbage {
         "safe-point",
         self -> {
           while (world.now() < untilNanos) {
-            world.sleep(self, random.nextLong(6 * SimWorld.SECOND));
+            self.sleep(random.nextLong(6 * SimWorld.SECOND));
             try {
               advance(world, self, clients);
             } catch (TxnCalls.GivenUp e) {

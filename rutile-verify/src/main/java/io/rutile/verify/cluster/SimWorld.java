@@ -140,10 +140,6 @@ final class SimWorld {
     return random.nextInt(oneIn) == 0;
   }
 
-  void sleep(Fiber self, long nanos) {
-    self.sleep(nanos);
-  }
-
   /**
    * Calls the leader of a key's region until an answer without region error comes or the time is
    * over. A call that may have taken effect is not repeated unless {@code repeatable}.
@@ -167,7 +163,7 @@ final class SimWorld {
       if (mayHave && !repeatable) {
         break;
       }
-      sleep(self, 20 * MILLI + random.nextLong(400 * MILLI));
+      self.sleep(20 * MILLI + random.nextLong(400 * MILLI));
     }
     return new Outcome<>(null, mayHave);
   }
@@ -180,7 +176,7 @@ final class SimWorld {
       Function<A, @Nullable Error> regionError) {
     A answer = attempt(self, key, true, request, regionError).answer();
     if (answer == null) {
-      sleep(self, 20 * MILLI + random.nextLong(400 * MILLI));
+      self.sleep(20 * MILLI + random.nextLong(400 * MILLI));
     }
     return answer;
   }
@@ -198,7 +194,7 @@ final class SimWorld {
     }
     Peer asked = whomToAsk(where, leader, repeatable);
     int store = cluster.indexOf(asked.getStoreId());
-    sleep(self, random.nextLong(MAX_DELAY_NANOS));
+    self.sleep(random.nextLong(MAX_DELAY_NANOS));
     if (!cluster.isUp(store)) {
       return new Outcome<>(null, false);
     }

@@ -218,13 +218,13 @@ public final class TwoSitesSim {
           for (int i = 0; true; i++) {
             String key = (i % 2 == 0 ? "a" : "z") + id + "-" + i;
             while (!put(self, key)) {
-              world.sleep(self, SimWorld.MILLI);
+              self.sleep(SimWorld.MILLI);
             }
             mine.add(key);
             if (state == DRAutoSyncState.SYNC || state == DRAutoSyncState.ASYNC_WAIT) {
               promised.add(key);
             }
-            world.sleep(self, random.nextLong(2 * SimWorld.SECOND));
+            self.sleep(random.nextLong(2 * SimWorld.SECOND));
           }
         });
   }

@@ -268,7 +268,7 @@ final class TxnCalls {
       decideBySecondaries(status.getLockInfo(), untilNanos);
       return true;
     }
-    world.sleep(self, LOCK_WAIT_NANOS);
+    self.sleep(LOCK_WAIT_NANOS);
     return false;
   }
 
