@@ -59,7 +59,8 @@ class RegionBucketsOverPdTest {
               .build();
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
-          .until(() -> pd.getRegion(request).getBuckets().getKeysCount() > KEYS * VALUE.length / 8192);
+          .until(
+              () -> pd.getRegion(request).getBuckets().getKeysCount() > KEYS * VALUE.length / 8192);
       GetRegionResponse found = pd.getRegion(request);
       List<ByteString> bounds = found.getBuckets().getKeysList();
       assertThat(bounds.getFirst()).isEqualTo(found.getRegion().getStartKey());
