@@ -63,19 +63,19 @@ final class TikvServerCommand implements Callable<Integer> {
   @Option(
       names = {"-A", "--addr"},
       paramLabel = "ADDR",
-      description = "server.addr")
+      description = "Address to listen on for gRPC (sets server.addr)")
   private @Nullable String addr;
 
-  @Option(names = "--advertise-addr", paramLabel = "ADDR", description = "server.advertise-addr")
+  @Option(names = "--advertise-addr", paramLabel = "ADDR", description = "gRPC address that clients and other stores connect to (sets server.advertise-addr)")
   private @Nullable String advertiseAddr;
 
-  @Option(names = "--status-addr", paramLabel = "ADDR", description = "server.status-addr")
+  @Option(names = "--status-addr", paramLabel = "ADDR", description = "Address to listen on for HTTP status and metrics (sets server.status-addr)")
   private @Nullable String statusAddr;
 
   @Option(
       names = "--advertise-status-addr",
       paramLabel = "ADDR",
-      description = "server.advertise-status-addr")
+      description = "HTTP status address that the store reports to PD (sets server.advertise-status-addr)")
   private @Nullable String advertiseStatusAddr;
 
   /** TiKV's scripts may give it; metrics are served here and not sent to a gateway. */
@@ -86,34 +86,34 @@ final class TikvServerCommand implements Callable<Integer> {
   @Option(
       names = {"-s", "--data-dir", "--store"},
       paramLabel = "DIR",
-      description = "storage.data-dir")
+      description = "Data directory (sets storage.data-dir)")
   private @Nullable String dataDir;
 
-  @Option(names = "--capacity", paramLabel = "SIZE", description = "raftstore.capacity")
+  @Option(names = "--capacity", paramLabel = "SIZE", description = "Disk capacity that the store reports to PD (sets raftstore.capacity)")
   private @Nullable String capacity;
 
   @Option(
       names = {"--pd", "--pd-endpoints", "--pd-endpoint"},
       paramLabel = "ADDR,...",
-      description = "pd.endpoints")
+      description = "PD endpoints, separated by commas (sets pd.endpoints)")
   private @Nullable List<String> pdEndpoints;
 
   @Option(
       names = {"--labels", "--label"},
       paramLabel = "KEY=VALUE,...",
-      description = "server.labels")
+      description = "Store labels for placement, as KEY=VALUE pairs (sets server.labels)")
   private @Nullable List<String> labels;
 
   @Option(
       names = {"-L", "--log-level", "--log"},
       paramLabel = "LEVEL",
-      description = "log.level")
+      description = "Log level (sets log.level)")
   private @Nullable String logLevel;
 
   @Option(
       names = {"-f", "--log-file"},
       paramLabel = "FILE",
-      description = "log.file.filename")
+      description = "File to log to instead of standard error (sets log.file.filename)")
   private @Nullable String logFile;
 
   @Spec CommandSpec spec;

@@ -95,7 +95,7 @@ class MetricRegistryTest {
     assertThat(registry.counter("a", "h", "x")).isSameAs(registry.counter("a", "h", "x"));
     assertThatThrownBy(() -> registry.counter("a", "h", "y"))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("a exists");
+        .hasMessageContaining("a is already registered");
     assertThatThrownBy(() -> registry.gauge("a", "h", "x"))
         .isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> registry.counter("a", "h", "x").labels("1", "2"))

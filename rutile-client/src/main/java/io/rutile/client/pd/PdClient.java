@@ -135,8 +135,14 @@ public interface PdClient extends AutoCloseable {
   /** Removes the pairs whose keys lie in [key, end). */
   CompletableFuture<Void> metaDelete(byte[] key, byte[] end);
 
-  /** A transaction on PD's own store. It is sent again if its answer gets lost. */
-  CompletableFuture<TxnResponse> metaTxn(TxnRequest transaction);
+  /**
+   * A transaction on PD's own store. It is sent again if its answer gets lost. Implementations
+   * written before this method existed fail with {@link PdException.Kind#UNIMPLEMENTED}.
+   */
+  default CompletableFuture<TxnResponse> metaTxn(TxnRequest transaction) {
+    return CompletableFuture.failedFuture(
+        new PdException(PdException.Kind.UNIMPLEMENTED, "this PD client does not support metaTxn"));
+  }
 
   /** Ends all streams; what is under way fails with {@link PdException.Kind#CLOSED}. */
   @Override

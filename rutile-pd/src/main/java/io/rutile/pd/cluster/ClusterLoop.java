@@ -149,7 +149,7 @@ public final class ClusterLoop implements AutoCloseable {
       } catch (InterruptedException e) {
         return;
       } catch (RuntimeException | Error e) {
-        LOG.error("failed to handle a cluster command; continuing with the next one", e);
+        LOG.error("PD failed to process a heartbeat or scheduling task and skipped it", e);
       }
     }
   }

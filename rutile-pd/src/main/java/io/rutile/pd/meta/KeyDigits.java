@@ -42,8 +42,8 @@ public final class KeyDigits {
     }
     if (moved > 0) {
       LOG.atInfo()
-          .addKeyValue("keys", moved)
-          .log("migrated metadata keys that were written with non-ASCII digits");
+          .addKeyValue("count", moved)
+          .log("renamed PD metadata keys whose IDs an earlier release wrote in the locale's non-ASCII digits");
     }
   }
 

@@ -187,7 +187,7 @@ public final class Gate {
       case RutileException expected ->
           Status.UNKNOWN.withDescription(message(expected)).asRuntimeException();
       default -> {
-        LOG.error("unexpected error while handling a PD request", failure);
+        LOG.error("gRPC request to this PD member failed with an internal error", failure);
         yield Status.INTERNAL.withDescription(failure.toString()).asRuntimeException();
       }
     };

@@ -252,8 +252,8 @@ public record RaftstoreConfig(
       @Setting(
               key = RegionLimits.MAX_KEYS,
               about =
-                  "Number of keys (committed MVCC versions, not RawKV keys) above which a region"
-                      + " splits; defaults to 1.5 times region-split-keys.",
+                  "Number of committed MVCC versions above which a region splits; defaults to 1.5"
+ + " times region-split-keys. RawKV data splits by size only.",
               byDefault = "3840000",
               derived = true,
               min = "1",

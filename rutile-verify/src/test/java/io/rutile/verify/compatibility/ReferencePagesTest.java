@@ -81,7 +81,7 @@ class ReferencePagesTest {
   @Test
   void commands() throws IOException {
     StringBuilder page =
-        new StringBuilder("A flag whose description is a setting's key sets that setting.\n");
+        new StringBuilder("Flags take precedence over the configuration file.\n");
     Main.commandLine().getSubcommands().values().stream()
         .distinct()
         .forEach(command -> describe(command, page));
