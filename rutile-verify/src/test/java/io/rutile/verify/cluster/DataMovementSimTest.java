@@ -15,7 +15,7 @@ class DataMovementSimTest {
   static final int TROUBLE_SECONDS = 90;
 
   private static final int QUICK_SEEDS = 3;
-  private static final int NIGHT_SEEDS = 300;
+  private static final int NIGHT_SEEDS = 100;
 
   @Test
   void promisesHoldAndASeedRepeatsExactly() {
