@@ -52,8 +52,8 @@ class MemoryPlanTest {
   void thePlanIsReadable() {
     assertThat(plan(Map.of(), machine(2 * GIB)))
         .hasToString(
-            "up to 1920 of 2048 MiB of memory: heap 512, connections 256, memtables 256, block"
-                + " cache 640, Java 256");
+            "up to 1920 of 2048 MiB of memory: heap 512, network buffers 256, memtables 256,"
+                + " block cache 640, JVM overhead 256");
   }
 
   private static MemoryPlan plan(Map<String, String> items, Machine machine) {
