@@ -116,13 +116,22 @@ final class PdServerCommand implements Callable<Integer> {
               + " migration)")
   private @Nullable String takeOver;
 
-  @Option(names = "--cacert", paramLabel = "FILE", description = "PEM file of trusted CA certificates (sets security.cacert-path)")
+  @Option(
+      names = "--cacert",
+      paramLabel = "FILE",
+      description = "PEM file of trusted CA certificates (sets security.cacert-path)")
   private @Nullable String cacert;
 
-  @Option(names = "--cert", paramLabel = "FILE", description = "PEM file of this member's certificate (sets security.cert-path)")
+  @Option(
+      names = "--cert",
+      paramLabel = "FILE",
+      description = "PEM file of this member's certificate (sets security.cert-path)")
   private @Nullable String cert;
 
-  @Option(names = "--key", paramLabel = "FILE", description = "PEM file of this member's private key (sets security.key-path)")
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      description = "PEM file of this member's private key (sets security.key-path)")
   private @Nullable String key;
 
   @Option(
@@ -135,7 +144,10 @@ final class PdServerCommand implements Callable<Integer> {
   @Option(names = "-L", paramLabel = "LEVEL", description = "Log level (sets log.level)")
   private @Nullable String logLevel;
 
-  @Option(names = "--log-file", paramLabel = "FILE", description = "File to log to instead of standard error (sets log.file.filename)")
+  @Option(
+      names = "--log-file",
+      paramLabel = "FILE",
+      description = "File to log to instead of standard error (sets log.file.filename)")
   private @Nullable String logFile;
 
   @Spec CommandSpec spec;

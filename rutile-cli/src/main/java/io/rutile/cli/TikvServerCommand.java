@@ -66,16 +66,24 @@ final class TikvServerCommand implements Callable<Integer> {
       description = "Address to listen on for gRPC (sets server.addr)")
   private @Nullable String addr;
 
-  @Option(names = "--advertise-addr", paramLabel = "ADDR", description = "gRPC address that clients and other stores connect to (sets server.advertise-addr)")
+  @Option(
+      names = "--advertise-addr",
+      paramLabel = "ADDR",
+      description =
+          "gRPC address that clients and other stores connect to (sets server.advertise-addr)")
   private @Nullable String advertiseAddr;
 
-  @Option(names = "--status-addr", paramLabel = "ADDR", description = "Address to listen on for HTTP status and metrics (sets server.status-addr)")
+  @Option(
+      names = "--status-addr",
+      paramLabel = "ADDR",
+      description = "Address to listen on for HTTP status and metrics (sets server.status-addr)")
   private @Nullable String statusAddr;
 
   @Option(
       names = "--advertise-status-addr",
       paramLabel = "ADDR",
-      description = "HTTP status address that the store reports to PD (sets server.advertise-status-addr)")
+      description =
+          "HTTP status address that the store reports to PD (sets server.advertise-status-addr)")
   private @Nullable String advertiseStatusAddr;
 
   /** TiKV's scripts may give it; metrics are served here and not sent to a gateway. */
@@ -89,7 +97,10 @@ final class TikvServerCommand implements Callable<Integer> {
       description = "Data directory (sets storage.data-dir)")
   private @Nullable String dataDir;
 
-  @Option(names = "--capacity", paramLabel = "SIZE", description = "Disk capacity that the store reports to PD (sets raftstore.capacity)")
+  @Option(
+      names = "--capacity",
+      paramLabel = "SIZE",
+      description = "Disk capacity that the store reports to PD (sets raftstore.capacity)")
   private @Nullable String capacity;
 
   @Option(

@@ -43,7 +43,8 @@ public final class KeyDigits {
     if (moved > 0) {
       LOG.atInfo()
           .addKeyValue("count", moved)
-          .log("renamed PD metadata keys whose IDs an earlier release wrote in the locale's non-ASCII digits");
+          .log(
+              "renamed PD metadata keys whose IDs an earlier release wrote in the locale's non-ASCII digits");
     }
   }
 

@@ -253,7 +253,7 @@ public record RaftstoreConfig(
               key = RegionLimits.MAX_KEYS,
               about =
                   "Number of committed MVCC versions above which a region splits; defaults to 1.5"
- + " times region-split-keys. RawKV data splits by size only.",
+                      + " times region-split-keys. RawKV data splits by size only.",
               byDefault = "3840000",
               derived = true,
               min = "1",

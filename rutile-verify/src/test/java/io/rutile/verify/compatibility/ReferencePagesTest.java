@@ -80,8 +80,7 @@ class ReferencePagesTest {
 
   @Test
   void commands() throws IOException {
-    StringBuilder page =
-        new StringBuilder("Flags take precedence over the configuration file.\n");
+    StringBuilder page = new StringBuilder("Flags take precedence over the configuration file.\n");
     Main.commandLine().getSubcommands().values().stream()
         .distinct()
         .forEach(command -> describe(command, page));
