@@ -44,12 +44,12 @@ public sealed interface LastChange {
   record Exist(long timestamp, long versions) implements LastChange {
     @Override
     public long timestampPart() {
-      return timestamp;
+      return timestamp();
     }
 
     @Override
     public long versionsPart() {
-      return versions;
+      return versions();
     }
   }
 
