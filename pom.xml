@@ -646,7 +646,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Long simulations and fault tests, about an hour. -->
+      <!-- Long simulations and fault tests; over an hour. -->
       <id>night</id>
       <properties>
         <test.compiler/>

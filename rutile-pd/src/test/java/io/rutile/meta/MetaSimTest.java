@@ -28,7 +28,7 @@ class MetaSimTest {
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("MetaSimNight", Duration.ofMinutes(10));
+    run("MetaSimNight", Duration.ofSeconds(Long.getLong("rutile.night.seconds", 600)));
   }
 
   @Test

@@ -26,7 +26,7 @@ class ClusterSimTest {
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("ClusterSimNight", Duration.ofMinutes(20));
+    run("ClusterSimNight", Duration.ofSeconds(Long.getLong("rutile.night.seconds", 1_200)));
   }
 
   @Test

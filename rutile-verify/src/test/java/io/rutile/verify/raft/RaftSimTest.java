@@ -21,7 +21,7 @@ class RaftSimTest {
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("RaftSimNight", Duration.ofMinutes(10));
+    run("RaftSimNight", Duration.ofSeconds(Long.getLong("rutile.night.seconds", 600)));
   }
 
   @Test

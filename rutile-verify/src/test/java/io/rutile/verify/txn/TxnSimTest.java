@@ -22,7 +22,7 @@ class TxnSimTest {
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("TxnModelNight", Duration.ofMinutes(10));
+    run("TxnModelNight", Duration.ofSeconds(Long.getLong("rutile.night.seconds", 600)));
   }
 
   @Test
