@@ -42,7 +42,7 @@ public final class DataMovementMutants {
 
   public static List<Fault> all() {
     return List.of(
-        new Fault(cancelledScanIsDone(), "passed a change", 9),
+        new Fault(cancelledScanIsDone(), "passed a change", 38),
         new Fault(overflowIsDropped(), "passed a change", 6),
         new Fault(gcIsNotHeld(), "stopped without a reason", 3),
         new Fault(scanIgnoresGc(), "passed a change", 2),
