@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.rutile</groupId>
     <artifactId>rutile-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.3.0</version>
   </parent>
 
   <artifactId>rutile-backup</artifactId>
