@@ -18,9 +18,11 @@
 
   <modules>
     <module>rutile-proto</module>
+    <module>rutile-common</module>
     <module>rutile-base</module>
     <module>rutile-engine</module>
     <module>rutile-raft</module>
+    <module>rutile-channel</module>
     <module>rutile-rpc</module>
     <module>rutile-profiler</module>
     <module>rutile-dashboard</module>
@@ -242,7 +244,17 @@
       </dependency>
       <dependency>
         <groupId>io.rutile</groupId>
+        <artifactId>rutile-channel</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rutile</groupId>
         <artifactId>rutile-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rutile</groupId>
+        <artifactId>rutile-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

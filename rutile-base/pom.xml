@@ -8,9 +8,13 @@
   </parent>
 
   <artifactId>rutile-base</artifactId>
-  <name>Rutile: bytes, codecs, errors, configuration, metrics, clock</name>
+  <name>Rutile: configuration, metrics, logging and storage codecs</name>
 
   <dependencies>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-common</artifactId>
+    </dependency>
     <dependency>
       <!-- For package io.rutile.base.log alone; an application that embeds Rutile brings its own. -->
       <groupId>ch.qos.logback</groupId>

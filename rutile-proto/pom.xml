@@ -10,6 +10,10 @@
   <artifactId>rutile-proto</artifactId>
   <name>Rutile: wire contract</name>
 
+  <properties>
+    <maven.compiler.release>17</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>

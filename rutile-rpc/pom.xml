@@ -8,12 +8,16 @@
   </parent>
 
   <artifactId>rutile-rpc</artifactId>
-  <name>Rutile: gRPC and HTTP servers and channels</name>
+  <name>Rutile: gRPC and HTTP servers</name>
 
   <dependencies>
     <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-channel</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
@@ -46,22 +50,6 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-classes-epoll</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <classifier>linux-aarch_64</classifier>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <classifier>linux-x86_64</classifier>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId>

@@ -1,7 +1,13 @@
 package io.rutile.base.codec;
 
+import static io.rutile.base.codec.MemComparable.FULL;
+import static io.rutile.base.codec.MemComparable.GROUP;
+import static io.rutile.base.codec.MemComparable.STEP;
+import static io.rutile.base.codec.MemComparable.bad;
+
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
+import io.rutile.base.memory.OffHeap;
 import java.util.Arrays;
 
 /**
@@ -51,9 +57,47 @@ public final class KeyCodec {
 
   /** The user key of {@code MCE(K)} that lies outside the heap. */
   public static byte[] decode(long address, int length) {
-    byte[] userKey = new byte[MemComparable.decodedLength(address, length)];
-    MemComparable.decode(address, length, userKey, 0);
+    byte[] userKey = new byte[decodedLength(address, length)];
+    decode(address, length, userKey, 0);
     return userKey;
+  }
+
+  /** The length of the user key of {@code MCE(K)} that lies outside the heap. */
+  public static int decodedLength(long address, int length) {
+    if (length < STEP || length % STEP != 0) {
+      throw bad("length is not a multiple of the group size", length);
+    }
+    int padding = FULL - (OffHeap.getByte(address + length - 1) & 0xFF);
+    if (padding == 0 || padding > GROUP) {
+      throw bad("bad marker byte", length - 1);
+    }
+    return length / STEP * GROUP - padding;
+  }
+
+  /**
+   * Decodes {@code MCE(K)} that lies outside the heap.
+   *
+   * @param out has room for {@link #decodedLength} bytes from {@code at} on
+   * @return the index after the key
+   */
+  public static int decode(long address, int length, byte[] out, int at) {
+    int end = at + decodedLength(address, length);
+    int target = at;
+    long group = address;
+    for (; end - target >= GROUP; group += STEP, target += GROUP) {
+      Numbers.putLong(out, target, OffHeap.getBigEndianLong(group));
+      if (OffHeap.getByte(group + GROUP) != (byte) FULL) {
+        throw bad("bad marker byte", (int) (group - address) + GROUP);
+      }
+    }
+    long last = OffHeap.getBigEndianLong(group);
+    for (; target < end; target++, last <<= Byte.SIZE) {
+      out[target] = (byte) (last >>> (Long.SIZE - Byte.SIZE));
+    }
+    if (last != 0) {
+      throw bad("non-zero padding", (int) (group - address));
+    }
+    return end;
   }
 
   public static byte[] appendTimestamp(byte[] encodedKey, long timestamp) {

@@ -1,5 +1,6 @@
 package io.rutile.txn.mvcc;
 
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.memory.OffHeap;
@@ -126,8 +127,8 @@ public final class RowBlock implements RowSink {
     int[] valueLengths = rows.valueLengths();
     long[] timestamps = rows.commitTs();
     for (int i = 0; i < rows.size(); i++) {
-      int keyLength = MemComparable.decodedLength(encodedKeys[i], keyLengths[i]);
-      MemComparable.decode(encodedKeys[i], keyLengths[i], keyRoom(keyLength), keyEnds[size]);
+      int keyLength = KeyCodec.decodedLength(encodedKeys[i], keyLengths[i]);
+      KeyCodec.decode(encodedKeys[i], keyLengths[i], keyRoom(keyLength), keyEnds[size]);
       int valueLength = valueLengths[i];
       OffHeap.copyTo(addresses[i], valueLength, valueRoom(valueLength), valueEnds[size]);
       end(keyLength, valueLength, timestamps[i]);

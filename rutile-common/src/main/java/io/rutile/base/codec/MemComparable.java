@@ -2,7 +2,6 @@ package io.rutile.base.codec;
 
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
-import io.rutile.base.memory.OffHeap;
 import java.util.Arrays;
 
 /**
@@ -16,9 +15,9 @@ import java.util.Arrays;
  * <p>Stateless. Bad input fails with {@link CorruptionException}.
  */
 public final class MemComparable {
-  private static final int GROUP = 8;
-  private static final int STEP = GROUP + 1;
-  private static final int FULL = 0xFF;
+  static final int GROUP = 8;
+  static final int STEP = GROUP + 1;
+  static final int FULL = 0xFF;
 
   private MemComparable() {}
 
@@ -77,44 +76,6 @@ public final class MemComparable {
       target += count;
     }
     return out;
-  }
-
-  /** The length of the string whose whole encoded form lies outside the heap. */
-  public static int decodedLength(long address, int length) {
-    if (length < STEP || length % STEP != 0) {
-      throw bad("length is not a multiple of the group size", length);
-    }
-    int padding = FULL - (OffHeap.getByte(address + length - 1) & 0xFF);
-    if (padding == 0 || padding > GROUP) {
-      throw bad("bad marker byte", length - 1);
-    }
-    return length / STEP * GROUP - padding;
-  }
-
-  /**
-   * Decodes a string whose whole encoded form lies outside the heap.
-   *
-   * @param out has room for {@link #decodedLength} bytes from {@code at} on
-   * @return the index after the string
-   */
-  public static int decode(long address, int length, byte[] out, int at) {
-    int end = at + decodedLength(address, length);
-    int target = at;
-    long group = address;
-    for (; end - target >= GROUP; group += STEP, target += GROUP) {
-      Numbers.putLong(out, target, OffHeap.getBigEndianLong(group));
-      if (OffHeap.getByte(group + GROUP) != (byte) FULL) {
-        throw bad("bad marker byte", (int) (group - address) + GROUP);
-      }
-    }
-    long last = OffHeap.getBigEndianLong(group);
-    for (; target < end; target++, last <<= Byte.SIZE) {
-      out[target] = (byte) (last >>> (Long.SIZE - Byte.SIZE));
-    }
-    if (last != 0) {
-      throw bad("non-zero padding", (int) (group - address));
-    }
-    return end;
   }
 
   /** Decodes the whole of a descending form. */
@@ -182,7 +143,7 @@ public final class MemComparable {
     }
   }
 
-  private static CorruptionException bad(String what, int offset) {
+  static CorruptionException bad(String what, int offset) {
     return new CorruptionException(
         ErrorCodes.CODEC_BAD_PADDING,
         "invalid memcomparable encoding: " + what + " at offset " + offset);

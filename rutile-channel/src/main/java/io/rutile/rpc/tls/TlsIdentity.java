@@ -9,6 +9,7 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.rutile.base.clock.DaemonThreads;
 import io.rutile.base.tls.TlsFiles;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -66,8 +67,7 @@ public final class TlsIdentity implements AutoCloseable {
    */
   public static TlsIdentity load(TlsFiles files, long reloadMillis) {
     ScheduledExecutorService reloader =
-        Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().daemon().name("tls-reload").factory());
+        Executors.newSingleThreadScheduledExecutor(new DaemonThreads("tls-reload"));
     try {
       AdvancedTlsX509KeyManager key = new AdvancedTlsX509KeyManager();
       AdvancedTlsX509TrustManager trust = AdvancedTlsX509TrustManager.newBuilder().build();

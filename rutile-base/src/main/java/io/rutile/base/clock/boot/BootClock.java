@@ -1,5 +1,6 @@
-package io.rutile.base.clock;
+package io.rutile.base.clock.boot;
 
+import io.rutile.base.clock.Clock;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
@@ -13,13 +14,9 @@ import org.jspecify.annotations.Nullable;
  * suspended, after which a leader would believe in a lease that is long over. So Linux is asked for
  * the time since boot, which goes on; the call costs what Java's does.
  */
-final class SystemClock implements Clock {
-  static final SystemClock INSTANCE = new SystemClock();
-
+public final class BootClock implements Clock {
   private static final int CLOCK_BOOTTIME = 7;
   private static final @Nullable MethodHandle SINCE_BOOT = sinceBoot();
-
-  private SystemClock() {}
 
   @Override
   public long wallMillis() {

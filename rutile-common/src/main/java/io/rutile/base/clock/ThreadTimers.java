@@ -16,9 +16,7 @@ public final class ThreadTimers implements Timers, AutoCloseable {
    * @param threadName name of the thread
    */
   public ThreadTimers(String threadName) {
-    executor =
-        new ScheduledThreadPoolExecutor(
-            1, task -> Thread.ofPlatform().name(threadName).daemon(true).unstarted(task));
+    executor = new ScheduledThreadPoolExecutor(1, new DaemonThreads(threadName));
     executor.setRemoveOnCancelPolicy(true);
     executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     executor.setRejectedExecutionHandler((task, closed) -> {});
