@@ -1,9 +1,9 @@
 package io.rutile.region;
 
 /**
- * Where a write took effect.
+ * Where and when a write took effect.
  *
  * @param term Raft term of its entry
  * @param index Raft index of its entry
  */
-public record Applied(long term, long index) {}
+public record Applied(long term, long index, WriteTimeline timeline) {}

@@ -14,6 +14,14 @@ public interface Clock {
   long monotonicNanos();
 
   /**
+   * CPU time of the calling thread, with an arbitrary origin. Where it cannot be measured, all time
+   * counts as CPU time.
+   */
+  default long threadCpuNanos() {
+    return monotonicNanos();
+  }
+
+  /**
    * Blocks the calling thread until the monotonic clock shows {@code nanos}. Where time is moved by
    * hand it looks again at least as often as a real clock would have come to that moment.
    *

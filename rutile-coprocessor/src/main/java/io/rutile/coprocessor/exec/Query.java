@@ -19,6 +19,7 @@ import io.rutile.proto.tipb.IntermediateOutputChannel;
 import io.rutile.proto.tipb.SelectResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,8 +65,10 @@ public final class Query {
    *
    * @param scanned the keys that are done with, when the answer ended before its time
    * @param cacheable whether the answer holds for all later reads until something is written
+   * @param scanNanos time spent in the table or index scan
    */
-  public record Result(SelectResponse response, @Nullable KeyRange scanned, boolean cacheable) {}
+  public record Result(
+      SelectResponse response, @Nullable KeyRange scanned, boolean cacheable, long scanNanos) {}
 
   private final DAGRequest request;
   private final Page page;
@@ -181,7 +184,12 @@ public final class Query {
   private Result failed(int code, Exception failure) {
     Error error =
         Error.newBuilder().setCode(code).setMsg(String.valueOf(failure.getMessage())).build();
-    return new Result(SelectResponse.newBuilder().setError(error).build(), null, isCacheable());
+    return result(SelectResponse.newBuilder().setError(error), null);
+  }
+
+  private Result result(SelectResponse.Builder response, @Nullable KeyRange scanned) {
+    long scanNanos = Objects.requireNonNull(executors.getFirst()).nanos();
+    return new Result(response.build(), scanned, isCacheable(), scanNanos);
   }
 
   /** Rows that were looked up elsewhere have versions of their own. */
@@ -204,7 +212,7 @@ public final class Query {
       if (batch.end() != Batch.End.MORE || isPageFull(answered + entries)) {
         boolean partial = batch.end() != Batch.End.LAST && page.isLimited();
         finish(response);
-        return new Result(response.build(), partial ? scan.takeScanned() : null, isCacheable());
+        return result(response, partial ? scan.takeScanned() : null);
       }
     }
   }

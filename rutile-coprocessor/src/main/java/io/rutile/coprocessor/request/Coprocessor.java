@@ -136,6 +136,10 @@ public final class Coprocessor {
               Response.newBuilder()
                   .setData(AnswerBytes.of(result.response()))
                   .setCanBeCached(request.getIsCacheEnabled() && result.cacheable());
+          response
+              .getExecDetailsV2Builder()
+              .getTimeDetailV2Builder()
+              .setKvReadWallTimeNs(result.scanNanos());
           KeyRange scanned = result.scanned();
           return scanned == null ? response : response.setRange(scanned.toProto());
         });

@@ -120,7 +120,9 @@ final class RegionRead implements ReadCommand<Response> {
     } catch (PlanException | CorruptionException e) {
       response = Response.newBuilder().setOtherError(String.valueOf(e.getMessage()));
     }
-    ExecDetailsV2 details = env.execDetails();
+    // A query that has timed its scan overrides the default, which is all of the processing time.
+    ExecDetailsV2 details =
+        env.execDetails().toBuilder().mergeFrom(response.getExecDetailsV2()).build();
     return response
         .setCacheLastVersion(version)
         .setLatestBucketsVersion(bucketsVersion)

@@ -93,6 +93,11 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
+  public ReadCounters readCounters() {
+    return engine.readCounters();
+  }
+
+  @Override
   public void maintain() {
     engine.maintain();
   }

@@ -81,6 +81,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
 
   EngineStatistics statistics();
 
+  /** Running totals for the calling thread. Cheap enough to read around every request. */
+  default ReadCounters readCounters() {
+    return ReadCounters.NONE;
+  }
+
   /**
    * Does what is due from time to time to keep reads fast. To be called every second or so, by a
    * thread that may read from the disk.

@@ -11,6 +11,7 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EngineStatistics;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstCompression;
 import io.rutile.engine.api.SstReader;
@@ -23,6 +24,7 @@ import io.rutile.engine.handle.UseGate;
 import io.rutile.engine.locks.LockIndex;
 import io.rutile.engine.rocks.ffi.BackgroundThreads;
 import io.rutile.engine.rocks.ffi.NativeObjects;
+import io.rutile.engine.rocks.ffi.PerfContext;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import io.rutile.engine.rocks.scan.BlockReader;
@@ -429,6 +431,11 @@ public final class RocksKvEngine implements KvEngine {
     } finally {
       gate.exit(slot);
     }
+  }
+
+  @Override
+  public ReadCounters readCounters() {
+    return PerfContext.readCounters();
   }
 
   @Override

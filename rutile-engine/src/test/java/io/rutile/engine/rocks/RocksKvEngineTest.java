@@ -11,6 +11,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineMetric;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstReader;
 import io.rutile.engine.api.SstWriter;
@@ -47,6 +48,36 @@ class RocksKvEngineTest {
   @BeforeAll
   static void loadLibrary() {
     RocksLibrary.load();
+  }
+
+  @Test
+  void readCountersFollowTheCallingThreadsReads() {
+    try (RocksKvEngine engine = open(temporary.resolve("db"))) {
+      fill(engine, 0, 10);
+      engine.flush(Cf.DEFAULT);
+      ReadCounters before = engine.readCounters();
+      engine.get(Cf.DEFAULT, key(5));
+      ReadCounters cold = engine.readCounters().since(before);
+      assertThat(cold.blockReads()).isPositive();
+      assertThat(cold.blockReadBytes()).isGreaterThan(cold.blockReads());
+
+      try (WriteBatch batch = engine.newWriteBatch()) {
+        for (int i = 0; i < 3; i++) {
+          batch.delete(Cf.DEFAULT, key(i));
+        }
+        engine.write(batch, false);
+      }
+      before = engine.readCounters();
+      try (EngineIterator rows = engine.iterator(Cf.DEFAULT, key(0), key(9), ReadOptions.DEFAULT)) {
+        rows.seek(key(0));
+        rows.next();
+      }
+      ReadCounters warm = engine.readCounters().since(before);
+      assertThat(warm.deletesSkipped()).isEqualTo(3);
+      assertThat(warm.keysSkipped()).isEqualTo(4);
+      assertThat(warm.blockCacheHits()).isPositive();
+      assertThat(warm.blockReads()).isZero();
+    }
   }
 
   @Test

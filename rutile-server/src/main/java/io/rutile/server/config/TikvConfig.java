@@ -21,6 +21,7 @@ import io.rutile.store.settings.RegionLimits;
 import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.scheduler.EngineFlowControl;
 import io.rutile.txn.storage.StorageOptions;
+import io.rutile.txn.usage.TopSql;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,6 +86,7 @@ public record TikvConfig(
             about = "Whether requests are scheduled by the priority of their resource group.",
             byDefault = "true")
         boolean resourceControl,
+    TopSql.Settings topSql,
     BackupSettings backup,
     CdcSettings feeds,
     LogSettings logBackup,

@@ -360,6 +360,7 @@ public final class StoreNode implements AutoCloseable {
     storage.setLocks(changed.locks());
     storage.setThreads(changed.reads(), changed.writes().threads());
     storage.setWriteQuota(config.quota());
+    storage.topSql().setSettings(config.topSql());
   }
 
   private SlowLog slowLog() {

@@ -113,6 +113,7 @@ public final class StoreServices implements AutoCloseable {
                 blocking),
             new ChangeDataService(parts.feeds(), blocking, streams).withFeatures(),
             new LogBackupService(parts.log(), streams, blocking),
+            new TopSqlService(parts.storage().topSql(), blocking, streams),
             new DeadlockService(
                 parts.storage().deadlockDetector(), parts.storage().lockManager(), streams),
             new DebugService(

@@ -115,7 +115,11 @@ final class AppliedRegion implements EntryReader.Visitor {
 
   void apply(ApplyCommand.Commit commit) {
     if (!commit.writes().isEmpty()) {
-      pending.addAll(commit.writes());
+      long now = context.services().clock().monotonicNanos();
+      for (PendingWrite write : commit.writes()) {
+        write.timeline().onApplyStarted(commit.committedNanos(), now);
+        pending.add(write);
+      }
     }
     if (incomplete) {
       abandon();

@@ -89,7 +89,7 @@ final class ApplyContext {
   /** Writes and publishes everything gathered; the results go to the peers' loops. */
   void flush() {
     if (touched.isEmpty() && batch.count() == 0) {
-      publish();
+      publish(0);
       return;
     }
     long started = services.clock().monotonicNanos();
@@ -102,11 +102,12 @@ final class ApplyContext {
     for (AppliedRegion region : touched) {
       region.publish();
     }
-    services.metrics().applyLog(services.clock().monotonicNanos() - started);
-    publish();
+    long writeNanos = services.clock().monotonicNanos() - started;
+    services.metrics().applyLog(writeNanos);
+    publish(writeNanos);
   }
 
-  private void publish() {
+  private void publish(long writeNanos) {
     if (!observed.isEmpty()) {
       List<AppliedBatch> batches = List.copyOf(observed);
       observed.clear();
@@ -123,7 +124,7 @@ final class ApplyContext {
     services.resultsFlush().run();
     for (Completion completion : completions) {
       if (completion.error() == null) {
-        completion.write().succeed();
+        completion.write().succeed(writeNanos);
       } else {
         completion.write().fail(completion.error());
       }

@@ -12,6 +12,8 @@ import io.rutile.store.peer.LogAppend;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.settings.StoreMetrics;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A batch of changes to the shared Raft log and its way to the disk: one write and one fsync,
@@ -46,6 +48,7 @@ final class LogWrites {
   private final Clock clock;
   private final StoreMetrics metrics;
   private final SlowScore slowScore;
+  private final List<LogAppend> appends = new ArrayList<>();
 
   LogWrites(StoreContext store) {
     this.log = store.raftLog();
@@ -61,6 +64,7 @@ final class LogWrites {
   }
 
   void put(LogAppend append) {
+    appends.add(append);
     if (append.restartAt() > 0) {
       batch.reset(append.regionId(), append.restartAt());
     }
@@ -84,6 +88,7 @@ final class LogWrites {
   /** Forgets what was added and could not be written. */
   void clear() {
     batch.clear();
+    appends.clear();
   }
 
   /** As {@link #write}, but when the disk is full this waits until it is not. */
@@ -102,14 +107,19 @@ final class LogWrites {
     slowScore.onBegin(started);
     FlightEvents.LogSync event = new FlightEvents.LogSync();
     event.begin();
+    long ended;
     try {
       log.write(batch, sync);
     } finally {
-      long ended = clock.monotonicNanos();
+      ended = clock.monotonicNanos();
       slowScore.onEnd(started, ended);
       metrics.appendLog(ended - started, bytes);
       event.bytes = bytes;
       event.commit();
     }
+    for (LogAppend append : appends) {
+      append.onWritten(started, ended);
+    }
+    appends.clear();
   }
 }

@@ -27,6 +27,8 @@ public final class LogAppend {
   private List<RaftMessage> promises;
   private boolean awaited;
   private boolean durable;
+  private long writeStartNanos;
+  private long writeEndNanos;
   private @Nullable LogAppend next;
 
   /**
@@ -74,7 +76,21 @@ public final class LogAppend {
     restartAt = index;
   }
 
+  /** Called by the thread that wrote it, before the loop hears that it is durable. */
+  public void onWritten(long startNanos, long endNanos) {
+    writeStartNanos = startNanos;
+    writeEndNanos = endNanos;
+  }
+
   // What follows.
+
+  long writeStartNanos() {
+    return writeStartNanos;
+  }
+
+  long writeEndNanos() {
+    return writeEndNanos;
+  }
 
   public Peer owner() {
     return owner;

@@ -172,6 +172,7 @@ final class ReadyHandler {
       snapshots.onDurable(snapshot);
     }
     replica.storage().onPersisted(durable.entries());
+    writes.onPersisted(durable);
     replica.node().onPersisted(durable.readyNumber());
     if (window.isFull() && isCacheFull()) {
       replica.storage().evictCacheBelow(Long.MAX_VALUE); // they are read back when their turn comes

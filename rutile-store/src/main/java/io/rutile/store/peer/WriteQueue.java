@@ -8,6 +8,7 @@ import io.rutile.region.Applied;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.ValueBefore;
+import io.rutile.region.WriteTimeline;
 import io.rutile.store.apply.EntryEncoder;
 import io.rutile.store.apply.PendingWrite;
 import io.rutile.store.region.RegionImage;
@@ -128,7 +129,8 @@ final class WriteQueue {
     try {
       long index = node.propose(ByteString.EMPTY, data);
       inFlight.add(
-          new PendingWrite(node.term(), index, nowNanos, requests, before(batch), waiters));
+          new PendingWrite(
+              node.term(), index, new WriteTimeline(nowNanos), requests, before(batch), waiters));
       store.metrics().proposed();
       store.metrics().loops().proposed(data.size());
       store.metrics().requestWait(nowNanos - batch.getFirst().arrivedNanos());
@@ -161,6 +163,22 @@ final class WriteQueue {
       case CONF_CHANGE_PENDING, WRONG_JOINT_STATE, INVALID_CONF_CHANGE ->
           RegionErrors.staleCommand();
     };
+  }
+
+  /** Notes the log write in the timelines of the writes that it made durable. */
+  void onPersisted(LogAppend append) {
+    if (inFlight.isEmpty() || append.entries().isEmpty()) {
+      return;
+    }
+    long lastIndex = append.entries().getLast().getIndex();
+    for (PendingWrite write : inFlight.reversed()) {
+      if (write.timeline().isPersisted()) {
+        return;
+      }
+      if (write.index() <= lastIndex) {
+        write.timeline().onPersisted(append.writeStartNanos(), append.writeEndNanos());
+      }
+    }
   }
 
   /** The writes of entries up to {@code index}, which are committed now, by rising index. */

@@ -28,7 +28,7 @@ public interface ReadEnv {
 
       @Override
       public ExecDetailsV2 execDetails() {
-        return ExecDetailsV2.newBuilder().setScanDetailV2(statistics.toScanDetailV2()).build();
+        return ExecDetailsV2.newBuilder().setScanDetailV2(statistics.toScanDetail()).build();
       }
     }
     return new Plain(snapshot, statistics);

@@ -4,6 +4,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
+import io.rutile.proto.kvrpcpb.TimeDetailV2;
 import io.rutile.region.RegionErrorException;
 import io.rutile.txn.command.AcquirePessimisticLock;
 import io.rutile.txn.command.WriteResult.LockWait;
@@ -62,6 +63,8 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
     PessimisticLockResponse.Builder told =
         (response.getErrorsCount() > 0 ? command.withResult(response) : response).toBuilder();
     told.getExecDetailsV2Builder().getWriteDetailBuilder().setPessimisticLockWaitNanos(waitedNanos);
+    TimeDetailV2.Builder time = told.getExecDetailsV2Builder().getTimeDetailV2Builder();
+    time.setTotalRpcWallTimeNs(time.getTotalRpcWallTimeNs() + waitedNanos);
     return told.build();
   }
 

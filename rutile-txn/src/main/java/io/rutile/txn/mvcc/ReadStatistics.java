@@ -1,10 +1,6 @@
 package io.rutile.txn.mvcc;
 
-import io.rutile.proto.kvrpcpb.ExecDetailsV2;
 import io.rutile.proto.kvrpcpb.ScanDetailV2;
-import io.rutile.proto.kvrpcpb.TimeDetail;
-import io.rutile.proto.kvrpcpb.TimeDetailV2;
-import java.util.concurrent.TimeUnit;
 
 /** What a request read, by column family. Owned by the thread that reads. */
 public final class ReadStatistics {
@@ -38,31 +34,12 @@ public final class ReadStatistics {
     data.add(other.data);
   }
 
-  /**
-   * What a response says about the work for it.
-   *
-   * @param waitedNanos before the work began
-   */
-  public ExecDetailsV2.Builder toExecDetails(long waitedNanos, long processedNanos) {
-    return ExecDetailsV2.newBuilder()
-        .setScanDetailV2(toScanDetailV2())
-        .setTimeDetail(
-            TimeDetail.newBuilder()
-                .setWaitWallTimeMs(TimeUnit.NANOSECONDS.toMillis(waitedNanos))
-                .setProcessWallTimeMs(TimeUnit.NANOSECONDS.toMillis(processedNanos)))
-        .setTimeDetailV2(
-            TimeDetailV2.newBuilder()
-                .setWaitWallTimeNs(waitedNanos)
-                .setProcessWallTimeNs(processedNanos));
-  }
-
   /** Processed versions are those that made a result, total versions all that were stepped over. */
-  public ScanDetailV2 toScanDetailV2() {
+  public ScanDetailV2.Builder toScanDetail() {
     return ScanDetailV2.newBuilder()
         .setProcessedVersions(write.processedKeys())
         .setProcessedVersionsSize(write.processedBytes() + data.processedBytes())
         .setTotalVersions(write.totalOperations())
-        .setTotalVersionsSize(write.flowBytes() + data.flowBytes())
-        .build();
+        .setTotalVersionsSize(write.flowBytes() + data.flowBytes());
   }
 }

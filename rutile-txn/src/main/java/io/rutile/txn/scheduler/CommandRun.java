@@ -11,6 +11,7 @@ import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.WriteBatchData.DiskFull;
+import io.rutile.region.WriteTimeline;
 import io.rutile.txn.command.Command;
 import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.command.WriteResult.LockWait;
@@ -18,12 +19,12 @@ import io.rutile.txn.command.WriteResult.TxnOutcome;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.groups.Turn;
 import io.rutile.txn.latch.LatchHold;
-import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.read.MeteredSnapshot;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.usage.Tracker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -43,18 +44,16 @@ final class CommandRun<R extends Message> {
   private final RegionContext context;
   private final Priority priority;
   private final TaskPool pool;
+  private final int keys;
   private final LatchHold latches;
   private final SchedulerMetrics.Kind metrics;
-  private final long startedNanos;
+  private final Tracker tracker;
   private final RequestMemory memory;
-  private final ReadStatistics statistics = new ReadStatistics();
 
   /** Whether the command is being processed, or was refused before it could be. */
   private final AtomicBoolean begun = new AtomicBoolean();
 
   private volatile Timers.Timeout deadline = () -> false;
-  private long latchWaitNanos;
-  private long processNanos;
 
   CommandRun(
       TxnScheduler scheduler,
@@ -69,9 +68,11 @@ final class CommandRun<R extends Message> {
     this.priority = turn.priority();
     this.memory = new RequestMemory(scheduler.parts().memory());
     this.pool = scheduler.pool(turn);
-    this.latches = scheduler.latches().prepare(work.latchKeys(), this::latched);
+    List<byte[]> latchKeys = work.latchKeys();
+    this.keys = latchKeys.size();
+    this.latches = scheduler.latches().prepare(latchKeys, this::latched);
     this.metrics = scheduler.parts().metrics().kind(work.tag());
-    this.startedNanos = scheduler.parts().clock().monotonicNanos();
+    this.tracker = scheduler.parts().trackers().track(work.context());
     scheduler.parts().metrics().began(priority);
   }
 
@@ -125,7 +126,7 @@ final class CommandRun<R extends Message> {
   private void refuse(RegionErrorException error) {
     if (begun.compareAndSet(false, true)) {
       deadline.cancel();
-      metrics.finished(scheduler.parts().clock().monotonicNanos() - startedNanos);
+      metrics.finished(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());
       reply.complete(work.regionError(error.error()));
     }
   }
@@ -148,8 +149,8 @@ final class CommandRun<R extends Message> {
       return;
     }
     deadline.cancel();
-    latchWaitNanos = scheduler.parts().clock().monotonicNanos() - startedNanos;
-    metrics.latched(latchWaitNanos);
+    tracker.onDequeued();
+    metrics.latched(tracker.queuedNanos());
     if (expired()) {
       fail(RegionErrors.deadlineExceeded());
       return;
@@ -215,12 +216,13 @@ final class CommandRun<R extends Message> {
       if (expired()) {
         throw RegionErrors.deadlineExceeded();
       }
-      long began = scheduler.parts().clock().monotonicNanos();
+      tracker.startProcessing();
       term = snapshot.term();
-      result = work.process(new MeteredSnapshot(snapshot, memory), statistics, memory);
-      processNanos = scheduler.parts().clock().monotonicNanos() - began;
-      metrics.processed(processNanos, statistics);
+      result = work.process(new MeteredSnapshot(snapshot, memory), tracker.statistics(), memory);
+      tracker.endProcessing(result.modifies().isEmpty() ? 0 : keys);
+      metrics.processed(tracker.processingNanos(), tracker.statistics());
     } catch (RuntimeException | Error e) {
+      tracker.endProcessing(0);
       metrics.refused();
       fail(e);
       return;
@@ -234,7 +236,7 @@ final class CommandRun<R extends Message> {
       work.waitForLock(wait, reply, () -> scheduler.resume(work, reply, context));
       leave();
     } else if (result.modifies().isEmpty()) {
-      applied(result);
+      applied(result, null);
     } else {
       propose(result, term);
     }
@@ -256,7 +258,7 @@ final class CommandRun<R extends Message> {
             .toCompletableFuture();
     proposal.whenComplete((where, failure) -> {
       if (failure == null) {
-        applied(result);
+        applied(result, where.timeline());
       } else {
         lost(result, ReadExecutor.cause(failure));
       }
@@ -266,7 +268,7 @@ final class CommandRun<R extends Message> {
 
   private void answerEarly(WriteResult<R> result, CompletableFuture<Void> settled) {
     scheduler.early().add(context.regionId(), settled);
-    pool.resume(priority, () -> reply.complete(told(result)));
+    pool.resume(priority, () -> reply.complete(withDetails(result, null)));
   }
 
   /**
@@ -281,7 +283,7 @@ final class CommandRun<R extends Message> {
     fail(failure);
   }
 
-  private void applied(WriteResult<R> result) {
+  private void applied(WriteResult<R> result, @Nullable WriteTimeline timeline) {
     closeGuards(result.guards());
     for (TxnOutcome outcome : result.statuses()) {
       scheduler.parts().statuses().committed(outcome.startTs(), outcome.commitTs());
@@ -297,13 +299,13 @@ final class CommandRun<R extends Message> {
       leave();
       scheduler.resume(command.continuedBy(next), reply, context);
     } else {
-      answer(told(result), null);
+      answer(withDetails(result, timeline), null);
     }
   }
 
-  private R told(WriteResult<R> result) {
+  private R withDetails(WriteResult<R> result, @Nullable WriteTimeline timeline) {
     return work instanceof CommandWork<R>
-        ? ExecDetails.in(result.response(), statistics, latchWaitNanos, processNanos)
+        ? ExecDetails.in(result.response(), tracker.writeDetails(timeline))
         : result.response();
   }
 
@@ -322,7 +324,7 @@ final class CommandRun<R extends Message> {
   /** Ends the run, and answers unless that was done once the write was proposed. */
   private void answer(@Nullable R response, @Nullable Throwable broken) {
     leave();
-    metrics.finished(scheduler.parts().clock().monotonicNanos() - startedNanos);
+    metrics.finished(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());
     if (broken != null) {
       reply.completeExceptionally(broken);
     } else {

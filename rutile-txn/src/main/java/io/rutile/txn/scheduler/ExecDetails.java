@@ -12,28 +12,14 @@ import io.rutile.proto.kvrpcpb.PessimisticRollbackResponse;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.ResolveLockResponse;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatResponse;
-import io.rutile.proto.kvrpcpb.WriteDetail;
-import io.rutile.txn.mvcc.ReadStatistics;
 
-/**
- * What the response to a write says of the work for it, for clients' slow logs: the versions read,
- * the wait for latches and the time of the decision. Stateless.
- */
+/** Puts the execution details into the response to a write. Stateless. */
 final class ExecDetails {
   private ExecDetails() {}
 
   /** The response with its details; as it is when it has no place for them. */
   @SuppressWarnings("unchecked") // A message is rebuilt as the same kind of message.
-  static <R extends Message> R in(
-      R response, ReadStatistics statistics, long latchWaitNanos, long processNanos) {
-    ExecDetailsV2 details =
-        statistics
-            .toExecDetails(latchWaitNanos, processNanos)
-            .setWriteDetail(
-                WriteDetail.newBuilder()
-                    .setLatchWaitNanos(latchWaitNanos)
-                    .setProcessNanos(processNanos))
-            .build();
+  static <R extends Message> R in(R response, ExecDetailsV2 details) {
     return (R)
         switch ((Message) response) {
           case PrewriteResponse r -> r.toBuilder().setExecDetailsV2(details).build();

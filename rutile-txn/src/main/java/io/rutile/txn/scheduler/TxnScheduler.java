@@ -16,6 +16,7 @@ import io.rutile.txn.groups.Turn;
 import io.rutile.txn.latch.Latches;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.read.ReadExecutor;
+import io.rutile.txn.usage.Trackers;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,7 @@ public final class TxnScheduler {
       LockEvents locks,
       TxnStatusCache statuses,
       SchedulerMetrics metrics,
+      Trackers trackers,
       MemoryQuota memory) {}
 
   /**

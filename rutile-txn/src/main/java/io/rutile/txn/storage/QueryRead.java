@@ -1,28 +1,22 @@
 package io.rutile.txn.storage;
 
 import com.google.protobuf.Message;
-import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.read.AnswerRoom;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.usage.Tracker;
 
 /**
  * A read that is measured by itself: of a query it is known what it cost, unlike of a get. It waits
  * until there is room for its answer.
  */
 record QueryRead<R extends Message>(
-    TxnRead<R> read,
-    AnswerRoom room,
-    QueryMetrics metrics,
-    QueryMetrics.Kind kind,
-    Clock clock,
-    long arrivedNanos)
+    TxnRead<R> read, AnswerRoom room, QueryMetrics metrics, QueryMetrics.Kind kind)
     implements Read<R> {
   @Override
   public Context context() {
@@ -42,14 +36,13 @@ record QueryRead<R extends Message>(
 
   @Override
   public R read(RegionSnapshot snapshot, RequestMemory memory) {
-    long began = clock.monotonicNanos();
-    ReadStatistics statistics = new ReadStatistics();
-    R response = read.read(snapshot, memory, statistics);
+    R response = read.read(snapshot, memory);
+    Tracker tracker = read.tracker();
     kind.read(
-        began - arrivedNanos,
-        clock.monotonicNanos() - began,
+        tracker.waitedNanos(),
+        tracker.processingNanos(),
         response.getSerializedSize(),
-        statistics);
+        tracker.statistics());
     return response;
   }
 

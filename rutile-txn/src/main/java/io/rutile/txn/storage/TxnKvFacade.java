@@ -89,6 +89,7 @@ import io.rutile.txn.scheduler.CommandWork.LockWaits;
 import io.rutile.txn.scheduler.SchedulerMetrics;
 import io.rutile.txn.scheduler.TxnScheduler;
 import io.rutile.txn.scheduler.TxnStatusCache;
+import io.rutile.txn.usage.Trackers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -119,6 +120,7 @@ final class TxnKvFacade implements TxnKv {
       RangeRequests ranges,
       FlashbackRequests flashbacks,
       Clock clock,
+      Trackers trackers,
       SchedulerMetrics metrics) {}
 
   private final Parts parts;
@@ -157,8 +159,7 @@ final class TxnKvFacade implements TxnKv {
         command.hot(
             parts.concurrency(),
             rows,
-            statistics ->
-                statistics.toExecDetails(0, parts.clock().monotonicNanos() - started).build());
+            statistics -> parts.trackers().cacheHit(request.getContext(), statistics, started));
     if (response != null) {
       parts.metrics().request(command.tag());
     }
@@ -363,7 +364,7 @@ final class TxnKvFacade implements TxnKv {
 
   private <R> TxnRead<R> read(ReadCommand<R> command, @Nullable TxnError refusal) {
     parts.metrics().request(command.tag());
-    return new TxnRead<>(command, parts.concurrency(), parts.clock(), refusal);
+    return new TxnRead<>(command, parts.concurrency(), parts.trackers(), refusal);
   }
 
   private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError refusal) {

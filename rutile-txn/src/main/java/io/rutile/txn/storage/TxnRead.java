@@ -1,6 +1,5 @@
 package io.rutile.txn.storage;
 
-import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
@@ -16,15 +15,16 @@ import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.usage.Tracker;
+import io.rutile.txn.usage.Trackers;
 import org.jspecify.annotations.Nullable;
 
 /** A transactional read as the read pool runs it. Owned by one thread at a time. */
 final class TxnRead<R> implements Read<R> {
   private final ReadCommand<R> command;
   private final ConcurrencyView concurrency;
-  private final Clock clock;
+  private final Tracker tracker;
   private final @Nullable TxnError refusal;
-  private final long arrivedNanos;
 
   /**
    * @param refusal why the request is to be refused, null when it is not
@@ -32,13 +32,16 @@ final class TxnRead<R> implements Read<R> {
   TxnRead(
       ReadCommand<R> command,
       ConcurrencyView concurrency,
-      Clock clock,
+      Trackers trackers,
       @Nullable TxnError refusal) {
     this.command = command;
     this.concurrency = concurrency;
-    this.clock = clock;
+    this.tracker = trackers.track(command.context());
     this.refusal = refusal;
-    this.arrivedNanos = clock.monotonicNanos();
+  }
+
+  Tracker tracker() {
+    return tracker;
   }
 
   @Override
@@ -56,22 +59,22 @@ final class TxnRead<R> implements Read<R> {
     if (refusal != null) {
       throw refusal.exception();
     }
+    tracker.onDequeued();
     command.beforeSnapshot(concurrency);
   }
 
   @Override
   public R read(RegionSnapshot snapshot, RequestMemory memory) {
-    return read(snapshot, memory, new ReadStatistics());
-  }
-
-  /** The same, with what it does to the engine counted there. */
-  R read(RegionSnapshot snapshot, RequestMemory memory, ReadStatistics statistics) {
     long flashback = snapshot.flashbackStartTs();
     if (flashback != 0 && Long.compareUnsigned(command.readTs(), flashback) >= 0) {
       throw RegionErrors.flashbackInProgress(snapshot.regionId(), flashback);
     }
-    return command.read(
-        new TimedEnv(snapshot, statistics, memory, clock, arrivedNanos, clock.monotonicNanos()));
+    tracker.startProcessing();
+    try {
+      return command.read(new TrackedEnv(snapshot, memory, tracker));
+    } finally {
+      tracker.endProcessing(0);
+    }
   }
 
   @Override
@@ -87,19 +90,16 @@ final class TxnRead<R> implements Read<R> {
     throw refused;
   }
 
-  private record TimedEnv(
-      RegionSnapshot snapshot,
-      ReadStatistics statistics,
-      RequestMemory memory,
-      Clock clock,
-      long arrivedNanos,
-      long startedNanos)
+  private record TrackedEnv(RegionSnapshot snapshot, RequestMemory memory, Tracker tracker)
       implements ReadEnv {
     @Override
+    public ReadStatistics statistics() {
+      return tracker.statistics();
+    }
+
+    @Override
     public ExecDetailsV2 execDetails() {
-      return statistics
-          .toExecDetails(startedNanos - arrivedNanos, clock.monotonicNanos() - startedNanos)
-          .build();
+      return tracker.readDetails();
     }
   }
 }

@@ -35,6 +35,8 @@ import io.rutile.txn.scheduler.EngineFlowControl;
 import io.rutile.txn.scheduler.SchedulerMetrics;
 import io.rutile.txn.scheduler.TxnScheduler;
 import io.rutile.txn.scheduler.TxnStatusCache;
+import io.rutile.txn.usage.TopSql;
+import io.rutile.txn.usage.Trackers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -76,6 +78,8 @@ public final class TxnStorage implements AutoCloseable {
   private final SchedulerMetrics metrics;
   private final QueryMetrics queryMetrics;
   private final RawService rawService;
+  private final TopSql topSql;
+  private final Trackers trackers;
   private volatile @Nullable GcWorker gc;
   private volatile @Nullable TtlChecker ttl;
   private volatile boolean closed;
@@ -87,6 +91,8 @@ public final class TxnStorage implements AutoCloseable {
     StorageOptions.Settings settings = options.settings();
     metrics = new SchedulerMetrics(options.metrics());
     queryMetrics = new QueryMetrics(options.metrics());
+    topSql = new TopSql(options.clock(), options.timers());
+    trackers = new Trackers(options.clock(), options.engine(), topSql);
     readPool =
         options
             .pools()
@@ -140,6 +146,7 @@ public final class TxnStorage implements AutoCloseable {
                 lockManager,
                 statuses,
                 metrics,
+                trackers,
                 options.memory()),
             new TxnScheduler.Limits(
                 settings.writes().latchSlots(),
@@ -178,6 +185,7 @@ public final class TxnStorage implements AutoCloseable {
                 new RangeRequests(options.gate(), destroyer, checks, options.clock()),
                 new FlashbackRequests(options.gate(), checks, options.clock()),
                 options.clock(),
+                trackers,
                 metrics));
     registerGauges(options.metrics());
   }
@@ -291,15 +299,11 @@ public final class TxnStorage implements AutoCloseable {
     metrics.request(command.tag());
     TxnRead<R> read =
         new TxnRead<>(
-            command,
-            concurrency,
-            options.clock(),
-            checks.version(command.tag(), command.context()));
+            command, concurrency, trackers, checks.version(command.tag(), command.context()));
     QueryMetrics.Kind kind = queryMetrics.kind(command.tag());
-    long arrived = options.clock().monotonicNanos();
+    long arrived = read.tracker().arrivedNanos();
     kind.arrived();
-    CompletionStage<R> answer =
-        queries.execute(new QueryRead<>(read, room, queryMetrics, kind, options.clock(), arrived));
+    CompletionStage<R> answer = queries.execute(new QueryRead<>(read, room, queryMetrics, kind));
     answer.whenComplete(
         (response, failure) -> kind.answered(options.clock().monotonicNanos() - arrived));
     return answer;
@@ -333,6 +337,11 @@ public final class TxnStorage implements AutoCloseable {
   /** Whose requests run first; for who hears of changes of the groups. */
   public ResourceGroups resourceGroups() {
     return groups;
+  }
+
+  /** Resource usage by statement. */
+  public TopSql topSql() {
+    return topSql;
   }
 
   /** The threads on which this store reads. */

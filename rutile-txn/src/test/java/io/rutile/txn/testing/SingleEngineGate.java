@@ -17,6 +17,7 @@ import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
+import io.rutile.region.WriteTimeline;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -273,7 +274,7 @@ public final class SingleEngineGate implements RegionGate {
         index++;
         engine.write(batch, false);
         index++;
-        return new Applied(term, index);
+        return new Applied(term, index, new WriteTimeline(0));
       }
     }
   }

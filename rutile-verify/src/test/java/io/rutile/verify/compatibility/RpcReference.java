@@ -44,6 +44,9 @@ final class RpcReference {
     SERVICES.put("diagnosticspb.Diagnostics", "io.rutile.proto.diagnosticspb.DiagnosticsGrpc");
     SERVICES.put("import_sstpb.ImportSST", "io.rutile.proto.importsstpb.ImportSSTGrpc");
     SERVICES.put("logbackup.LogBackup", "io.rutile.proto.logbackuppb.LogBackupGrpc");
+    SERVICES.put(
+        "resource_usage_agent.ResourceMeteringPubSub",
+        "io.rutile.proto.resourceusageagent.ResourceMeteringPubSubGrpc");
     SERVICES.put("pdpb.PD", "io.rutile.proto.pdpb.PDGrpc");
     SERVICES.put("keyspacepb.Keyspace", "io.rutile.proto.keyspacepb.KeyspaceGrpc");
     SERVICES.put("meta_storagepb.MetaStorage", "io.rutile.proto.metastoragepb.MetaStorageGrpc");

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.ByteWriter;
@@ -13,11 +14,19 @@ import io.rutile.proto.coprocessor.KeyRange;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
 import io.rutile.proto.coprocessor.StoreBatchTaskResponse;
+import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.ExecDetailsV2;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.TimeDetailV2;
+import io.rutile.proto.kvrpcpb.WriteDetail;
+import io.rutile.proto.resourceusageagent.GroupTagRecord;
+import io.rutile.proto.resourceusageagent.ResourceMeteringPubSubGrpc;
+import io.rutile.proto.resourceusageagent.ResourceMeteringRequest;
+import io.rutile.proto.resourceusageagent.ResourceUsageRecord;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.TikvGrpc;
@@ -39,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -57,7 +67,14 @@ class CoprocessorOverGrpcTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    node = OneNode.start(directory, Map.of());
+    node =
+        OneNode.start(
+            directory,
+            Map.of(
+                "resource-metering.precision",
+                "100ms",
+                "resource-metering.report-receiver-interval",
+                "500ms"));
     client = node.client();
     context = client.context(KeyCodec.encode(TableKeys.record(TABLE, 0)));
     for (long handle = 1; handle <= 5; handle++) {
@@ -169,6 +186,60 @@ class CoprocessorOverGrpcTest {
     Response answer = client.tikv().coprocessor(query(timestamp(), 2, 3, 9).build());
     assertThat(rows(answer)).isEqualTo(1);
     assertThat(answer.getExecDetailsV2().getScanDetailV2().getProcessedVersions()).isEqualTo(1);
+  }
+
+  @Test
+  void responsesCarryExecutionDetails() {
+    ExecDetailsV2 read =
+        client.tikv().coprocessor(query(timestamp(), 0, 6, 9).build()).getExecDetailsV2();
+    assertThat(read.getScanDetailV2().getRocksdbKeySkippedCount()).isPositive();
+    assertThat(read.getScanDetailV2().getGetSnapshotNanos()).isPositive();
+    TimeDetailV2 time = read.getTimeDetailV2();
+    assertThat(time.getKvReadWallTimeNs())
+        .isPositive()
+        .isLessThan(time.getProcessWallTimeNs() + time.getProcessSuspendWallTimeNs());
+
+    ByteString key = ByteString.copyFrom(TableKeys.record(TABLE + 50, 1));
+    BatchRollbackRequest rollback =
+        BatchRollbackRequest.newBuilder()
+            .setContext(context)
+            .setStartVersion(timestamp())
+            .addKeys(key)
+            .build();
+    ExecDetailsV2 details = client.tikv().kvBatchRollback(rollback).getExecDetailsV2();
+    WriteDetail write = details.getWriteDetail();
+    assertThat(
+            List.of(
+                write.getRaftDbSyncLogNanos(),
+                write.getPersistLogNanos(),
+                write.getCommitLogNanos(),
+                write.getApplyWriteMemtableNanos(),
+                write.getApplyLogNanos()))
+        .allSatisfy(nanos ->
+            assertThat(nanos).isBetween(1L, details.getTimeDetailV2().getTotalRpcWallTimeNs()));
+  }
+
+  @Test
+  void topSqlReportsAQueryUnderItsTag() throws Exception {
+    ByteString tag = ByteString.copyFromUtf8("select-five");
+    Request.Builder query = query(timestamp(), 0, 6, 5);
+    query.getContextBuilder().setResourceGroupTag(tag);
+    BlockingClientCall<?, ResourceUsageRecord> reports =
+        ResourceMeteringPubSubGrpc.newBlockingV2Stub(client.channels.channel(node.store.address()))
+            .withDeadlineAfter(30, TimeUnit.SECONDS)
+            .subscribe(ResourceMeteringRequest.getDefaultInstance());
+    GroupTagRecord record = null;
+    while (record == null) {
+      assertThat(rows(client.tikv().coprocessor(query.build()))).isEqualTo(5);
+      try {
+        record = reports.read(200, TimeUnit.MILLISECONDS).getRecord();
+      } catch (TimeoutException e) {
+        // The subscription may have arrived after the query.
+      }
+    }
+    reports.cancel("done", null);
+    assertThat(record.getResourceGroupTag()).isEqualTo(tag);
+    assertThat(record.getItems(0).getReadKeys()).isPositive().matches(keys -> keys % 5 == 0);
   }
 
   /** The entries of an index that names its rows by number. */

@@ -6,6 +6,8 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,17 @@ public final class BootClock implements Clock {
   public long monotonicNanos() {
     MethodHandle clock = SINCE_BOOT;
     return clock == null ? System.nanoTime() : read(clock);
+  }
+
+  @Override
+  public long threadCpuNanos() {
+    long nanos = Threads.BEAN.getCurrentThreadCpuTime();
+    return nanos < 0 ? monotonicNanos() : nanos;
+  }
+
+  /** Loads JMX on first use, which most commands never get to. */
+  private static final class Threads {
+    static final ThreadMXBean BEAN = ManagementFactory.getThreadMXBean();
   }
 
   private static long read(MethodHandle clock) {

@@ -17,8 +17,9 @@ final class Symbols {
   }
 
   /** A function of the C API, named without its {@code rocksdb_} prefix. */
-  static MethodHandle function(String name, FunctionDescriptor descriptor) {
-    return Linker.nativeLinker().downcallHandle(find("rocksdb_" + name), descriptor);
+  static MethodHandle function(
+      String name, FunctionDescriptor descriptor, Linker.Option... options) {
+    return Linker.nativeLinker().downcallHandle(find("rocksdb_" + name), descriptor, options);
   }
 
   /** A C function throws nothing; what a downcall throws is the JVM's, like a stack overflow. */

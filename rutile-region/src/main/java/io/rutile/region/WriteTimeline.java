@@ -1,0 +1,73 @@
+package io.rutile.region;
+
+/**
+ * When a Raft entry passed each stage on its leader, by the monotonic clock. It travels with the
+ * entry: the store loop owns it, then the apply worker, and once the entry is applied it is only
+ * read.
+ */
+public final class WriteTimeline {
+  private final long proposedNanos;
+  private boolean persisted;
+  private long persistNanos;
+  private long logSyncNanos;
+  private long committedAtNanos;
+  private long applyStartNanos;
+  private long engineWriteNanos;
+
+  public WriteTimeline(long proposedNanos) {
+    this.proposedNanos = proposedNanos;
+    this.committedAtNanos = proposedNanos;
+    this.applyStartNanos = proposedNanos;
+  }
+
+  /** The entry was in a synced write of the leader's log. */
+  public void onPersisted(long writeStartNanos, long writeEndNanos) {
+    persisted = true;
+    persistNanos = writeEndNanos - proposedNanos;
+    logSyncNanos = writeEndNanos - writeStartNanos;
+  }
+
+  public void onApplyStarted(long committedNanos, long nowNanos) {
+    committedAtNanos = committedNanos;
+    applyStartNanos = nowNanos;
+  }
+
+  /** The entry was in a write to the engine that took this long. */
+  public void onWritten(long nanos) {
+    engineWriteNanos = nanos;
+  }
+
+  public boolean isPersisted() {
+    return persisted;
+  }
+
+  public long proposedNanos() {
+    return proposedNanos;
+  }
+
+  public long applyStartNanos() {
+    return applyStartNanos;
+  }
+
+  /** From proposal to the leader's disk; 0 if the followers committed the entry before that. */
+  public long persistNanos() {
+    return persistNanos;
+  }
+
+  public long logSyncNanos() {
+    return logSyncNanos;
+  }
+
+  /** From proposal to the disks of a majority. */
+  public long commitNanos() {
+    return committedAtNanos - proposedNanos;
+  }
+
+  public long applyWaitNanos() {
+    return applyStartNanos - committedAtNanos;
+  }
+
+  public long engineWriteNanos() {
+    return engineWriteNanos;
+  }
+}
