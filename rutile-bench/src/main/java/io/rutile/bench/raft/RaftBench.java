@@ -143,8 +143,13 @@ public final class RaftBench implements Callable<Integer> {
         ManagementFactory.getThreadMXBean().getThreadCount());
   }
 
+  /** Zero on systems without {@code /proc}. */
   private static long rssKib() throws IOException {
-    for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
+    Path status = Path.of("/proc/self/status");
+    if (!Files.isReadable(status)) {
+      return 0;
+    }
+    for (String line : Files.readAllLines(status)) {
       if (line.startsWith("VmRSS:")) {
         return Long.parseLong(line.replaceAll("\\D", ""));
       }

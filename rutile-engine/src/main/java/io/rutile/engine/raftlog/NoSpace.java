@@ -16,7 +16,7 @@ import java.util.Locale;
  */
 final class NoSpace {
   private static final int ENOSPC = 28;
-  private static final int EDQUOT = 122;
+  private static final int EDQUOT = System.getProperty("os.name").equals("Linux") ? 122 : 69;
 
   private static final List<String> TEXTS = texts();
 

@@ -22,7 +22,9 @@ final class SpaceReserve {
   private static final String FILE = "space_placeholder_file";
   private static final int SHARE = 5;
 
+  /** The value on Linux. */
   private static final int READ_WRITE_CREATE = 0102;
+
   private static final int OWNER_READS_AND_WRITES = 0600;
 
   private SpaceReserve() {}
@@ -34,13 +36,13 @@ final class SpaceReserve {
 
   /**
    * Takes the space. A disk with less room than the whole reserve is left as it is, since the store
-   * needs what there is.
+   * needs what there is. Nothing is held on systems without {@code posix_fallocate}, such as macOS.
    *
    * @param reservedBytes {@code storage.reserve-space}; 0 holds nothing
    */
   static void hold(Path dataDirectory, long reservedBytes) throws IOException {
     long bytes = reservedBytes / SHARE;
-    if (bytes == 0) {
+    if (bytes == 0 || Linker.nativeLinker().defaultLookup().find("posix_fallocate").isEmpty()) {
       return;
     }
     Path file = dataDirectory.resolve(FILE);
