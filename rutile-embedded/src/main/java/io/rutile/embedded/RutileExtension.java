@@ -1,5 +1,7 @@
 package io.rutile.embedded;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.Map;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
@@ -7,8 +9,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives tests of JUnit a {@link RutileCluster} as a parameter. It starts when the first one asks
- * and serves all test classes until the end of the run.
+ * Injects a {@link RutileCluster} into JUnit 5 or 6 tests. The cluster starts on first use and
+ * serves all test classes until the end of the run.
  *
  * <pre>{@code
  * @ExtendWith(RutileExtension.class)
@@ -26,6 +28,16 @@ public final class RutileExtension implements ParameterResolver {
 
   /** What tells one cluster from another. */
   private record Kind(int stores, Map<String, String> settings) {}
+
+  /** JUnit before 5.13 closes only a {@code CloseableResource}; later ones want both types. */
+  @SuppressWarnings("deprecation")
+  private record Running(RutileCluster cluster)
+      implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    @Override
+    public void close() {
+      cluster.close();
+    }
+  }
 
   private final Kind kind;
 
@@ -45,13 +57,16 @@ public final class RutileExtension implements ParameterResolver {
   }
 
   @Override
+  @SuppressWarnings("deprecation") // Its replacement does not exist in JUnit 5.
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return context
-        .getRoot()
-        .getStore(NAMESPACE)
-        .computeIfAbsent(
-            kind,
-            wanted -> RutileCluster.start(wanted.stores(), wanted.settings()),
-            RutileCluster.class);
+    Running running =
+        context
+            .getRoot()
+            .getStore(NAMESPACE)
+            .getOrComputeIfAbsent(
+                kind,
+                wanted -> new Running(RutileCluster.start(wanted.stores(), wanted.settings())),
+                Running.class);
+    return requireNonNull(running).cluster();
   }
 }
