@@ -40,6 +40,7 @@
     <module>rutile-embedded</module>
     <module>rutile-bench</module>
     <module>rutile-cli</module>
+    <module>rutile-test</module>
     <module>rutile-verify</module>
   </modules>
 
@@ -90,6 +91,9 @@
 
     <!-- Error Prone warnings that find real bugs; they fail the build, in tests too. -->
     <errorprone.checks>-XepDisableAllWarnings -Xep:AssertionFailureIgnored:ERROR -Xep:ClassInitializationDeadlock:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:EqualsIncompatibleType:ERROR -Xep:FallThrough:ERROR -Xep:Finally:ERROR -Xep:IntLongMath:ERROR -Xep:MissingFail:ERROR -Xep:MissingOverride:ERROR -Xep:ModifiedButNotUsed:ERROR -Xep:NarrowCalculation:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:ObjectToString:ERROR -Xep:StreamResourceLeak:ERROR -Xep:StringCaseLocaleUsage:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:UnusedVariable:ERROR -Xep:WaitNotInLoop:ERROR</errorprone.checks>
+
+    <!-- When the libraries for applications are shaded, bundled and documented. No other build pays for that. -->
+    <libraries.phase>install</libraries.phase>
 
     <!-- One test class can be named for a build of several modules. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
@@ -479,6 +483,19 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
           <version>3.1.4</version>
+          <executions>
+            <!-- The default execution would run before the work of libraries.phase. This one runs where a module lists the plugin. -->
+            <execution>
+              <id>default-install</id>
+              <phase>none</phase>
+            </execution>
+            <execution>
+              <id>install</id>
+              <goals>
+                <goal>install</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -494,8 +511,34 @@
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>3.12.0</version>
+          <executions>
+            <execution>
+              <id>javadoc</id>
+              <goals>
+                <goal>jar</goal>
+              </goals>
+              <phase>${libraries.phase}</phase>
+              <configuration>
+                <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+                <additionalOptions>--no-fonts</additionalOptions>
+                <detectOfflineLinks>false</detectOfflineLinks>
+                <doclint>all,-missing</doclint>
+                <quiet>true</quiet>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
           <version>3.3.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>exec-maven-plugin</artifactId>
+          <version>3.6.2</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -661,6 +704,8 @@
       <!-- Long simulations and fault tests; over an hour. -->
       <id>night</id>
       <properties>
+        <!-- The examples are tested against the finished libraries. -->
+        <libraries.phase>package</libraries.phase>
         <test.compiler/>
         <test.excludedGroups>interop</test.excludedGroups>
       </properties>

@@ -149,7 +149,6 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.2</version>
         <executions>
           <!-- Java keeps no classes of its first formats in start-up caches. -->
           <execution>

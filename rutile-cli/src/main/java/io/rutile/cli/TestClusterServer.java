@@ -1,0 +1,148 @@
+package io.rutile.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
+import io.rutile.base.file.Directories;
+import io.rutile.base.log.LogConfig;
+import io.rutile.base.log.Logging;
+import io.rutile.base.thread.ProcessEnd;
+import io.rutile.engine.rocks.ffi.RocksLibrary;
+import io.rutile.pd.PdServer;
+import io.rutile.pd.PdServerConfig;
+import io.rutile.rpc.netty.DirectMemory;
+import io.rutile.server.config.Machine;
+import io.rutile.server.config.MemoryPlan;
+import io.rutile.server.config.TikvConfig;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The main class of the child processes of {@code rutile-test}. It bypasses picocli, because a test
+ * waits for every millisecond of this start.
+ *
+ * <pre>
+ * pd DIR NAME STORES           reports its endpoint, then again once that many stores hold replicas
+ * store DIR NAME KEY=VALUE...  reads PD's endpoint from stdin; reports its ID and addresses
+ * train DIR NAME               starts both and exits, so that the JVM can write an AOT cache
+ * </pre>
+ *
+ * <p>A report is a line on stdout that starts with {@code ready}. A server exits when its stdin
+ * closes, which happens however the test's JVM ends. PD then deletes the cluster's directory.
+ */
+public final class TestClusterServer {
+  private static final String HOST = "127.0.0.1";
+
+  private final Path directory;
+  private final String name;
+
+  private TestClusterServer(Path directory, String name) {
+    this.directory = directory;
+    this.name = name;
+  }
+
+  public static void main(String[] arguments) throws InterruptedException {
+    TestClusterServer server = new TestClusterServer(Path.of(arguments[1]), arguments[2]);
+    List<String> rest = List.of(arguments).subList(3, arguments.length);
+    try {
+      ForegroundProcess.run(process -> {
+        switch (arguments[0]) {
+          case "pd" -> server.runPd(process, Integer.parseInt(rest.getFirst()));
+          case "store" -> server.runStore(process, rest);
+          case "train" -> server.train(process);
+          default -> throw new IllegalArgumentException("unknown role " + arguments[0]);
+        }
+      });
+    } catch (RutileException e) {
+      System.err.println(e.getMessage());
+      ProcessEnd.now(1);
+    } catch (RuntimeException | Error e) {
+      e.printStackTrace();
+      ProcessEnd.now(1);
+    }
+  }
+
+  private void runPd(ForegroundProcess process, int stores) {
+    process.opened(() -> Directories.delete(directory));
+    watchInput(() -> System.exit(0));
+    prepare();
+    String endpoint = startPd(process);
+    report(endpoint);
+    if (stores >= PlaygroundReplicas.REPLICAS
+        && !PlaygroundReplicas.await(List.of(endpoint), Clock.system())) {
+      throw new PlaygroundException("timed out waiting for all regions to have three replicas");
+    }
+    report(endpoint);
+  }
+
+  private void runStore(ForegroundProcess process, List<String> settings) {
+    CompletableFuture<String> pd = watchInput(() -> ProcessEnd.now(0));
+    prepare();
+    Map<String, String> items = storeItems();
+    for (String setting : settings) {
+      String[] keyAndValue = setting.split("=", 2);
+      items.put(keyAndValue[0], keyAndValue[1]);
+    }
+    // Validated while PD is still starting, which also loads the configuration's classes.
+    Logging.setLevel(PlaygroundCommand.config(items).log().level());
+    items.put("pd.endpoints", pd.join());
+    StoreEndpoint store = PlaygroundCommand.startStore(process, PlaygroundCommand.config(items));
+    report(store.storeId() + " " + store.address() + " " + store.statusAddress());
+  }
+
+  private void train(ForegroundProcess process) {
+    prepare();
+    Map<String, String> items = storeItems();
+    items.put("pd.endpoints", startPd(process));
+    PlaygroundCommand.startStore(process, PlaygroundCommand.config(items));
+    System.exit(0);
+  }
+
+  private void prepare() {
+    DirectMemory.limit(MemoryPlan.directBytes(Machine.here()));
+    Logging.start(LogConfig.defaults().withFile(directory.resolve(name + ".log").toString()));
+    RocksLibrary.load();
+  }
+
+  private String startPd(ForegroundProcess process) {
+    PdServerConfig config = PdServerConfig.single("pd", directory.resolve("pd"), HOST, 0);
+    return HOST + ":" + process.opened(PdServer.start(config)).clientPort();
+  }
+
+  private Map<String, String> storeItems() {
+    Map<String, String> items = TikvConfig.sharedMachine();
+    items.put("server.addr", HOST + ":0");
+    items.put("server.status-addr", HOST + ":0");
+    items.put("server.graceful-shutdown-timeout", "1s");
+    items.put("storage.data-dir", directory.resolve(name).toString());
+    return items;
+  }
+
+  /** Returns the first line of stdin, and runs {@code atEnd} once stdin is closed. */
+  private static CompletableFuture<String> watchInput(Runnable atEnd) {
+    CompletableFuture<String> firstLine = new CompletableFuture<>();
+    Runnable watch =
+        () -> {
+          try (BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8))) {
+            for (String line; (line = input.readLine()) != null; ) {
+              firstLine.complete(line);
+            }
+          } catch (IOException e) {
+            // A broken pipe means the same as a closed one.
+          }
+          atEnd.run();
+        };
+    Thread.ofPlatform().daemon().name("parent-watch").start(watch);
+    return firstLine;
+  }
+
+  private static void report(String fields) {
+    System.out.println("ready " + fields);
+  }
+}

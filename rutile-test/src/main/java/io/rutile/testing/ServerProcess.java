@@ -1,0 +1,165 @@
+package io.rutile.testing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One child process that follows the protocol of {@code io.rutile.cli.TestClusterServer}. Its stdin
+ * stays open until it is killed, and the server exits when stdin closes, so it cannot outlive this
+ * JVM. Its output is shown only if it fails to start.
+ *
+ * <p>Not thread-safe: its owner synchronizes.
+ */
+final class ServerProcess {
+  private static final String READY = "ready ";
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+  private static final int OUTPUT_LINES_MAX = 50;
+
+  /** These are meant for the test's JVM, and often name an agent or a debugger's port. */
+  private static final List<String> JVM_VARIABLES =
+      List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
+
+  /**
+   * Keeps a process stopped until the script's own stdin closes. A stopped server cannot notice
+   * that this JVM has died, so the script must survive to continue it.
+   */
+  private static final String PAUSE_SCRIPT =
+      "trap '' HUP INT TERM; kill -s STOP $1 || exit; echo; read line; kill -s CONT $1";
+
+  private final String name;
+  private final Process process;
+
+  /** The server's reports, followed by an empty one when its output ends. */
+  private final BlockingQueue<Optional<String>> reports = new LinkedBlockingQueue<>();
+
+  private final Deque<String> output = new ArrayDeque<>();
+  private @Nullable Process pause;
+
+  ServerProcess(String name, List<String> command) {
+    this.name = name;
+    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    builder.environment().keySet().removeAll(JVM_VARIABLES);
+    try {
+      this.process = builder.start();
+    } catch (IOException e) {
+      throw new TestClusterException("failed to start " + name + ": " + e.getMessage(), e);
+    }
+    Thread reader = new Thread(this::readOutput, "rutile-test-" + name);
+    reader.setDaemon(true);
+    reader.start();
+  }
+
+  private void readOutput() {
+    try (BufferedReader lines = process.inputReader(UTF_8)) {
+      for (String line; (line = lines.readLine()) != null; ) {
+        if (line.startsWith(READY)) {
+          reports.add(Optional.of(line.substring(READY.length())));
+        } else {
+          remember(line);
+        }
+      }
+    } catch (IOException e) {
+      // Killing the process closes the stream.
+    }
+    reports.add(Optional.empty());
+  }
+
+  private void remember(String line) {
+    synchronized (output) {
+      if (output.size() == OUTPUT_LINES_MAX) {
+        output.removeFirst();
+      }
+      output.add(line);
+    }
+  }
+
+  void send(String line) {
+    try {
+      process.getOutputStream().write((line + "\n").getBytes(UTF_8));
+      process.getOutputStream().flush();
+    } catch (IOException e) {
+      // It has exited, and awaitReport says why.
+    }
+  }
+
+  /** Returns the server's next report. Kills the server if there is none. */
+  String awaitReport() {
+    try {
+      Optional<String> report = reports.poll(START_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      if (report == null) {
+        throw failure("was not ready after " + START_TIMEOUT.toSeconds() + " s");
+      }
+      return report.orElseThrow(() -> failure("failed to start"));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw failure("was still starting when the test was interrupted");
+    }
+  }
+
+  private TestClusterException failure(String what) {
+    kill();
+    synchronized (output) {
+      String details = output.isEmpty() ? "" : ": " + String.join("\n", output);
+      return new TestClusterException(name + " " + what + details);
+    }
+  }
+
+  boolean isAlive() {
+    return process.isAlive();
+  }
+
+  boolean isPaused() {
+    return pause != null && isAlive();
+  }
+
+  void pause() {
+    if (pause != null) {
+      return;
+    }
+    try {
+      Process script =
+          new ProcessBuilder("/bin/sh", "-c", PAUSE_SCRIPT, "pause", Long.toString(process.pid()))
+              .start();
+      if (script.getInputStream().read() < 0) {
+        throw new IOException(new String(script.getErrorStream().readAllBytes(), UTF_8).strip());
+      }
+      pause = script;
+    } catch (IOException e) {
+      throw new TestClusterException("failed to pause " + name + ": " + e.getMessage(), e);
+    }
+  }
+
+  void resume() {
+    Process script = pause;
+    if (script == null) {
+      return;
+    }
+    try {
+      script.getOutputStream().close();
+    } catch (IOException e) {
+      throw new TestClusterException("failed to resume " + name + ": " + e.getMessage(), e);
+    }
+    script.onExit().join();
+    pause = null;
+  }
+
+  /** Sends SIGKILL and waits until the process is gone. */
+  void kill() {
+    process.destroyForcibly().onExit().join();
+    if (pause != null) {
+      pause.destroyForcibly().onExit().join();
+      pause = null;
+    }
+  }
+}
