@@ -29,6 +29,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +86,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private final FeedMemory memory;
   private final MemoryQuota registrations = MemoryQuota.unlimited();
   private final ScanScheduler scans;
+  private final AtomicLong connectionCount = new AtomicLong();
   private final List<Connection> connections = new CopyOnWriteArrayList<>();
   private final Map<Long, List<Subscription>> byRegion = new ConcurrentHashMap<>();
   private volatile CdcSettings settings;
@@ -135,9 +137,16 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * @param wake called when the connection has a message; must not block
    */
   public Connection connect(boolean multiplexed, Runnable wake) {
-    Connection connection = new Connection(this, memory.openAccount(), multiplexed, wake);
+    Connection connection =
+        new Connection(
+            connectionCount.incrementAndGet(), this, memory.openAccount(), multiplexed, wake);
     connections.add(connection);
     return connection;
+  }
+
+  /** The state of every open stream. */
+  public List<FeedStatus> status() {
+    return connections.stream().map(Connection::status).toList();
   }
 
   void onClosed(Connection connection) {

@@ -1,5 +1,6 @@
 package io.rutile.cdc;
 
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import org.slf4j.LoggerFactory;
 public final class Connection {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
+  private final long number;
   private final ChangeFeeds feeds;
   private final boolean multiplexed;
   private final FeedMemory.Account memory;
@@ -22,7 +24,13 @@ public final class Connection {
   private final Map<SubscriptionId, Subscription> subscriptions = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
-  Connection(ChangeFeeds feeds, FeedMemory.Account memory, boolean multiplexed, Runnable wake) {
+  Connection(
+      long number,
+      ChangeFeeds feeds,
+      FeedMemory.Account memory,
+      boolean multiplexed,
+      Runnable wake) {
+    this.number = number;
     this.feeds = feeds;
     this.multiplexed = multiplexed;
     this.memory = memory;
@@ -65,6 +73,27 @@ public final class Connection {
     sink.close();
     memory.close();
     feeds.onClosed(this);
+  }
+
+  FeedStatus status() {
+    int scanning = 0;
+    long oldestTs = 0;
+    long slowestRegionId = 0;
+    for (Subscription subscription : subscriptions.values()) {
+      scanning += subscription.isInitialized() ? 0 : 1;
+      long resolvedTs = subscription.resolvedTs();
+      if (resolvedTs != 0 && (oldestTs == 0 || resolvedTs < oldestTs)) {
+        oldestTs = resolvedTs;
+        slowestRegionId = subscription.id().regionId();
+      }
+    }
+    return new FeedStatus(
+        number,
+        subscriptions.size(),
+        scanning,
+        TimeStamp.physicalMillis(oldestTs),
+        slowestRegionId,
+        memory.usedBytes());
   }
 
   EventSink sink() {

@@ -108,6 +108,12 @@ final class FeedMemory {
       }
     }
 
+    long usedBytes() {
+      synchronized (FeedMemory.this) {
+        return ownBacklogBytes + ownRowBytes;
+      }
+    }
+
     long backlogBytes() {
       synchronized (FeedMemory.this) {
         return ownBacklogBytes;

@@ -136,6 +136,15 @@ final class Subscription {
     return region.getRegionEpoch().getVersion() == other.getRegionEpoch().getVersion();
   }
 
+  boolean isInitialized() {
+    return phase == Phase.INITIALIZED;
+  }
+
+  /** The newest resolved ts that was queued for the client; 0 before the first. */
+  synchronized long resolvedTs() {
+    return resolvedTs;
+  }
+
   boolean hasEnded() {
     return phase == Phase.ENDED;
   }

@@ -44,6 +44,7 @@ import java.util.function.Predicate;
  */
 public final class BackupEndpoint {
   private final Parts parts;
+  private final BackupJournal journal;
   private final ConcurrencyLimit workers;
   private final AtomicLong nextDraft = new AtomicLong();
   private volatile BackupSettings settings;
@@ -68,6 +69,7 @@ public final class BackupEndpoint {
 
   public BackupEndpoint(Parts parts, BackupSettings settings) {
     this.parts = parts;
+    this.journal = new BackupJournal(parts.clock());
     this.settings = settings;
     this.workers = new ConcurrencyLimit(settings.threads(), parts.clock());
     try {
@@ -84,6 +86,10 @@ public final class BackupEndpoint {
     workers.setLimit(changed.threads());
   }
 
+  public BackupJournal journal() {
+    return journal;
+  }
+
   /**
    * Serves one request.
    *
@@ -91,6 +97,18 @@ public final class BackupEndpoint {
    * @throws io.rutile.base.error.RutileException when the request names an unknown column family
    */
   public void run(BackupRequest request, Predicate<BackupResponse> client) {
+    journal.track(
+        request,
+        recorder ->
+            serve(
+                request,
+                response -> {
+                  recorder.accept(response);
+                  return client.test(response);
+                }));
+  }
+
+  private void serve(BackupRequest request, Predicate<BackupResponse> client) {
     Format format;
     ObjectStorage storage;
     try {

@@ -35,6 +35,13 @@ public record LogSettings(
             online = true)
         Duration resolveInterval) {
 
+  private static final Duration LAG_MARGIN = Duration.ofSeconds(5);
+
+  /** The checkpoint lag that regular flushes no longer explain. */
+  public Duration lagLimit() {
+    return flushInterval.plus(resolveInterval).multipliedBy(2).plus(LAG_MARGIN);
+  }
+
   /** What follows from the size of the Java heap, by key. */
   public static Map<String, String> derived(long heapBytes) {
     return Map.of(

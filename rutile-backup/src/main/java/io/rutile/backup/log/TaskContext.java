@@ -3,13 +3,11 @@ package io.rutile.backup.log;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.TimeStamp;
-import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /** What the jobs of one {@link LogSession} share. Safe for use by any thread. */
 final class TaskContext {
-  private static final Duration LAG_MARGIN = Duration.ofSeconds(5);
 
   final LogBackup.Parts parts;
   final Clock clock;
@@ -61,10 +59,8 @@ final class TaskContext {
 
   /** Whether a checkpoint is older than regular flushes explain. */
   boolean isLagging(long checkpoint, long nowTs) {
-    LogSettings now = settings();
-    Duration usual = now.flushInterval().plus(now.resolveInterval());
     return TimeStamp.physicalMillis(nowTs) - TimeStamp.physicalMillis(checkpoint)
-        > usual.multipliedBy(2).plus(LAG_MARGIN).toMillis();
+        > settings().lagLimit().toMillis();
   }
 
   /**

@@ -13,4 +13,13 @@ public final class Texts {
   public static String format(String pattern, Object... values) {
     return String.format(Locale.ROOT, pattern, values);
   }
+
+  /** The text, cut to {@code maxChars} and marked with an ellipsis if it is longer. */
+  public static String abbreviate(String text, int maxChars) {
+    if (text.length() <= maxChars) {
+      return text;
+    }
+    boolean splitsPair = Character.isLowSurrogate(text.charAt(maxChars));
+    return text.substring(0, splitsPair ? maxChars - 1 : maxChars) + "…";
+  }
 }

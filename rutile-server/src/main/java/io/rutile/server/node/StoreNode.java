@@ -37,8 +37,10 @@ import io.rutile.server.service.KnownStores;
 import io.rutile.server.service.SlowLog;
 import io.rutile.server.service.StoreServices;
 import io.rutile.server.status.DashboardRoutes;
+import io.rutile.server.status.LoadSampler;
 import io.rutile.server.status.Readiness;
 import io.rutile.server.status.StatusRoutes;
+import io.rutile.server.status.VitalsSource;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.StoreOptions;
@@ -100,6 +102,7 @@ public final class StoreNode implements AutoCloseable {
   private final MemoryQuota memory;
   private final Clock clock = Clock.system();
   private final MetricRegistry metrics = new MetricRegistry();
+  private final SlowLog slowLog = new SlowLog(clock);
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
   private String address = "";
   private String statusAddress = "";
@@ -159,7 +162,8 @@ public final class StoreNode implements AutoCloseable {
     OnePortServer server = listen(wire, knownStores);
     Readiness readiness = new Readiness();
     AtomicReference<@Nullable Store> serving = new AtomicReference<>();
-    openStatusPort(wire, readiness, serving);
+    DashboardRoutes dashboard = dashboard(wire, serving);
+    openStatusPort(wire, readiness, serving, dashboard);
     readiness.require("store_serving", () -> serving.get() != null);
 
     PdClient pd = opened(connectToPd(wire));
@@ -227,6 +231,7 @@ public final class StoreNode implements AutoCloseable {
     var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
     hooks.bindCollection(GcWiring.start(storage, store, data.filter(), imports, pd, live));
     serve(server, store, storage, data, wire, movement);
+    dashboard.bind(activity(store, movement));
     knownStores.bind(gateway::allStores);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
     serving.set(store);
@@ -363,16 +368,14 @@ public final class StoreNode implements AutoCloseable {
     storage.topSql().setSettings(config.topSql());
   }
 
-  private SlowLog slowLog() {
-    SlowLog slow = new SlowLog(clock);
+  private void followSlowLogThresholds() {
     Consumer<TikvConfig> follow =
         now ->
-            slow.setThresholds(
+            slowLog.setThresholds(
                 now.slowLogThreshold().toNanos(),
                 now.server().endPointSlowLogThreshold().toNanos());
     follow.accept(config);
     live.onChange(follow);
-    return slow;
   }
 
   private OnePortServer listen(Wire wire, KnownStores knownStores) {
@@ -399,7 +402,10 @@ public final class StoreNode implements AutoCloseable {
   }
 
   private void openStatusPort(
-      Wire wire, Readiness readiness, AtomicReference<@Nullable Store> serving) {
+      Wire wire,
+      Readiness readiness,
+      AtomicReference<@Nullable Store> serving,
+      DashboardRoutes dashboard) {
     if (config.server().statusAddr().isEmpty()) {
       return;
     }
@@ -414,9 +420,7 @@ public final class StoreNode implements AutoCloseable {
             },
             () -> "store " + storeId + " at " + address);
     Router router = routes.router();
-    // Not a method reference, which would load Logback in programs that bring another one.
-    new DashboardRoutes(clock, metrics, live, () -> about(serving.get()), () -> Logging.file())
-        .addTo(router);
+    dashboard.addTo(router);
     Endpoint endpoint =
         Endpoint.of(config.server().statusAddr(), config.server().advertiseStatusAddr());
     HttpServer http =
@@ -424,6 +428,21 @@ public final class StoreNode implements AutoCloseable {
             HttpServer.start(wire.loops(), endpoint.host(), endpoint.port(), router, wire.tls()));
     statusAddress = endpoint.advertisedBeside(address, http.port());
     started.push(routes::stop);
+  }
+
+  private DashboardRoutes dashboard(Wire wire, AtomicReference<@Nullable Store> serving) {
+    LoadSampler load = new LoadSampler(clock, metrics);
+    load.start(wire.timers());
+    // Not a method reference, which would load Logback in programs that bring another one.
+    return new DashboardRoutes(clock, load, live, () -> about(serving.get()), () -> Logging.file());
+  }
+
+  private DashboardRoutes.Activity activity(Store store, DataMovement movement) {
+    return new DashboardRoutes.Activity(
+        new VitalsSource(store, metrics, () -> live.current().logBackup().lagLimit(), clock),
+        slowLog::recent,
+        movement.feeds()::status,
+        movement.backups().journal()::recent);
   }
 
   /** Who this is, for people; {@code store} is null until it serves. */
@@ -466,6 +485,7 @@ public final class StoreNode implements AutoCloseable {
       DataMovement movement) {
     Coprocessor queries = new Coprocessor(storage, clock, Randoms.system(), config.queries());
     queries.loadFunctions();
+    followSlowLogThresholds();
     StoreServices services =
         opened(
             new StoreServices(
@@ -479,7 +499,7 @@ public final class StoreNode implements AutoCloseable {
                     config.storage().api(),
                     live,
                     metrics,
-                    slowLog(),
+                    slowLog,
                     clock,
                     wire.timers(),
                     wire.loops(),

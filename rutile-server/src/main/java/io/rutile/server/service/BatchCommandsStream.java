@@ -204,7 +204,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       if (command == null) {
         writer.add(frame.id(index), Response.getDefaultInstance());
       } else {
-        command.metrics().served(beginNanos, error);
+        command.metrics().served(beginNanos, Context.getDefaultInstance(), error);
         writer.add(frame.id(index), command.failedItem(error));
       }
       return true;
@@ -223,7 +223,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
                 ? commands.of(item.getCmdCase())
                 : point instanceof RawGet ? commands.rawGet : commands.rawPut;
         if (command != null) {
-          command.metrics().served(beginNanos, busy);
+          command.metrics().served(beginNanos, Context.getDefaultInstance(), busy);
           writer.add(frame.id(i), command.failedItem(busy));
         } else if (item != null) {
           take(frame.id(i), item);
@@ -311,14 +311,15 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
     private <Q extends Message, R> void serve(Command<Q, R> command, long id, Request item) {
       Q request = command.requestOf(item);
-      if (!accepts(command.contextOf(request))) {
+      Context of = command.contextOf(request);
+      if (!accepts(of)) {
         return;
       }
       open.incrementAndGet();
       command
           .start(request)
           .whenComplete((response, failure) -> {
-            command.metrics().served(beginNanos, failure);
+            command.metrics().served(beginNanos, of, failure);
             writer.add(id, failure == null ? command.item(response) : command.failedItem(failure));
             answered(1);
           });
@@ -363,9 +364,14 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
     @Override
     public void accept(int[] indexes, List<R> responses) {
-      command.metrics().served(frame.beginNanos, indexes.length);
+      command.metrics().served(frame.beginNanos, contextAt(indexes[0]), indexes.length);
       writer.addAll(idsOf(indexes), field, responses, !command.writes());
       frame.answered(indexes.length);
+    }
+
+    private Context contextAt(int index) {
+      Q request = requests.get(index);
+      return request instanceof RawPoint raw ? raw.context() : ((GetRequest) request).getContext();
     }
 
     private long[] idsOf(int[] indexes) {

@@ -145,11 +145,12 @@ final class RpcMetrics {
      * Counts requests that arrived together and are answered together.
      *
      * @param beginNanos monotonic time at which they arrived
+     * @param context of the first of them
      */
-    void served(long beginNanos, int requests) {
+    void served(long beginNanos, Context context, int requests) {
       long nanos = clock.monotonicNanos() - beginNanos;
       duration.observeNanos(nanos, requests);
-      slow.served(type, nanos);
+      slow.served(type, nanos, context);
       FlightEvents.request(type, nanos, false);
     }
 
@@ -157,10 +158,10 @@ final class RpcMetrics {
      * @param beginNanos monotonic time at which the request arrived
      * @param failure why it was not served, null when it was
      */
-    void served(long beginNanos, @Nullable Throwable failure) {
+    void served(long beginNanos, Context context, @Nullable Throwable failure) {
       long nanos = clock.monotonicNanos() - beginNanos;
       duration.observeNanos(nanos);
-      slow.served(type, nanos);
+      slow.served(type, nanos, context);
       FlightEvents.request(type, nanos, failure != null);
       if (failure != null) {
         failed.increment();

@@ -1,14 +1,21 @@
 package io.rutile.server.service;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.text.Texts;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.server.status.SlowRequest;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Logs requests that took longer than {@code slow-log-threshold}, or {@code
- * server.end-point-slow-log-threshold} where they are queries. A store in trouble has thousands of
- * them, so some are told each second and the others counted. Safe for use by any thread.
+ * server.end-point-slow-log-threshold} for queries, and keeps the latest for the dashboard. A store
+ * in trouble has thousands of them, so a few per second are recorded and the rest are counted. Safe
+ * for use by any thread.
  */
 public final class SlowLog {
   /** A name of its own, by which the log sends it to a file of its own. */
@@ -16,52 +23,74 @@ public final class SlowLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
   private static final int LINES_PER_SECOND = 10;
+  private static final int KEPT = 200;
+  private static final int NAME_CHARS = 128;
   private static final String QUERY = "coprocessor";
 
   private final Clock clock;
   private volatile long requestNanos;
   private volatile long queryNanos;
 
-  /** Guarded by {@code this}, like those below. */
-  private long secondBegan;
+  /** Newest first. Guarded by {@code this}, like the fields below. */
+  private final Deque<SlowRequest> recent = new ArrayDeque<>();
 
+  private long secondBegan;
   private int lines;
-  private long leftOut;
+  private long omitted;
 
   public SlowLog(Clock clock) {
     this.clock = clock;
     this.secondBegan = clock.monotonicNanos();
   }
 
-  /** Times from which on requests and queries are slow; 0 for never. */
+  /** Latencies from which requests and queries are slow; 0 for never. */
   public void setThresholds(long requests, long queries) {
     requestNanos = requests;
     queryNanos = queries;
   }
 
+  /** The latest slow requests, newest first. */
+  public synchronized List<SlowRequest> recent() {
+    return List.copyOf(recent);
+  }
+
   /** A request was answered. */
-  void served(String type, long nanos) {
+  void served(String type, long nanos, Context context) {
     long threshold = type.equals(QUERY) ? queryNanos : requestNanos;
     if (threshold > 0 && nanos >= threshold) {
-      tell(type, nanos);
+      record(type, TimeUnit.NANOSECONDS.toMillis(nanos), context);
     }
   }
 
-  private synchronized void tell(String type, long nanos) {
+  private synchronized void record(String type, long tookMillis, Context context) {
     long now = clock.monotonicNanos();
     if (now - secondBegan >= TimeUnit.SECONDS.toNanos(1)) {
       secondBegan = now;
       lines = 0;
     }
     if (++lines > LINES_PER_SECOND) {
-      leftOut++;
+      omitted++;
       return;
+    }
+    recent.addFirst(
+        new SlowRequest(
+            clock.wallMillis(),
+            type,
+            tookMillis,
+            context.getRegionId(),
+            Texts.abbreviate(context.getRequestSource(), NAME_CHARS),
+            Texts.abbreviate(
+                context.getResourceControlContext().getResourceGroupName(), NAME_CHARS),
+            omitted));
+    if (recent.size() > KEPT) {
+      recent.removeLast();
     }
     var line =
         LOG.atWarn()
             .addKeyValue("type", type)
-            .addKeyValue("takes", TimeUnit.NANOSECONDS.toMillis(nanos) + "ms");
-    (leftOut == 0 ? line : line.addKeyValue("others_before", leftOut)).log("slow request");
-    leftOut = 0;
+            .addKeyValue("takes", tookMillis + "ms")
+            .addKeyValue("region_id", context.getRegionId());
+    (omitted == 0 ? line : line.addKeyValue("others_before", omitted)).log("slow request");
+    omitted = 0;
   }
 }

@@ -10,6 +10,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
 import io.rutile.proto.kvrpcpb.CheckLeaderResponse;
+import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetHealthFeedbackRequest;
 import io.rutile.proto.kvrpcpb.GetHealthFeedbackResponse;
 import io.rutile.proto.kvrpcpb.StoreSafeTSRequest;
@@ -154,24 +155,26 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
 
   private <Q extends Message, R> void serve(
       Command<Q, R> command, Q request, StreamObserver<R> call, long beginNanos) {
+    Context of = command.contextOf(request);
     CompletionStage<R> served = command.start(request);
     if (command.writes()) {
       served.whenCompleteAsync(
-          (response, failure) -> answer(command, beginNanos, response, failure, call),
+          (response, failure) -> answer(command, of, beginNanos, response, failure, call),
           context.eventLoop().get());
     } else {
       served.whenComplete(
-          (response, failure) -> answer(command, beginNanos, response, failure, call));
+          (response, failure) -> answer(command, of, beginNanos, response, failure, call));
     }
   }
 
   private <R> void answer(
       Command<?, R> command,
+      Context of,
       long beginNanos,
       @Nullable R response,
       @Nullable Throwable failure,
       StreamObserver<R> call) {
-    command.metrics().served(beginNanos, failure);
+    command.metrics().served(beginNanos, of, failure);
     call.onNext(
         failure == null && response != null
             ? response

@@ -1,29 +1,48 @@
 package io.rutile.server.status;
 
+import io.rutile.backup.export.BackupJournal;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.metric.MetricRegistry;
+import io.rutile.cdc.FeedStatus;
 import io.rutile.dashboard.DashboardFiles;
+import io.rutile.dashboard.DashboardJson;
+import io.rutile.dashboard.LoadHistory;
+import io.rutile.dashboard.LoadTotals;
 import io.rutile.dashboard.SettingsPage;
+import io.rutile.dashboard.Vitals;
 import io.rutile.rpc.diagnostics.LogPage;
+import io.rutile.rpc.http.HttpException;
+import io.rutile.rpc.http.HttpHandler;
 import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The page of one store for people, and its JSON. PD asks for the same JSON to show it on the
- * cluster's page.
+ * A store's own dashboard and its JSON. PD fetches the same JSON for the cluster's dashboard. Safe
+ * for use by any thread.
  */
 public final class DashboardRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";
 
+  /** The data that exists only once the store serves. */
+  public record Activity(
+      Supplier<Vitals> vitals,
+      Supplier<List<SlowRequest>> slowRequests,
+      Supplier<List<FeedStatus>> feeds,
+      Supplier<List<BackupJournal.Entry>> backups) {}
+
+  private final Clock clock;
   private final Supplier<Map<String, Object>> about;
   private final OnlineConfig config;
-  private final LoadPage load;
+  private final LoadSampler load;
   private final LogPage logs;
+  private volatile @Nullable Activity activity;
 
   /**
    * @param about who this store is and what it holds
@@ -31,14 +50,20 @@ public final class DashboardRoutes {
    */
   public DashboardRoutes(
       Clock clock,
-      MetricRegistry metrics,
+      LoadSampler load,
       OnlineConfig config,
       Supplier<Map<String, Object>> about,
       Supplier<Optional<Path>> logFile) {
+    this.clock = clock;
     this.about = about;
     this.config = config;
-    this.load = new LoadPage(clock, metrics);
+    this.load = load;
     this.logs = new LogPage(logFile);
+  }
+
+  /** Called when the store starts to serve. */
+  public void bind(Activity serving) {
+    activity = serving;
   }
 
   public void addTo(Router router) {
@@ -49,10 +74,30 @@ public final class DashboardRoutes {
     DashboardFiles.addTo(router, links);
     router
         .get(API + "/about", request -> HttpResponse.json(about.get()))
-        .get(API + "/load", request -> load.answer())
+        .get(Vitals.PATH, request -> DashboardJson.response(vitals()))
+        .get(LoadTotals.PATH, request -> DashboardJson.response(load.totals()))
+        .get(LoadHistory.PATH, request -> load.history().page(request, clock.wallMillis()))
+        .get(API + "/slow-requests", onceServing(Activity::slowRequests))
+        .get(API + "/feeds", onceServing(Activity::feeds))
+        .get(API + "/backups", onceServing(Activity::backups))
         .get(
             API + "/settings",
             request -> SettingsPage.of(config.items(), config.values(), config.defaults()))
         .get(API + "/logs", logs);
+  }
+
+  private Vitals vitals() {
+    Activity serving = activity;
+    return serving == null ? Vitals.STARTING : serving.vitals().get();
+  }
+
+  private HttpHandler onceServing(Function<Activity, Supplier<?>> page) {
+    return request -> {
+      Activity serving = activity;
+      if (serving == null) {
+        throw new HttpException(503, "the store is still starting");
+      }
+      return DashboardJson.response(page.apply(serving).get());
+    };
   }
 }

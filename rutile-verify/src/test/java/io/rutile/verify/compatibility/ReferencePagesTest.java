@@ -14,6 +14,7 @@ import io.rutile.pd.config.PdFile;
 import io.rutile.rpc.http.Router;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.status.DashboardRoutes;
+import io.rutile.server.status.LoadSampler;
 import io.rutile.server.status.OnlineConfig;
 import io.rutile.server.status.Readiness;
 import io.rutile.server.status.StatusRoutes;
@@ -210,7 +211,8 @@ class ReferencePagesTest {
     MetricRegistry metrics = new MetricRegistry();
     Router router =
         new StatusRoutes(metrics, new Readiness(), none, id -> Optional.empty(), () -> "").router();
-    new DashboardRoutes(Clock.system(), metrics, none, Map::of, Optional::empty).addTo(router);
+    LoadSampler load = new LoadSampler(Clock.system(), metrics);
+    new DashboardRoutes(Clock.system(), load, none, Map::of, Optional::empty).addTo(router);
     return router;
   }
 

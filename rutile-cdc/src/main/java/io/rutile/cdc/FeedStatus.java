@@ -1,0 +1,19 @@
+package io.rutile.cdc;
+
+/**
+ * The state of one {@code EventFeed} stream, for the dashboard.
+ *
+ * @param id numbers the streams since the store started
+ * @param regions subscriptions of the stream
+ * @param scanning subscriptions whose incremental scan has not finished
+ * @param resolvedMillis physical time of the oldest resolved ts; 0 while no region has one
+ * @param slowestRegionId the region with that resolved ts
+ * @param bufferedBytes changes that the client has not read yet
+ */
+public record FeedStatus(
+    long id,
+    int regions,
+    int scanning,
+    long resolvedMillis,
+    long slowestRegionId,
+    long bufferedBytes) {}

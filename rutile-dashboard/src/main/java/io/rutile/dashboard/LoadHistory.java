@@ -1,0 +1,102 @@
+package io.rutile.dashboard;
+
+import io.rutile.rpc.http.HttpRequest;
+import io.rutile.rpc.http.HttpResponse;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * The data of the charts: a point per sample for the last hour, and a point per minute for the last
+ * day. Both the number of points and their size are bounded. Safe for use by any thread.
+ */
+public final class LoadHistory {
+  public static final String PATH = DashboardFiles.ROOT + "/api/history";
+
+  /** How often the owner calls {@link #record}. */
+  public static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  public static final int MINUTES_KEPT = 24 * 60;
+
+  private static final int RECENT_MINUTES = 60;
+  private static final long MINUTE_MILLIS = TimeUnit.MINUTES.toMillis(1);
+  private static final long RECENT_POINTS = RECENT_MINUTES * MINUTE_MILLIS / INTERVAL.toMillis();
+
+  private final Deque<LoadPoint> recent = new ArrayDeque<>();
+  private final Deque<LoadPoint> minutes = new ArrayDeque<>();
+  private Map<Long, LoadTotals> previous = Map.of();
+  private LoadWindow minute = new LoadWindow();
+  private long lastMillis;
+
+  /**
+   * @param earlier points per minute that an earlier owner recorded, oldest first
+   */
+  public LoadHistory(List<LoadPoint> earlier) {
+    earlier.forEach(point -> append(minutes, point, MINUTES_KEPT));
+  }
+
+  /**
+   * Records a sample.
+   *
+   * @param totals by store ID; a store that did not answer is left out
+   * @return the point of the minute that this sample completes, if any
+   */
+  public synchronized Optional<LoadPoint> record(
+      long nowMillis, Map<Long, LoadTotals> totals, Map<String, Long> gauges) {
+    Map<Long, LoadTotals> before = previous;
+    long beforeMillis = lastMillis;
+    previous = Map.copyOf(totals);
+    lastMillis = nowMillis;
+    if (beforeMillis == 0) {
+      return Optional.empty(); // A rate takes two samples.
+    }
+    LoadWindow sample = new LoadWindow();
+    for (LoadWindow window : List.of(sample, minute)) {
+      totals.forEach((id, after) -> window.addStore(before.getOrDefault(id, after), after));
+      window.endRound(gauges);
+    }
+    append(recent, sample.toPoint(nowMillis), RECENT_POINTS);
+    if (nowMillis / MINUTE_MILLIS == beforeMillis / MINUTE_MILLIS) {
+      return Optional.empty();
+    }
+    LoadPoint completed = minute.toPoint(nowMillis);
+    minute = new LoadWindow();
+    append(minutes, completed, MINUTES_KEPT);
+    return Optional.of(completed);
+  }
+
+  /** Keeps the points in time order even when the clock was set back. */
+  private static void append(Deque<LoadPoint> points, LoadPoint point, long limit) {
+    while (!points.isEmpty() && points.getLast().millis() >= point.millis()) {
+      points.removeLast();
+    }
+    points.add(point);
+    if (points.size() > limit) {
+      points.removeFirst();
+    }
+  }
+
+  /** The points of the last {@code span} minutes, oldest first. It ends with the newest sample. */
+  public synchronized List<LoadPoint> last(long span, long nowMillis) {
+    long fineFrom =
+        recent.isEmpty()
+            ? Long.MAX_VALUE
+            : (span <= RECENT_MINUTES ? recent.getFirst() : recent.getLast()).millis();
+    return Stream.concat(
+            minutes.stream().filter(point -> point.millis() < fineFrom),
+            recent.stream().filter(point -> point.millis() >= fineFrom))
+        .filter(point -> point.millis() > nowMillis - span * MINUTE_MILLIS)
+        .toList();
+  }
+
+  /** Answers {@code ?minutes=60}. */
+  public HttpResponse page(HttpRequest request, long nowMillis) {
+    long span = Math.clamp(request.longQueryParameter("minutes", RECENT_MINUTES), 1, MINUTES_KEPT);
+    return DashboardJson.response(last(span, nowMillis));
+  }
+}
