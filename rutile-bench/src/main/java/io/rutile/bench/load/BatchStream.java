@@ -1,6 +1,7 @@
 package io.rutile.bench.load;
 
 import io.grpc.ManagedChannel;
+import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
@@ -8,6 +9,7 @@ import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One BatchCommands stream, shared by several lanes: a request's id is the lane's number and the
@@ -19,17 +21,33 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   interface Receiver {
     void answered(int lane, int slot, Response response);
 
-    void broken(Throwable cause);
+    /** No more responses will come. Called again for each frame that is sent afterwards. */
+    void broken(BatchStream stream, Throwable cause);
   }
 
   private static final int SLOT_BITS = 16;
 
+  /** A frozen store breaks no connection, so its silence has to be noticed. */
+  private static final int SILENT_SECONDS_MAX = 5;
+
   private final Receiver receiver;
-  private final StreamObserver<BatchCommandsRequest> requests;
+  private final ClientCallStreamObserver<BatchCommandsRequest> requests;
+  private volatile @Nullable Throwable failure;
+
+  /** Written by the event loop only. */
+  private volatile long received;
+
+  // Guarded by requests.
+  private long sent;
+  private long receivedAtLastCheck;
+  private int silentSeconds;
+  private boolean closed;
 
   BatchStream(ManagedChannel channel, Receiver receiver) {
     this.receiver = receiver;
-    this.requests = TikvGrpc.newStub(channel).batchCommands(this);
+    this.requests =
+        (ClientCallStreamObserver<BatchCommandsRequest>)
+            TikvGrpc.newStub(channel).batchCommands(this);
   }
 
   static long id(int lane, int slot) {
@@ -41,19 +59,48 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
     BatchCommandsRequest frame =
         BatchCommandsRequest.newBuilder().addAllRequests(commands).addAllRequestIds(ids).build();
     synchronized (requests) {
-      requests.onNext(frame);
+      if (!closed) {
+        sent += ids.size();
+        requests.onNext(frame);
+      }
+    }
+    Throwable cause = failure;
+    if (cause != null) {
+      receiver.broken(this, cause);
+    }
+  }
+
+  boolean isBroken() {
+    return failure != null;
+  }
+
+  /** Cancels the stream if it has owed responses for too long. Call this once a second. */
+  void checkSilence() {
+    synchronized (requests) {
+      long now = received;
+      silentSeconds = now < sent && now == receivedAtLastCheck ? silentSeconds + 1 : 0;
+      receivedAtLastCheck = now;
+      if (silentSeconds >= SILENT_SECONDS_MAX && !closed) {
+        closed = true;
+        requests.cancel("no response for " + SILENT_SECONDS_MAX + " s", null);
+      }
     }
   }
 
   void finish() {
     synchronized (requests) {
-      requests.onCompleted();
+      if (!closed) {
+        closed = true;
+        requests.onCompleted();
+      }
     }
   }
 
   @Override
+  @SuppressWarnings("NonAtomicVolatileUpdate") // There is one writer.
   public void onNext(BatchCommandsResponse frame) {
     int count = frame.getResponsesCount();
+    received += count;
     for (int i = 0; i < count; i++) {
       long id = frame.getRequestIds(i);
       receiver.answered(
@@ -63,11 +110,12 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
 
   @Override
   public void onError(Throwable cause) {
-    receiver.broken(cause);
+    failure = cause;
+    receiver.broken(this, cause);
   }
 
   @Override
   public void onCompleted() {
-    receiver.broken(new IllegalStateException("the server ended the stream"));
+    onError(new IllegalStateException("the server ended the stream"));
   }
 }

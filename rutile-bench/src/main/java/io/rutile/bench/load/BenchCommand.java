@@ -233,7 +233,9 @@ public final class BenchCommand implements Callable<Integer> {
             Math.min(config.warmupSeconds(), SETTLE_SECONDS), config.durationSeconds(), progress);
       }
     }
-    print(new Report(config, targets.stream().map(Target::measurement).toList()));
+    List<Measurement> results = targets.stream().map(Target::measurement).toList();
+    results.forEach(Measurement::requireOperations);
+    print(new Report(config, results));
   }
 
   private LoadConfig config() {

@@ -57,7 +57,7 @@ final class EngineLimit implements Target {
       KeyChooser chooser = new KeyChooser(config, zipf, i);
       threads.add(Thread.ofPlatform().name("engine-limit-" + i).start(() -> loop(chooser)));
     }
-    progress.watch(measurement, warmupSeconds, seconds, failure);
+    progress.watch(measurement, warmupSeconds, seconds, () -> failure.get() != null);
     over = true;
     for (Thread thread : threads) {
       thread.join();

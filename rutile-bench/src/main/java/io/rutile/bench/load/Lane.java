@@ -9,6 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One closed loop: it sends a frame of requests, waits for all answers, and sends the next, at a
@@ -17,6 +19,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * transaction of its own. It is done when its client would know that it is committed: after the
  * commit, or, when the store could commit in one phase or asynchronously, after the prewrite; the
  * commits that then remain nobody waits for.
+ *
+ * <p>A request that is lost with its stream counts as one error and is sent again until it gets a
+ * response. All requests are idempotent, and giving one up could leave a lock behind.
  *
  * <p>Owned by whichever event loop brings its answers; the count of answers that are due passes it
  * on when there are several.
@@ -30,6 +35,11 @@ final class Lane {
 
     /** It is to be committed in a second round. */
     private boolean prewritten;
+
+    private boolean countedAsError;
+
+    /** The stream that owes the response. Whichever thread clears this handles the outcome. */
+    private final AtomicReference<@Nullable BatchStream> awaited = new AtomicReference<>();
   }
 
   private final int number;
@@ -77,6 +87,7 @@ final class Lane {
       slot.operation = chooser.operation();
       slot.keys = chooser.keys(slot.operation == Operation.PUT ? run.config().keysOfPut() : 1);
       slot.prewritten = false;
+      slot.countedAsError = false;
     }
     committing = false;
     sentNanos = fromNanos;
@@ -93,6 +104,7 @@ final class Lane {
 
   /** An answer came; called on an event loop. */
   void answered(int number, Response response) {
+    slots[number].awaited.setRelease(null);
     switch (run.commands().judge(response)) {
       case DONE -> {
         if (response.hasPrewrite()) {
@@ -113,6 +125,21 @@ final class Lane {
       case REROUTE -> {
         run.measurement().retried();
         run.afterRefresh(() -> sendAgain(number));
+      }
+    }
+  }
+
+  /** Sends again what a broken stream has left without a response. */
+  void recoverFrom(BatchStream broken, Throwable cause) {
+    for (int i = 0; i < slots.length; i++) {
+      int number = i;
+      Slot slot = slots[number];
+      if (slot.awaited.compareAndSet(broken, null)) {
+        if (!slot.countedAsError) {
+          slot.countedAsError = true;
+          run.measurement().failed(cause);
+        }
+        run.afterFailure(() -> sendAgain(number));
       }
     }
   }
@@ -185,9 +212,12 @@ final class Lane {
       run.afterRefresh(() -> sendAgain(number));
       return;
     }
-    Frame frame = frames.computeIfAbsent(route.address(), address -> new Frame());
+    Frame frame =
+        frames.computeIfAbsent(
+            route.address(), address -> new Frame(run.stream(address, this.number)));
     frame.ids.add(BatchStream.id(this.number, number));
     frame.requests.add(request(slot, route));
+    slot.awaited.setRelease(frame.stream);
   }
 
   private Request request(Slot slot, Routes.Route route) {
@@ -214,13 +244,18 @@ final class Lane {
     return commands.prewrite(slot.keys, route.context(), slot.startTs);
   }
 
-  private void send(Map<String, Frame> frames) {
-    frames.forEach((address, frame) -> run.stream(address, number).send(frame.requests, frame.ids));
+  private static void send(Map<String, Frame> frames) {
+    frames.values().forEach(frame -> frame.stream.send(frame.requests, frame.ids));
   }
 
   /** Requests to one store. */
   private static final class Frame {
+    private final BatchStream stream;
     private final List<Request> requests = new ArrayList<>();
     private final List<Long> ids = new ArrayList<>();
+
+    Frame(BatchStream stream) {
+      this.stream = stream;
+    }
   }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The commits of a run that nobody waits for. They are sent again when their region has changed:
+ * The commits of a run that nobody waits for. They are sent again when their region has changed or their stream broke:
  * the bench resolves no locks, so one that is left would refuse every later use of its key. Safe
  * for use by any thread.
  */
@@ -19,9 +19,11 @@ final class LateCommits {
 
   private record Commit(int lane, byte[][] keys, long startTs, long commitTs) {}
 
+  private record InFlight(Commit commit, BatchStream stream) {}
+
   private final LoadRun run;
   private final AtomicInteger sent = new AtomicInteger();
-  private final Map<Long, Commit> unanswered = new ConcurrentHashMap<>();
+  private final Map<Long, InFlight> unanswered = new ConcurrentHashMap<>();
 
   LateCommits(LoadRun run) {
     this.run = run;
@@ -34,34 +36,41 @@ final class LateCommits {
     }
     Routes.Route route = run.routes().of(keys[0]);
     if (route == null) {
-      sendAgain(new Commit(lane, keys, startTs, commitTs));
+      run.afterRefresh(() -> send(lane, keys, startTs, commitTs));
       return;
     }
     byte[][] here = run.routes().within(route, keys);
     long id =
         BatchStream.id(lane, FIRST_NUMBER + Math.floorMod(sent.getAndIncrement(), FIRST_NUMBER));
-    unanswered.put(id, new Commit(lane, here, startTs, commitTs));
+    BatchStream stream = run.stream(route.address(), lane);
+    unanswered.put(id, new InFlight(new Commit(lane, here, startTs, commitTs), stream));
     Request commit = run.commands().commit(here, route.context(), startTs, commitTs);
-    run.stream(route.address(), lane).send(List.of(commit), List.of(id));
+    stream.send(List.of(commit), List.of(id));
     send(lane, Arrays.copyOfRange(keys, here.length, keys.length), startTs, commitTs);
   }
 
   void answered(long id, Response response) {
-    Commit commit = unanswered.remove(id);
+    InFlight request = unanswered.remove(id);
     Commands.Verdict verdict = run.commands().judge(response);
-    if (verdict == Commands.Verdict.REROUTE && commit != null) {
+    if (verdict == Commands.Verdict.REROUTE && request != null) {
       run.measurement().retried();
-      sendAgain(commit);
+      run.afterRefresh(() -> send(request.commit));
     } else if (verdict != Commands.Verdict.DONE) {
       run.measurement().failed();
     }
   }
 
-  private void sendAgain(Commit commit) {
-    run.afterRefresh(() -> {
-      if (!run.isOver()) {
-        send(commit.lane, commit.keys, commit.startTs, commit.commitTs);
+  /** Sends again what a broken stream has left without a response. */
+  void recoverFrom(BatchStream broken) {
+    unanswered.forEach((id, request) -> {
+      if (request.stream == broken && unanswered.remove(id, request)) {
+        run.measurement().retried();
+        run.afterFailure(() -> send(request.commit));
       }
     });
+  }
+
+  private void send(Commit commit) {
+    send(commit.lane, commit.keys, commit.startTs, commit.commitTs);
   }
 }

@@ -1,30 +1,32 @@
 package io.rutile.bench.load;
 
-import io.rutile.base.error.ErrorCategory;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.rpc.channel.ChannelPool;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** One run of lanes against the servers of some routes: warm-up, measurement, end. */
+/**
+ * One run of lanes against the servers of some routes: warm-up, measurement, end. It outlasts
+ * failures of stores and PD, which it counts as errors.
+ */
 final class LoadRun implements BatchStream.Receiver {
   private static final long REROUTE_MILLIS = 10;
+  private static final long FAILURE_BACKOFF_MILLIS = 100;
 
   /** Loops that wait for their time look this often whether the run is over. */
   private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private static final long DRAIN_SECONDS_MAX = 30;
+  /** How long the lanes get to finish their frames. What is still in flight then is abandoned. */
+  private static final long DRAIN_SECONDS_MAX = 15;
 
   private final LoadConfig config;
   private final Routes routes;
@@ -36,12 +38,14 @@ final class LoadRun implements BatchStream.Receiver {
   private final List<Lane> lanes = new ArrayList<>();
   private final LateCommits lateCommits = new LateCommits(this);
   private final CountDownLatch running;
-  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private final Executor later =
-      CompletableFuture.delayedExecutor(REROUTE_MILLIS, TimeUnit.MILLISECONDS);
+
+  /** Drops the retries that arrive after the run has ended. */
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("bench-timer").daemon().factory());
+      new ScheduledThreadPoolExecutor(
+          1,
+          Thread.ofPlatform().name("bench-timer").daemon().factory(),
+          new ThreadPoolExecutor.DiscardPolicy());
+
   private volatile boolean over;
 
   /**
@@ -68,40 +72,18 @@ final class LoadRun implements BatchStream.Receiver {
     }
   }
 
-  /**
-   * Runs to the end.
-   *
-   * @throws BenchException when a stream broke or answers stopped
-   */
+  /** Runs to the end. */
   void run(int warmupSeconds, int seconds, Progress progress) throws InterruptedException {
     try {
-      runLanes(warmupSeconds, seconds, progress);
+      timer.scheduleWithFixedDelay(
+          () -> streams.values().forEach(BatchStream::checkSilence), 1, 1, TimeUnit.SECONDS);
+      lanes.forEach(Lane::next);
+      progress.watch(measurement, warmupSeconds, seconds, () -> false);
+      over = true;
+      running.await(DRAIN_SECONDS_MAX, TimeUnit.SECONDS);
     } finally {
       timer.shutdownNow();
-    }
-  }
-
-  private void runLanes(int warmupSeconds, int seconds, Progress progress)
-      throws InterruptedException {
-    lanes.forEach(Lane::next);
-    progress.watch(measurement, warmupSeconds, seconds, failure);
-    over = true;
-    boolean drained = false;
-    for (int second = 0; !drained && second < DRAIN_SECONDS_MAX; second++) {
-      drained = failure.get() != null || running.await(1, TimeUnit.SECONDS);
-    }
-    Throwable cause = failure.get();
-    if (cause != null) {
-      throw new BenchException(
-          ErrorCategory.RETRY_LATER,
-          measurement.name() + ": the load was aborted: " + cause,
-          cause);
-    }
-    streams.values().forEach(BatchStream::finish);
-    if (!drained) {
-      throw new BenchException(
-          ErrorCategory.RETRY_LATER,
-          measurement.name() + ": responses are still missing after " + DRAIN_SECONDS_MAX + " s");
+      streams.values().forEach(BatchStream::finish);
     }
   }
 
@@ -126,7 +108,7 @@ final class LoadRun implements BatchStream.Receiver {
   }
 
   boolean isOver() {
-    return over || failure.get() != null;
+    return over;
   }
 
   void laneEnded() {
@@ -135,9 +117,17 @@ final class LoadRun implements BatchStream.Receiver {
 
   BatchStream stream(String address, int lane) {
     int connection = lane % config.connections();
-    return streams.computeIfAbsent(
-        address + '#' + connection,
-        key -> new BatchStream(channels.channel(address, connection), this));
+    String key = address + '#' + connection;
+    BatchStream stream = streams.get(key);
+    if (stream != null && !stream.isBroken()) {
+      return stream;
+    }
+    return streams.compute(
+        key,
+        (unused, current) ->
+            current == null || current.isBroken()
+                ? new BatchStream(channels.channel(address, connection), this)
+                : current);
   }
 
   /** Calls back with the first of {@code count} consecutive timestamps. */
@@ -149,7 +139,8 @@ final class LoadRun implements BatchStream.Receiver {
     pd.tsoBatch(count)
         .whenComplete((range, cause) -> {
           if (range == null) {
-            broken(cause);
+            measurement.failed(cause);
+            afterFailure(() -> timestamps(count, use));
           } else {
             use.accept(range.first());
           }
@@ -161,18 +152,22 @@ final class LoadRun implements BatchStream.Receiver {
     timer.schedule(again, Math.min(nanos, WAIT_NANOS_MAX), TimeUnit.NANOSECONDS);
   }
 
-  /** Calls back a little later, with routes read anew. */
+  /** Calls back shortly, with refreshed routes. */
   void afterRefresh(Runnable again) {
-    later.execute(() ->
-        routes
-            .refresh()
-            .whenComplete((done, cause) -> {
-              if (cause == null) {
-                again.run();
-              } else {
-                broken(cause);
-              }
-            }));
+    refreshIn(REROUTE_MILLIS, again);
+  }
+
+  /** Like {@link #afterRefresh}, but backs off longer, as a server is down. */
+  void afterFailure(Runnable again) {
+    refreshIn(FAILURE_BACKOFF_MILLIS, again);
+  }
+
+  /** If PD cannot be reached, the old routes may still work. */
+  private void refreshIn(long millis, Runnable again) {
+    timer.schedule(
+        () -> routes.refresh().whenComplete((done, cause) -> again.run()),
+        millis,
+        TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -185,9 +180,8 @@ final class LoadRun implements BatchStream.Receiver {
   }
 
   @Override
-  public void broken(Throwable cause) {
-    if (!over || running.getCount() > 0) {
-      failure.compareAndSet(null, cause);
-    }
+  public void broken(BatchStream stream, Throwable cause) {
+    lanes.forEach(lane -> lane.recoverFrom(stream, cause));
+    lateCommits.recoverFrom(stream);
   }
 }

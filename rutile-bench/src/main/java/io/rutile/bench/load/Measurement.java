@@ -1,5 +1,6 @@
 package io.rutile.bench.load;
 
+import io.rutile.base.error.ErrorCategory;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -23,6 +24,7 @@ final class Measurement {
   private final LongAdder retries = new LongAdder();
   private final @Nullable DoubleSupplier serverSeconds;
   private volatile boolean running;
+  private volatile @Nullable String lastError;
   private long startNanos;
 
   /** Length of the measurements that have ended. */
@@ -84,6 +86,26 @@ final class Measurement {
     }
   }
 
+  /** A request got no response. */
+  void failed(Throwable cause) {
+    lastError = cause.getMessage();
+    failed();
+  }
+
+  long errors() {
+    return errors.sum();
+  }
+
+  /** Throws if there is nothing to report because no operation succeeded. */
+  void requireOperations() {
+    if (operations() == 0) {
+      String error = lastError;
+      throw new BenchException(
+          ErrorCategory.RETRY_LATER,
+          name + ": no operation succeeded" + (error == null ? "" : "; last error: " + error));
+    }
+  }
+
   /** A request was sent again, because its region moved or a lock was met. */
   void retried() {
     if (running) {
@@ -126,7 +148,7 @@ final class Measurement {
     if (!Double.isNaN(serverMicros())) {
       map.put("serverMicros", rounded(serverMicros()));
     }
-    map.put("errors", errors.sum());
+    map.put("errors", errors());
     map.put("retries", retries.sum());
     return map;
   }
@@ -144,7 +166,7 @@ final class Measurement {
         millis(99.9),
         latencies.getMaxValue() / 1e6,
         Double.isNaN(serverMicros()) ? "-" : String.format(Locale.ROOT, "%.1f", serverMicros()),
-        errors.sum(),
+        errors(),
         retries.sum());
   }
 

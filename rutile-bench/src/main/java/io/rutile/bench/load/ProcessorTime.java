@@ -8,19 +8,23 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.DoubleSupplier;
 
 /**
  * Seconds of processor time that the stores of a cluster have used, as their {@code /metrics} say;
- * NaN when one of them does not tell.
+ * NaN when one of them does not report it, or has restarted and so reset its counter.
  */
 final class ProcessorTime implements DoubleSupplier {
   private static final String METRIC = "process_cpu_seconds_total ";
+  private static final String START_METRIC = "process_start_time_seconds ";
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   private final PdClient pd;
+  private final Map<String, Double> startTimes = new HashMap<>();
   private final HttpClient client = HttpClient.newBuilder().connectTimeout(PATIENCE).build();
 
   ProcessorTime(PdClient pd) {
@@ -48,18 +52,23 @@ final class ProcessorTime implements DoubleSupplier {
           HttpRequest.newBuilder(URI.create("http://" + address + "/metrics"))
               .timeout(PATIENCE)
               .build();
-      return client
-          .send(request, HttpResponse.BodyHandlers.ofLines())
-          .body()
-          .filter(line -> line.startsWith(METRIC))
-          .mapToDouble(line -> Double.parseDouble(line.substring(METRIC.length())))
-          .findFirst()
-          .orElse(Double.NaN);
+      String page = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+      Double started = value(page, START_METRIC);
+      boolean restarted = !started.equals(startTimes.computeIfAbsent(address, first -> started));
+      return restarted ? Double.NaN : value(page, METRIC);
     } catch (IOException | IllegalArgumentException e) {
       return Double.NaN;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Double.NaN;
     }
+  }
+
+  private static double value(String page, String metric) {
+    return page.lines()
+        .filter(line -> line.startsWith(metric))
+        .mapToDouble(line -> Double.parseDouble(line.substring(metric.length())))
+        .findFirst()
+        .orElse(Double.NaN);
   }
 }

@@ -3,7 +3,7 @@ package io.rutile.bench.load;
 import io.rutile.base.clock.Clock;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
@@ -19,19 +19,19 @@ final class Progress {
     this.shown = shown;
   }
 
-  /** Warm-up and measurement of a run, if there is one; returns early when the run failed. */
+  /** Warm-up and measurement of a run, if there is one; returns early when the run is aborted. */
   void watch(
       Measurement measurement,
       int warmupSeconds,
       int seconds,
-      AtomicReference<@Nullable Throwable> failure)
+      BooleanSupplier aborted)
       throws InterruptedException {
     long total = TimeUnit.SECONDS.toMillis(warmupSeconds + seconds);
     try (@Nullable ProgressBar bar = open(measurement.name(), total, " ms")) {
-      pass(TimeUnit.SECONDS.toMillis(warmupSeconds), bar, null, failure);
+      pass(TimeUnit.SECONDS.toMillis(warmupSeconds), bar, null, aborted);
       if (seconds > 0) {
         measurement.start();
-        pass(TimeUnit.SECONDS.toMillis(seconds), bar, measurement, failure);
+        pass(TimeUnit.SECONDS.toMillis(seconds), bar, measurement, aborted);
         measurement.stop();
       }
     }
@@ -55,23 +55,25 @@ final class Progress {
       long millis,
       @Nullable ProgressBar bar,
       @Nullable Measurement measurement,
-      AtomicReference<@Nullable Throwable> failure)
+      BooleanSupplier aborted)
       throws InterruptedException {
     Clock clock = Clock.system();
     long end = clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(millis);
-    for (long left = millis; left > 0 && failure.get() == null; ) {
+    for (long left = millis; left > 0 && !aborted.getAsBoolean(); ) {
       long step = Math.min(STEP_MILLIS, left);
       if (!clock.awaitMonotonic(clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(step))) {
         throw new InterruptedException("while a run passes");
       }
       if (bar != null) {
         bar.stepBy(step);
-        bar.setExtraMessage(
-            measurement == null
-                ? "warm-up"
-                : String.format(Locale.ROOT, "%,.0f ops/s", measurement.perSecond()));
+        bar.setExtraMessage(measurement == null ? "warm-up" : status(measurement));
       }
       left = TimeUnit.NANOSECONDS.toMillis(end - clock.monotonicNanos());
     }
+  }
+
+  private static String status(Measurement measurement) {
+    String rate = String.format(Locale.ROOT, "%,.0f ops/s", measurement.perSecond());
+    return measurement.errors() == 0 ? rate : rate + ", " + measurement.errors() + " errors";
   }
 }

@@ -10,7 +10,7 @@ interface Target extends AutoCloseable {
   /**
    * Puts load on it for {@code warmupSeconds}, then measures for {@code seconds}.
    *
-   * @throws BenchException when the load broke off
+   * @throws BenchException when the target cannot be put under load at all
    */
   void run(int warmupSeconds, int seconds, Progress progress) throws InterruptedException;
 

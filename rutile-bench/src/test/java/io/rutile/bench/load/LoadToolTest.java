@@ -2,7 +2,6 @@ package io.rutile.bench.load;
 
 import static io.rutile.bench.load.LoadConfig.Commit.TWO_PHASE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Server;
 import io.rutile.bench.load.LoadConfig.Commit;
@@ -28,7 +27,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 class LoadToolTest {
-  private static final Progress QUIET = new Progress(false);
+  static final Progress QUIET = new Progress(false);
 
   @TempDir Path directory;
 
@@ -89,18 +88,6 @@ class LoadToolTest {
     assertThat(json.at("/beside/server time").asDouble()).isEqualTo(0.5);
     assertThat(json.at("/beside/p99").asDouble()).isEqualTo(1);
     assertThat(report.toText()).contains("cluster / beside:").contains("server time 0.50");
-  }
-
-  @Test
-  void brokenServerEndsTheRunWithItsReason() throws Exception {
-    LoadConfig config = config(Mode.RAW, Workload.GET);
-    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
-      Routes nowhere = Routes.to("127.0.0.1:1", Mode.RAW);
-      LoadRun run = new LoadRun(new Measurement("x"), config, nowhere, null, channels);
-      assertThatThrownBy(() -> run.run(0, 1, QUIET))
-          .isInstanceOf(BenchException.class)
-          .hasMessageContaining("UNAVAILABLE");
-    }
   }
 
   @ParameterizedTest
