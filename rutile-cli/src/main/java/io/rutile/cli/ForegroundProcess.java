@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
  * Parts of a server that runs in the foreground until a signal ends the process: they are stopped
@@ -27,6 +28,9 @@ final class ForegroundProcess {
 
   private ForegroundProcess(Duration stopPatience) {
     this.stopPatience = stopPatience;
+    // gRPC logs through java.util.logging, whose default is to print to the terminal.
+    SLF4JBridgeHandler.removeHandlersForRootLogger();
+    SLF4JBridgeHandler.install();
     Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop"));
     // Units and pods take any other status than 0 for a failure.
     Signals.handle("TERM", () -> end("SIGTERM"));

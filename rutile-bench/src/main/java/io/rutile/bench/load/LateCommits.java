@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The commits of a run that nobody waits for. They are sent again when their region has changed or their stream broke:
- * the bench resolves no locks, so one that is left would refuse every later use of its key. Safe
- * for use by any thread.
+ * The commits of a run that nobody waits for. They are sent again when their region has changed or
+ * their stream broke: the bench resolves no locks, so one that is left would refuse every later use
+ * of its key. Safe for use by any thread.
  */
 final class LateCommits {
   /** In the ids of requests, numbers from here on stand for these commits instead of slots. */

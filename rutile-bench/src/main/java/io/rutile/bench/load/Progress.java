@@ -20,11 +20,7 @@ final class Progress {
   }
 
   /** Warm-up and measurement of a run, if there is one; returns early when the run is aborted. */
-  void watch(
-      Measurement measurement,
-      int warmupSeconds,
-      int seconds,
-      BooleanSupplier aborted)
+  void watch(Measurement measurement, int warmupSeconds, int seconds, BooleanSupplier aborted)
       throws InterruptedException {
     long total = TimeUnit.SECONDS.toMillis(warmupSeconds + seconds);
     try (@Nullable ProgressBar bar = open(measurement.name(), total, " ms")) {
