@@ -72,7 +72,9 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} reports critical errors: {{ $labels.type }}."}
       - alert: GarbageStays
-        expr: sum(increase(tikv_gc_compaction_filter_perform{}[1d])) + sum(increase(tikv_gcworker_gc_tasks_vec{task="gc"}[1d])) == 0
+        expr: >-
+          sum(increase(tikv_gc_compaction_filter_perform{}[1d])) + sum(increase(tikv_gcworker_gc_tasks_vec{task="gc"}[1d])) == 0
+          and on () count(process_start_time_seconds{job="tikv"} offset 1d) > 0
         for: 1h
         labels: {severity: ticket}
         annotations: {summary: "GC has not run for a day. Check that the GC safe point is advancing."}

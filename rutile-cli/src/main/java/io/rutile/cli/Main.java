@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.text.Causes;
 import io.rutile.bench.load.BenchCommand;
 import io.rutile.cli.backup.BackupCommand;
 import io.rutile.cli.backup.LogBackupCommand;
@@ -12,8 +13,10 @@ import io.rutile.cli.command.Subcommands;
 import io.rutile.cli.move.MoveCommand;
 import io.rutile.cli.pdctl.PdCtlCommand;
 import io.rutile.cli.tikvctl.TikvCtlCommand;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -21,25 +24,24 @@ import java.util.function.Predicate;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
  * Entry point of {@code rutile}. Exit codes: 0 done, also for a server that a signal stopped; 1
  * failed, 2 wrong usage, 130/143 for a tool that a signal stopped.
  *
- * <p>An expected failure ({@link RutileException}) is one line on standard error; anything else is
- * a bug and prints its stack trace.
+ * <p>An expected failure ({@link RutileException}, or failed I/O) is one line on standard error;
+ * anything else is a bug and prints its stack trace.
  */
 @Command(
     name = "rutile",
     description = "Rutile: a distributed, transactional key-value store compatible with TiKV.",
     synopsisSubcommandLabel = "COMMAND",
-    mixinStandardHelpOptions = true,
-    versionProvider = Version.class)
+    mixinStandardHelpOptions = true)
 public final class Main implements Runnable {
   private static final List<Class<?>> COMMANDS =
       List.of(
@@ -104,15 +106,19 @@ public final class Main implements Runnable {
     if (isCalled.test("tikv-ctl")) {
       Subcommands.add(requireNonNull(tools.get("tikv-ctl")), TikvCtlCommand.VERBS, isCalled);
     }
-    IParameterExceptionHandler usageErrors = line.getParameterExceptionHandler();
+    provideVersion(line);
     line.setCaseInsensitiveEnumValuesAllowed(true)
-        .setParameterExceptionHandler((failure, arguments) ->
-            usageErrors.handleParseException(redacted(failure, arguments), arguments))
+        .setParameterExceptionHandler(Main::reportUsage)
         .setExecutionExceptionHandler(
             (failure, command, parsed) -> report(failure, parsed.expandedArgs(), command.getErr()))
         .setExecutionStrategy(Main::run);
     requireNonNull(tools.get("pd-ctl")).setUnmatchedOptionsArePositionalParams(true);
     return line;
+  }
+
+  private static void provideVersion(CommandLine line) {
+    line.getCommandSpec().versionProvider(new Version());
+    line.getSubcommands().values().forEach(Main::provideVersion);
   }
 
   /** The process ends after this, and with it what a writer still holds. */
@@ -129,12 +135,19 @@ public final class Main implements Runnable {
     throw new ParameterException(spec.commandLine(), "no command given");
   }
 
-  private static ParameterException redacted(ParameterException failure, String[] arguments) {
-    String message = String.valueOf(failure.getMessage());
-    String redacted = ArgumentSecrets.redact(message, List.of(arguments));
-    return redacted.equals(message)
-        ? failure
-        : new ParameterException(failure.getCommandLine(), redacted);
+  /** Points to the help instead of printing it, which would scroll the error away. */
+  private static int reportUsage(ParameterException failure, String[] arguments) {
+    CommandLine command = failure.getCommandLine();
+    PrintWriter err = command.getErr();
+    err.println(ArgumentSecrets.redact(String.valueOf(failure.getMessage()), List.of(arguments)));
+    if (arguments.length == 0) {
+      command.usage(err);
+    } else {
+      UnmatchedArgumentException.printSuggestions(failure, err);
+      err.println("See '" + command.getCommandSpec().qualifiedName() + " --help'.");
+    }
+    err.flush();
+    return CommandLine.ExitCode.USAGE;
   }
 
   private static int report(Exception failure, List<String> arguments, PrintWriter err) {
@@ -142,6 +155,7 @@ public final class Main implements Runnable {
         switch (failure) {
           case StorageException storage -> "rutile: " + storage.what();
           case RutileException expected -> "rutile: " + expected.getMessage();
+          case IOException _, UncheckedIOException _ -> "rutile: " + Causes.describe(failure);
           default -> stackTrace(failure);
         };
     err.println(ArgumentSecrets.redact(text, arguments));

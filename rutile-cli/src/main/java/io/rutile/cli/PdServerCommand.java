@@ -4,6 +4,8 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.log.Logging;
 import io.rutile.base.log.Redaction;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.release.Build;
+import io.rutile.base.release.ReleaseVersion;
 import io.rutile.base.thread.Fatal;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
@@ -22,6 +24,8 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
@@ -31,7 +35,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "pd-server",
     mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Runs a Placement Driver (PD) member.")
 final class PdServerCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(PdServerCommand.class);
@@ -141,7 +144,10 @@ final class PdServerCommand implements Callable<Integer> {
   @SuppressWarnings("UnusedVariable")
   private @Nullable String metricsAddress;
 
-  @Option(names = "-L", paramLabel = "LEVEL", description = "Log level (sets log.level)")
+  @Option(
+      names = {"-L", "--log-level"},
+      paramLabel = "LEVEL",
+      description = "Log level (sets log.level)")
   private @Nullable String logLevel;
 
   @Option(
@@ -150,10 +156,21 @@ final class PdServerCommand implements Callable<Integer> {
       description = "File to log to instead of standard error (sets log.file.filename)")
   private @Nullable String logFile;
 
+  /** Deployment tools put {@code services api} here for a cluster with microservices. */
+  @Parameters(hidden = true)
+  private List<String> words = List.of();
+
   @Spec CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
+    if (!words.isEmpty()) {
+      throw new ParameterException(
+          spec.commandLine(),
+          words.getFirst().equals("services")
+              ? "PD microservices are not supported: deploy PD in its default mode"
+              : "unexpected argument: " + words.getFirst());
+    }
     if (configCheck) {
       PdFile.load(config, items(), hostName()); // refuses what nobody knows
     }
@@ -171,7 +188,8 @@ final class PdServerCommand implements Callable<Integer> {
     Redaction.set(Redaction.Mode.of(loaded.security().redactInfoLog()));
     PdServerConfig member = PdServerConfig.of(loaded);
     LOG.atInfo()
-        .addKeyValue("version", Version.ofBuild())
+        .addKeyValue("version", Build.VERSION)
+        .addKeyValue("compatible_tikv", ReleaseVersion.CURRENT)
         .addKeyValue("java", Runtime.version())
         .addKeyValue("pid", ProcessHandle.current().pid())
         .addKeyValue("name", member.name())

@@ -33,7 +33,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "tikv-server",
     mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
     description = "Runs a store (TiKV server).")
 final class TikvServerCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(TikvServerCommand.class);
@@ -183,7 +182,10 @@ final class TikvServerCommand implements Callable<Integer> {
     put(items, "server.advertise-status-addr", advertiseStatusAddr);
     put(items, "storage.data-dir", dataDir);
     put(items, "raftstore.capacity", capacity);
-    put(items, "pd.endpoints", joined(pdEndpoints));
+    // TiUP checks a file with --pd "". At a real start, that is a mistake worth reporting.
+    if (!(configCheck && "".equals(joined(pdEndpoints)))) {
+      put(items, "pd.endpoints", joined(pdEndpoints));
+    }
     put(items, "server.labels", joined(labels));
     put(items, "log.level", logLevel);
     put(items, "log.file.filename", logFile);

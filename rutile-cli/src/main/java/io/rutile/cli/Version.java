@@ -1,20 +1,15 @@
 package io.rutile.cli;
 
+import io.rutile.base.release.Build;
 import picocli.CommandLine.IVersionProvider;
 
 /** What {@code --version} prints: the version of this build and of the JVM under it. */
-public final class Version implements IVersionProvider {
+final class Version implements IVersionProvider {
   @Override
   public String[] getVersion() {
     return new String[] {
-      "Rutile " + ofBuild(),
+      Build.DESCRIPTION,
       "Java   " + Runtime.version() + " (" + System.getProperty("java.vm.name") + ")"
     };
-  }
-
-  /** The version in the manifest of this jar; "development" when run from class files. */
-  static String ofBuild() {
-    String version = Main.class.getPackage().getImplementationVersion();
-    return version == null ? "development" : version;
   }
 }

@@ -96,7 +96,7 @@ async function start() {
     return;
   }
   document.getElementById('whose').textContent =
-    about.kind === 'pd' ? `${about.name} · cluster ${about.cluster_id} · ${about.version}` : `store ${about.id} · ${about.address}`;
+    about.kind === 'pd' ? `${about.name} · cluster ${about.cluster_id} · ${about.release}` : `store ${about.id} · ${about.address} · ${about.release}`;
   if (about.kind === 'pd') watchLogBackup(document.getElementById('alerts'));
   window.addEventListener('hashchange', () => {
     open();

@@ -8,6 +8,7 @@ import io.rutile.base.log.Logging;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.release.Build;
 import io.rutile.base.thread.Fatal;
 import io.rutile.engine.raftlog.RaftLogConfig;
 import io.rutile.engine.raftlog.SegmentRaftLog;
@@ -54,6 +55,7 @@ import io.rutile.pd.http.StoreRoutes;
 import io.rutile.pd.http.TrendRoutes;
 import io.rutile.pd.http.UnsafeRoutes;
 import io.rutile.pd.member.DrStateFile;
+import io.rutile.pd.member.EtcdLayout;
 import io.rutile.pd.member.ForcedStart;
 import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.member.MemberDirectory;
@@ -149,6 +151,11 @@ public final class PdServer implements AutoCloseable {
     try {
       Path directory = config.dataDir().resolve("pd");
       MemberFiles.prepare(directory);
+      if (config.join().isEmpty()
+          && MemberFiles.isNew(directory)
+          && !new Inheritance(directory).exists()) {
+        EtcdLayout.requireNoLog(config.dataDir());
+      }
       TempDirectory.configureLibraries(directory);
       this.tls = config.tls().map(TlsIdentity::load).orElse(null);
       if (tls != null) {
@@ -171,6 +178,7 @@ public final class PdServer implements AutoCloseable {
       GrpcPeerTransport transport =
           new GrpcPeerTransport(memberId, setup.groupId(), channelOptions, probes());
       this.store = opened(openStore(directory, setup, forced, transport, fatal));
+      EtcdLayout.markAsMember(config.dataDir());
       transport.attach(store);
       peerServer.addService(new PeerService(store, setup.groupId()));
       this.meta = new MetaKv(store);
@@ -330,6 +338,7 @@ public final class PdServer implements AutoCloseable {
         .setName(config.name())
         .addPeerUrls(peerUrl)
         .addAllClientUrls(List.of(clientUrls.split(",", -1)))
+        .setGitHash(Build.GIT_HASH)
         .setDeployPath(config.dataDir().toAbsolutePath().toString())
         .build();
   }

@@ -1,6 +1,7 @@
 package io.rutile.base.config;
 
 import io.rutile.base.file.AtomicFile;
+import io.rutile.base.text.Causes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ public final class ConfigFile {
       }
       replace(file, text);
     } catch (IOException e) {
-      throw new ConfigException(file + ": cannot be written: " + e);
+      throw new ConfigException(file + ": cannot be written: " + Causes.describe(e, file));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.rutile.base.config;
 
+import io.rutile.base.text.Causes;
 import java.io.IOException;
 import java.nio.charset.MalformedInputException;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ public final class ConfigMapper<T extends Record> {
     } catch (MalformedInputException e) {
       throw new ConfigException(file + ": not valid UTF-8");
     } catch (IOException e) {
-      throw new ConfigException(file + ": cannot be read: " + e);
+      throw new ConfigException(file + ": cannot be read: " + Causes.describe(e, file));
     }
     return toml;
   }

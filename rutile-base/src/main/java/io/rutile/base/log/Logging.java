@@ -13,6 +13,7 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.spi.FilterReply;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.config.ConfigException;
+import io.rutile.base.text.Causes;
 import io.rutile.base.thread.Fatal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -155,7 +156,8 @@ public final class Logging {
         throw new ConfigException("log.file.filename = \"" + path + "\": not a writable file");
       }
     } catch (IOException e) {
-      throw new ConfigException("log.file.filename = \"" + path + "\": cannot be written: " + e);
+      throw new ConfigException(
+          "log.file.filename = \"" + path + "\": cannot be written: " + Causes.describe(e));
     }
     RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
     SizeRotation rotation =

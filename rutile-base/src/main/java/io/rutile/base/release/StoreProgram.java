@@ -11,10 +11,8 @@ public enum StoreProgram {
   TIKV,
   TIFLASH;
 
-  private static final String MARK = "rutile";
-
-  /** What a store of this release says in {@code metapb.Store.git_hash}. */
-  public static final String GIT_HASH = MARK;
+  /** How {@link Build#GIT_HASH} begins, in every release but the first. */
+  static final String MARK = "rutile";
 
   /**
    * @param gitHash as the store reported it

@@ -8,6 +8,8 @@ import java.util.Locale;
  * refuses it.
  */
 public final class Texts {
+  private static final String[] SIZES = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+
   private Texts() {}
 
   public static String format(String pattern, Object... values) {
@@ -21,5 +23,21 @@ public final class Texts {
     }
     boolean splitsPair = Character.isLowSurrogate(text.charAt(maxChars));
     return text.substring(0, splitsPair ? maxChars - 1 : maxChars) + "…";
+  }
+
+  /** A size as PD shows it, with up to four significant digits: {@code 1.5GiB}. */
+  public static String bytes(long bytes) {
+    double value = bytes;
+    int unit = 0;
+    while (value >= 1024 && unit < SIZES.length - 1) {
+      value /= 1024;
+      unit++;
+    }
+    int decimals = value >= 1000 ? 0 : value >= 100 ? 1 : value >= 10 ? 2 : 3;
+    String text = format("%." + decimals + "f", value);
+    if (text.indexOf('.') >= 0) {
+      text = text.replaceAll("0+$", "").replaceAll("\\.$", "");
+    }
+    return text + SIZES[unit];
   }
 }

@@ -20,7 +20,7 @@ class MixedClusterTest {
 
   @Test
   void aStoreIsKnownByWhatItTellsPd() {
-    assertThat(StoreProgram.of(StoreProgram.GIT_HASH, "")).isEqualTo(StoreProgram.RUTILE);
+    assertThat(StoreProgram.of(Build.GIT_HASH, "")).isEqualTo(StoreProgram.RUTILE);
     assertThat(StoreProgram.of("", "")).isEqualTo(StoreProgram.FIRST_RUTILE);
     assertThat(StoreProgram.of(COMMIT, "")).isEqualTo(StoreProgram.TIKV);
     assertThat(StoreProgram.of("Unknown git hash", "tikv")).isEqualTo(StoreProgram.TIKV);

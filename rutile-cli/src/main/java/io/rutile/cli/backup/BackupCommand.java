@@ -102,10 +102,10 @@ public final class BackupCommand implements Runnable {
         .getOut()
         .println(
             Texts.format(
-                "%d keys in %d files, %.1f MB, as of %s",
+                "%d keys in %d files, %s, as of %s",
                 result.keys(),
                 result.files(),
-                (double) result.bytes() / MEGABYTE,
+                Texts.bytes(result.bytes()),
                 raw ? "now" : Timestamps.format(result.backupTs())));
   }
 

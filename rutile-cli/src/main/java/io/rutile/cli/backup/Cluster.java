@@ -10,6 +10,7 @@ import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.tls.AllowedNames;
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.cli.command.PdEndpoints;
 import io.rutile.cli.pdctl.PdHttp;
 import io.rutile.client.bulk.BulkClient;
 import io.rutile.client.pd.GrpcPdClient;
@@ -70,6 +71,7 @@ final class Cluster implements AutoCloseable {
 
   Cluster(Flags flags) {
     TlsFiles files = flags.tls();
+    PdEndpoints.requireReachable(flags.pd);
     this.identity = files == null ? null : TlsIdentity.load(files);
     this.channels = new ChannelPool(ChannelOptions.of(identity));
     this.pages = new PdHttp(String.join(",", flags.pd), files);

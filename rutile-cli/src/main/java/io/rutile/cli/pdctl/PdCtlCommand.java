@@ -25,8 +25,9 @@ public final class PdCtlCommand implements Callable<Integer> {
   @Option(
       names = {"-u", "--pd"},
       paramLabel = "URL",
-      defaultValue = "127.0.0.1:2379",
-      description = "Comma-separated PD addresses (default: ${DEFAULT-VALUE})")
+      defaultValue = "${env:PD_ADDR:-127.0.0.1:2379}",
+      description =
+          "Comma-separated PD addresses (default: PD_ADDR from the environment, or 127.0.0.1:2379)")
   private String pd = "";
 
   @Option(

@@ -1,5 +1,6 @@
 package io.rutile.cli.pdctl;
 
+import io.rutile.base.text.Causes;
 import io.rutile.base.text.Texts;
 import io.rutile.base.tls.TlsFiles;
 import io.rutile.rpc.http.IndentedJson;
@@ -61,11 +62,6 @@ public final class PdHttp implements AutoCloseable {
     return done(send("POST", path, body));
   }
 
-  /** Sends text that is JSON already. */
-  String postText(String path, String json) {
-    return done(exchange("POST", path, json));
-  }
-
   /**
    * Sends a request and gives the answer as it is.
    *
@@ -113,7 +109,7 @@ public final class PdHttp implements AutoCloseable {
         }
         throw new PdCtlException(Texts.format("[%d] %s", call.status(), call.body().strip()));
       } catch (IOException e) {
-        failure = "cannot reach PD at " + address + ": " + e;
+        failure = "cannot reach PD at " + address + ": " + Causes.describe(e);
       }
     }
     throw new PdCtlException(failure);

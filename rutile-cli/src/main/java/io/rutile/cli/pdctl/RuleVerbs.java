@@ -1,9 +1,13 @@
 package io.rutile.cli.pdctl;
 
+import io.rutile.base.text.Causes;
+import io.rutile.pd.http.UnknownField;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Verbs about placement rules and region labels. */
 final class RuleVerbs {
@@ -31,7 +35,7 @@ final class RuleVerbs {
             VERB + " save",
             "[--in=FILE]",
             "apply placement rules from a file; rules with count 0 are deleted",
-            (pd, a) -> pd.postText(CONFIG + "/rules/batch", operations(a.option("in", FILE))))
+            RuleVerbs::save)
         .add(
             VERB + " rule-group show",
             "[<id>]",
@@ -86,10 +90,7 @@ final class RuleVerbs {
             VERB + " rule-bundle save",
             "[--in=FILE] [--partial]",
             "apply rule groups and their rules from a file",
-            (pd, a) ->
-                pd.postText(
-                    CONFIG + "/placement-rule" + (a.flag("partial") ? "?partial=true" : ""),
-                    read(a.option("in", FILE))))
+            RuleVerbs::saveBundles)
         .add(
             "region-label show",
             "",
@@ -126,26 +127,42 @@ final class RuleVerbs {
       Files.writeString(file, text + "\n");
       return "rules saved to file " + file;
     } catch (IOException e) {
-      throw new PdCtlException("cannot write " + file + ": " + e.getMessage());
+      throw new PdCtlException("cannot write " + file + ": " + Causes.describe(e, file));
     }
   }
 
-  private static String read(String name) {
-    try {
-      return Files.readString(Path.of(name));
-    } catch (IOException e) {
-      throw new PdCtlException("cannot read " + name + ": " + e.getMessage());
-    }
+  private static JsonFile read(Arguments arguments) {
+    return JsonFile.read(arguments.option("in", FILE), UnknownField.OF_PLACEMENT_RULES);
   }
 
-  /** Rules of a file as operations of a batch. */
-  private static String operations(String name) {
-    return RuleFile.toOperations(read(name));
+  /** Sends the rules of a file as one batch, in which a count of 0 deletes the rule. */
+  private static String save(PdHttp pd, Arguments arguments) {
+    JsonFile file = read(arguments);
+    if (!file.root().isArray()) {
+      throw new PdCtlException(file.path() + " must contain a JSON array of rules");
+    }
+    for (JsonNode rule : file.root()) {
+      if (!(rule instanceof ObjectNode object)) {
+        throw new PdCtlException("invalid placement rule: " + rule);
+      }
+      // PD refuses a count that is no number; it must not be taken for 0.
+      boolean delete = !rule.has("count") || rule.get("count").asInt(1) <= 0;
+      object.put("action", delete ? "del" : "add");
+    }
+    return file.postTo(pd, CONFIG + "/rules/batch");
   }
 
   private static String setBundle(PdHttp pd, Arguments arguments) {
-    String bundle = read(arguments.option("in", FILE));
-    return pd.postText(
-        CONFIG + "/placement-rule/" + PdHttp.encode(RuleFile.groupOf(bundle)), bundle);
+    JsonFile file = read(arguments);
+    String group = file.root().path("group_id").asString("");
+    if (group.isEmpty()) {
+      throw new PdCtlException(file.path() + " has no group_id");
+    }
+    return file.postTo(pd, CONFIG + "/placement-rule/" + PdHttp.encode(group));
+  }
+
+  private static String saveBundles(PdHttp pd, Arguments arguments) {
+    String query = arguments.flag("partial") ? "?partial=true" : "";
+    return read(arguments).postTo(pd, CONFIG + "/placement-rule" + query);
   }
 }

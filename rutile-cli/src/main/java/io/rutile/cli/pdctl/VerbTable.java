@@ -1,10 +1,14 @@
 package io.rutile.cli.pdctl;
 
+import io.rutile.base.config.Nearest;
 import io.rutile.base.text.Texts;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** All verbs. The one with the most words that the input begins with is meant. */
@@ -53,7 +57,32 @@ final class VerbTable {
     throw new PdCtlException(
         words.isEmpty()
             ? "no subcommand given\n" + help("")
-            : "unknown subcommand " + String.join(" ", words) + "\n" + help(words.getFirst()));
+            : "unknown subcommand " + String.join(" ", words) + "; " + advice(words));
+  }
+
+  /** The subcommand that the words are closest to, or else where to look. */
+  private String advice(List<String> words) {
+    for (int length = words.size(); length > 0; length--) {
+      String typed = String.join(" ", words.subList(0, length));
+      Set<String> known = beginnings(length);
+      if (known.contains(typed)) {
+        return "see pd-ctl help " + words.getFirst();
+      }
+      String meant = Nearest.to(typed, known);
+      if (meant != null) {
+        return "did you mean " + meant + "?";
+      }
+    }
+    return "see pd-ctl help";
+  }
+
+  /** The first {@code length} words of each subcommand that has as many. */
+  private Set<String> beginnings(int length) {
+    return verbs.keySet().stream()
+        .map(words -> List.of(words.split(" ")))
+        .filter(words -> words.size() >= length)
+        .map(words -> String.join(" ", words.subList(0, length)))
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   private @Nullable Verb find(List<String> words) {

@@ -4,6 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.base.memory.MemoryAccount;
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
@@ -75,7 +76,7 @@ final class LocalStore implements StoreView {
       }
       throw e;
     } catch (IOException e) {
-      throw new TikvCtlException(directory + " cannot be read: " + e.getMessage());
+      throw new TikvCtlException(directory + " cannot be read: " + Causes.describe(e));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.rutile.cli.tikvctl;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.cli.command.PdEndpoints;
 import io.rutile.client.debug.DebugClient;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
@@ -183,6 +184,7 @@ public final class TikvCtlCommand implements Callable<Integer> {
 
   /** Lets {@code work} ask the placement driver. */
   <T> T withPd(List<String> endpoints, Function<PdClient, T> work) {
+    PdEndpoints.requireReachable(endpoints);
     return withChannels(channels -> {
       try (PdClient pd = GrpcPdClient.connect(channels, endpoints, Clock.system(), PD_PATIENCE)) {
         return work.apply(pd);

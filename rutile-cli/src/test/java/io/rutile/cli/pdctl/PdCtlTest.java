@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.impl.DumbTerminal;
 import org.junit.jupiter.api.AfterAll;
@@ -71,6 +72,15 @@ class PdCtlTest {
 
   private static JsonNode json(String line) {
     return JsonMapper.shared().readTree(run(line));
+  }
+
+  @Test
+  void pdRefusesARuleWithAMisspeltField() {
+    try (PdHttp http = new PdHttp(pd.clientUrl(), null)) {
+      Map<String, Object> rule = Map.of("group_id", "g", "id", "r", "location_label", "zone");
+      assertThatThrownBy(() -> http.post("/pd/api/v1/config/rule", rule))
+          .hasMessageContainingAll("[400]", "line 1", "did you mean", "location_labels");
+    }
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.rutile.engine.crypt;
 
 import io.rutile.base.file.AtomicFile;
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
 import java.io.IOException;
@@ -51,7 +52,7 @@ public final class Conversion {
     } catch (IOException e) {
       throw new EngineException(
           EngineException.Kind.IO,
-          "failed to check which files in " + directory + " are encrypted: " + e,
+          "failed to check which files in " + directory + " are encrypted: " + Causes.describe(e),
           e);
     }
     return inUse;
@@ -80,7 +81,7 @@ public final class Conversion {
       String verb = encrypted ? "encrypt" : "decrypt";
       throw new EngineException(
           EngineException.Kind.IO,
-          "failed to " + verb + " the files in " + directory + ": " + e,
+          "failed to " + verb + " the files in " + directory + ": " + Causes.describe(e),
           e);
     }
     if (converted > 0) {

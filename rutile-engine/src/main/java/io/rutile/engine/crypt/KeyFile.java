@@ -2,6 +2,7 @@ package io.rutile.engine.crypt;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.file.AtomicFile;
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -47,7 +48,7 @@ final class KeyFile {
       }
       return Optional.of(Arrays.copyOfRange(bytes, FORMAT.length, bytes.length));
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, file + ": " + e.getMessage(), e);
+      throw new EngineException(EngineException.Kind.IO, file + ": " + Causes.describe(e, file), e);
     }
   }
 
@@ -66,7 +67,7 @@ final class KeyFile {
       byte[] sealed = master.seal(bytes.toByteArray());
       AtomicFile.replace(file, Bytes.concat(FORMAT, sealed));
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, file + ": " + e.getMessage(), e);
+      throw new EngineException(EngineException.Kind.IO, file + ": " + Causes.describe(e, file), e);
     }
   }
 
@@ -75,7 +76,8 @@ final class KeyFile {
     try {
       return Files.move(file, file.resolveSibling(file.getFileName() + "." + nowMillis + ".old"));
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, "failed to rename " + file + ": " + e, e);
+      throw new EngineException(
+          EngineException.Kind.IO, "failed to rename " + file + ": " + Causes.describe(e, file), e);
     }
   }
 

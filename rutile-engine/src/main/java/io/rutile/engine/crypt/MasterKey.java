@@ -1,6 +1,7 @@
 package io.rutile.engine.crypt;
 
 import io.rutile.base.clock.Randoms;
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,7 +44,9 @@ public final class MasterKey {
       text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
     } catch (IOException e) {
       throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "failed to read the master key: " + e, e);
+          EngineException.Kind.INVALID_ARGUMENT,
+          "failed to read the master key: " + Causes.describe(e),
+          e);
     }
     try {
       byte[] key = HexFormat.of().parseHex(text);

@@ -1,5 +1,6 @@
 package io.rutile.engine.crypt;
 
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import java.io.EOFException;
 import java.io.IOException;
@@ -54,7 +55,7 @@ public final class TornWrites {
     } catch (IOException e) {
       throw new EngineException(
           EngineException.Kind.IO,
-          "failed to check the WAL and MANIFEST in " + directory + ": " + e,
+          "failed to check the WAL and MANIFEST in " + directory + ": " + Causes.describe(e),
           e);
     }
   }

@@ -3,6 +3,7 @@ package io.rutile.engine.raftlog;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.api.RaftLogBatch;
@@ -471,6 +472,6 @@ public final class SegmentRaftLog implements RaftLog {
   private static EngineException translated(String what, IOException e) {
     EngineException.Kind kind =
         NoSpace.isCauseOf(e) ? EngineException.Kind.NO_SPACE : EngineException.Kind.IO;
-    return new EngineException(kind, what + ": " + e.getMessage(), e);
+    return new EngineException(kind, what + ": " + Causes.describe(e), e);
   }
 }

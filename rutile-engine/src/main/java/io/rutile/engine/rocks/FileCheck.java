@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
@@ -40,7 +41,8 @@ public final class FileCheck {
         }
       }
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, directory + ": " + e.getMessage(), e);
+      throw new EngineException(
+          EngineException.Kind.IO, directory + ": " + Causes.describe(e, directory), e);
     }
     return damaged;
   }

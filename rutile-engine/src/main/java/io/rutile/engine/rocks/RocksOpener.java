@@ -1,6 +1,7 @@
 package io.rutile.engine.rocks;
 
 import io.rutile.base.file.Directories;
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.crypt.FileKeys;
@@ -64,7 +65,7 @@ final class RocksOpener {
         Directories.force(Objects.requireNonNull(path.toAbsolutePath().getParent()));
       }
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, path + ": " + e.getMessage(), e);
+      throw new EngineException(EngineException.Kind.IO, path + ": " + Causes.describe(e, path), e);
     }
     List<ColumnFamilyDescriptor> wanted = new ArrayList<>();
     for (Cf cf : Cf.values()) {

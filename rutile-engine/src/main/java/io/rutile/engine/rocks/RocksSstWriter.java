@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.SstCompression;
 import io.rutile.engine.api.SstWriter;
@@ -121,7 +122,8 @@ final class RocksSstWriter extends NativeChild implements SstWriter {
       try {
         Files.deleteIfExists(file);
       } catch (IOException e) {
-        throw new EngineException(EngineException.Kind.IO, file + ": " + e.getMessage(), e);
+        throw new EngineException(
+            EngineException.Kind.IO, file + ": " + Causes.describe(e, file), e);
       }
     }
   }

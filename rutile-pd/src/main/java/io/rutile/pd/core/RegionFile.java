@@ -2,6 +2,7 @@ package io.rutile.pd.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.text.Causes;
 import io.rutile.proto.metapb.Region;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,7 +57,7 @@ public final class RegionFile implements RegionStorage {
       recover();
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "cannot access region metadata file " + file + ": " + e.getMessage(), e);
+          "cannot access region metadata file " + file + ": " + Causes.describe(e, file), e);
     }
   }
 
@@ -187,7 +188,7 @@ public final class RegionFile implements RegionStorage {
       }
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "cannot access region metadata file " + file + ": " + e.getMessage(), e);
+          "cannot access region metadata file " + file + ": " + Causes.describe(e, file), e);
     }
   }
 
@@ -206,7 +207,7 @@ public final class RegionFile implements RegionStorage {
       Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "cannot rewrite region metadata file " + fresh + ": " + e.getMessage(), e);
+          "cannot rewrite region metadata file " + fresh + ": " + Causes.describe(e, fresh), e);
     }
   }
 
@@ -217,7 +218,7 @@ public final class RegionFile implements RegionStorage {
       channel.close();
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "cannot access region metadata file " + file + ": " + e.getMessage(), e);
+          "cannot access region metadata file " + file + ": " + Causes.describe(e, file), e);
     }
   }
 }

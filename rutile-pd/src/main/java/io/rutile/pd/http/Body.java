@@ -2,6 +2,7 @@ package io.rutile.pd.http;
 
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
+import io.rutile.rpc.http.JsonErrors;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,24 @@ final class Body {
     try {
       return JSON.readValue(request.body(), OBJECT);
     } catch (JacksonException e) {
-      throw new HttpException(400, "the body is not a JSON object: " + e.getOriginalMessage());
+      throw new HttpException(400, "the body is not a JSON object: " + JsonErrors.describe(e));
+    }
+  }
+
+  /**
+   * Returns the request, unless a field of its body is a misspelling of one of {@code fields}; see
+   * {@link UnknownField}.
+   */
+  static HttpRequest withoutTypos(HttpRequest request, List<String> fields) {
+    try {
+      for (UnknownField field : UnknownField.find(request.body(), fields)) {
+        if (field.isTypo()) {
+          throw new HttpException(400, field.toString());
+        }
+      }
+      return request;
+    } catch (JacksonException e) {
+      throw new HttpException(400, "the body is not valid JSON: " + JsonErrors.describe(e));
     }
   }
 
@@ -32,7 +50,7 @@ final class Body {
     try {
       return JSON.readValue(request.body(), LIST);
     } catch (JacksonException e) {
-      throw new HttpException(400, "the body is not a JSON array: " + e.getOriginalMessage());
+      throw new HttpException(400, "the body is not a JSON array: " + JsonErrors.describe(e));
     }
   }
 

@@ -3,6 +3,7 @@ package io.rutile.pd.http;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.config.ConfigItem;
 import io.rutile.base.log.Logging;
+import io.rutile.base.release.Build;
 import io.rutile.dashboard.DashboardFiles;
 import io.rutile.dashboard.SettingsPage;
 import io.rutile.pd.cluster.LeaderSession;
@@ -79,6 +80,7 @@ public final class DashboardRoutes {
     json.put("name", member);
     json.put("cluster_id", String.valueOf(cycle.clusterId()));
     json.put("version", MemberRoutes.version());
+    json.put("release", Build.DESCRIPTION);
     return HttpResponse.json(json);
   }
 

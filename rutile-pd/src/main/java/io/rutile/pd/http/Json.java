@@ -2,6 +2,7 @@ package io.rutile.pd.http;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.text.Texts;
 import io.rutile.pd.config.GoDuration;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionFlow;
@@ -109,9 +110,9 @@ public final class Json {
     StoreStats stats = store.stats();
     StoreRegions held = image.regions().onStore(store.id());
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("capacity", Units.bytes(stats.getCapacity()));
-    json.put("available", Units.bytes(stats.getAvailable()));
-    json.put("used_size", Units.bytes(stats.getUsedSize()));
+    json.put("capacity", Texts.bytes(stats.getCapacity()));
+    json.put("available", Texts.bytes(stats.getAvailable()));
+    json.put("used_size", Texts.bytes(stats.getUsedSize()));
     json.put("leader_count", held.leaderCount());
     json.put("leader_weight", number(store.settings().leaderWeight()));
     json.put(

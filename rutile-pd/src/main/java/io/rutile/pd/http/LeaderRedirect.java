@@ -1,5 +1,6 @@
 package io.rutile.pd.http;
 
+import io.rutile.base.text.Causes;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.rpc.http.HttpException;
@@ -103,7 +104,8 @@ public final class LeaderRedirect implements AutoCloseable {
     try {
       return send(onward.build());
     } catch (IOException e) {
-      throw new HttpException(503, "leader " + leader.getName() + " is unreachable: " + e);
+      throw new HttpException(
+          503, "leader " + leader.getName() + " is unreachable: " + Causes.describe(e));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.rutile.pd.http;
 
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.release.Build;
 import io.rutile.base.release.ReleaseVersion;
 import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.member.MemberDirectory;
@@ -54,6 +55,7 @@ public final class MemberRoutes {
         .get(V1 + "/members", this::members)
         .get(V1 + "/leader", this::leader)
         .get("/pd/api/v2/ready", this::ready)
+        .get("/pd/api/v2/readyz", this::ready)
         .post(V1 + "/admin/log", MemberRoutes::setLogLevel)
         .get("/metrics", this::metrics);
   }
@@ -84,7 +86,7 @@ public final class MemberRoutes {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("build_ts", "");
     json.put("version", version());
-    json.put("git_hash", "rutile");
+    json.put("git_hash", Build.GIT_HASH);
     json.put("start_timestamp", startSeconds);
     json.put("kernel_type", "Classic");
     return HttpResponse.json(json);

@@ -68,7 +68,7 @@ public final class RegionLabelRoutes {
 
   private static HttpResponse put(LeaderSession session, HttpRequest request) {
     RegionLabeler labeler = labeler(session);
-    labeler.change(List.of(labeler.parse(Body.object(request))), List.of());
+    labeler.change(List.of(labeler.parse(Body.object(checked(request)))), List.of());
     return HttpResponse.json("Update region label rule successfully.");
   }
 
@@ -82,7 +82,7 @@ public final class RegionLabelRoutes {
   }
 
   private static HttpResponse patch(LeaderSession session, HttpRequest request) {
-    Map<String, Object> body = Body.object(request);
+    Map<String, Object> body = Body.object(checked(request));
     RegionLabeler labeler = labeler(session);
     List<RegionLabelRule> sets = Body.objects(body, "sets").stream().map(labeler::parse).toList();
     List<String> deletes =
@@ -116,5 +116,9 @@ public final class RegionLabelRoutes {
   private static HttpResponse labelOfRegion(LeaderSession session, HttpRequest request) {
     return HttpResponse.json(
         labels(session, request).getOrDefault(request.pathParameter("key"), ""));
+  }
+
+  private static HttpRequest checked(HttpRequest request) {
+    return Body.withoutTypos(request, UnknownField.OF_LABEL_RULES);
   }
 }

@@ -87,13 +87,14 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse putAll(LeaderSession session, HttpRequest request) {
-    List<PlacementRule> given = Body.objects(request).stream().map(RuleJson::rule).toList();
+    List<PlacementRule> given =
+        Body.objects(checked(request)).stream().map(RuleJson::rule).toList();
     placement(session).change(draft -> given.forEach(draft::put));
     return HttpResponse.json("Update rules successfully.");
   }
 
   private static HttpResponse batch(LeaderSession session, HttpRequest request) {
-    List<Map<String, Object>> operations = Body.objects(request);
+    List<Map<String, Object>> operations = Body.objects(checked(request));
     placement(session)
         .change(draft -> {
           for (Map<String, Object> operation : operations) {
@@ -172,7 +173,7 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse put(LeaderSession session, HttpRequest request) {
-    PlacementRule rule = RuleJson.rule(Body.object(request));
+    PlacementRule rule = RuleJson.rule(Body.object(checked(request)));
     placement(session).change(draft -> draft.put(rule));
     return HttpResponse.json("Update rule successfully.");
   }
@@ -198,7 +199,7 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse putGroup(LeaderSession session, HttpRequest request) {
-    RuleGroup group = RuleJson.group(Body.object(request));
+    RuleGroup group = RuleJson.group(Body.object(checked(request)));
     placement(session).change(draft -> draft.put(group));
     return HttpResponse.json("Update rule group successfully.");
   }
@@ -228,7 +229,7 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse putBundles(LeaderSession session, HttpRequest request) {
-    List<Map<String, Object>> given = Body.objects(request);
+    List<Map<String, Object>> given = Body.objects(checked(request));
     boolean partial = request.query().containsKey("partial");
     placement(session)
         .change(draft -> {
@@ -245,7 +246,7 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse putBundle(LeaderSession session, HttpRequest request) {
-    Map<String, Object> bundle = Body.object(request);
+    Map<String, Object> bundle = Body.object(checked(request));
     String group = request.pathParameter("group");
     placement(session).change(draft -> replace(draft, group, bundle));
     return HttpResponse.json("Update group and rules successfully.");
@@ -297,5 +298,9 @@ public final class RuleRoutes {
                   draft.deleteGroup(id);
                 }));
     return HttpResponse.json("Delete group and rules successfully.");
+  }
+
+  private static HttpRequest checked(HttpRequest request) {
+    return Body.withoutTypos(request, UnknownField.OF_PLACEMENT_RULES);
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.pd.http;
 
+import io.rutile.base.text.Causes;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.member.MemberDirectory;
@@ -97,7 +98,8 @@ public final class ServerPages {
       }
       return client.send(onward.build());
     } catch (IOException | IllegalArgumentException e) {
-      throw new HttpException(502, who + " is unreachable at " + server + ": " + e);
+      throw new HttpException(
+          502, who + " is unreachable at " + server + ": " + Causes.describe(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new HttpException(503, "this PD member is shutting down");

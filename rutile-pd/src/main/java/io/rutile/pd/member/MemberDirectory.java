@@ -50,7 +50,7 @@ public final class MemberDirectory {
             .addAllPeerUrls(record.getPeerUrlsList())
             .addAllClientUrls(record.getClientUrlsList())
             .setBinaryVersion("v" + ReleaseVersion.CURRENT)
-            .setGitHash("rutile")
+            .setGitHash(record.getGitHash().isEmpty() ? "rutile" : record.getGitHash())
             .setDeployPath(record.getDeployPath())
             .setLeaderPriority(LeaderPriorities.of(meta, clusterId.getAsLong(), record.getId()));
     return member.build();

@@ -1,5 +1,6 @@
 package io.rutile.pd.member;
 
+import io.rutile.base.text.Causes;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.MetaStoreOptions;
@@ -31,17 +32,30 @@ public final class MemberFiles {
     } catch (IOException e) {
       throw new MetaStoreException(
           MetaStoreException.Kind.MEMBER,
-          "failed to create the data directory " + directory + ": " + e);
+          "failed to create the data directory "
+              + directory
+              + ": "
+              + Causes.describe(e, directory));
+    }
+    if (!Files.isWritable(directory)) {
+      throw new MetaStoreException(
+          MetaStoreException.Kind.MEMBER,
+          "the data directory " + directory + " is not writable: check its owner and its mount");
     }
     if (!Files.exists(directory.resolve(MetaStoreOptions.SNAPSHOT_FILE))) {
       return;
     }
-    if (MemberSetup.identityFile(directory).load() == null) {
+    if (isNew(directory)) {
       throw incomplete(directory, "its identity file");
     }
     if (!SegmentRaftLog.exists(raftLog(directory))) {
       throw incomplete(directory, "its Raft log in " + raftLog(directory));
     }
+  }
+
+  /** Whether no member has founded or joined a cluster from that directory. */
+  public static boolean isNew(Path directory) {
+    return MemberSetup.identityFile(directory).load() == null;
   }
 
   private static MetaStoreException incomplete(Path directory, String missing) {

@@ -4,6 +4,7 @@ import io.rutile.base.release.ClusterStore;
 import io.rutile.base.release.MixedCluster;
 import io.rutile.base.release.ReleaseVersion;
 import io.rutile.base.release.StoreProgram;
+import io.rutile.base.text.Causes;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreLabel;
@@ -68,7 +69,13 @@ public final class JoinCheck {
         try {
           known.put(store.getId(), TikvSettings.read(store.getStatusAddress(), tls));
         } catch (IOException e) {
-          silent.add("store " + store.getId() + " at \"" + store.getStatusAddress() + "\": " + e);
+          silent.add(
+              "store "
+                  + store.getId()
+                  + " at \""
+                  + store.getStatusAddress()
+                  + "\": "
+                  + Causes.describe(e));
         }
       }
       told = known;

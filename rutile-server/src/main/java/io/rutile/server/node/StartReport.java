@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.base.release.Build;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
 import java.util.Map;
@@ -17,8 +18,8 @@ final class StartReport {
   static void log(LiveConfig live) {
     Machine machine = Machine.here();
     LOG.atInfo()
-        .addKeyValue("version", version())
-        .addKeyValue("protocol_of_tikv", StoreNode.TIKV_VERSION)
+        .addKeyValue("version", Build.VERSION)
+        .addKeyValue("compatible_tikv", StoreNode.TIKV_VERSION)
         .addKeyValue("java", Runtime.version())
         .addKeyValue("pid", ProcessHandle.current().pid())
         .addKeyValue("cores", machine.cores())
@@ -30,11 +31,5 @@ final class StartReport {
       settings = settings.addKeyValue(setting.getKey(), setting.getValue());
     }
     settings.log("non-default settings");
-  }
-
-  /** Of the jar; none when run from class files. */
-  private static String version() {
-    @Nullable String version = StoreNode.class.getPackage().getImplementationVersion();
-    return version == null ? "development" : version;
   }
 }

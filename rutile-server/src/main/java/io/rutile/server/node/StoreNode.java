@@ -8,8 +8,8 @@ import io.rutile.base.error.RutileException;
 import io.rutile.base.log.Logging;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.release.Build;
 import io.rutile.base.release.ReleaseVersion;
-import io.rutile.base.release.StoreProgram;
 import io.rutile.base.thread.Fatal;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;
@@ -452,6 +452,7 @@ public final class StoreNode implements AutoCloseable {
     json.put("id", String.valueOf(storeId));
     json.put("address", address);
     json.put("version", version);
+    json.put("release", Build.DESCRIPTION);
     List<RegionStatus> regions = store == null ? List.of() : store.regions();
     json.put("serving", store != null);
     json.put("regions", regions.size());
@@ -465,7 +466,7 @@ public final class StoreNode implements AutoCloseable {
             .setAddress(address)
             .setStatusAddress(statusAddress)
             .setVersion(version)
-            .setGitHash(StoreProgram.GIT_HASH)
+            .setGitHash(Build.GIT_HASH)
             .setStartTimestamp(clock.wallMillis() / 1000)
             .setDeployPath(Path.of(config.storage().dataDir()).toAbsolutePath().toString());
     config

@@ -4,7 +4,9 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.text.Causes;
 import java.io.IOException;
+import java.nio.file.Path;
 
 /** A store could not start with its directory. The message is for the operator and names it. */
 public final class StoreStartException extends RutileException {
@@ -17,7 +19,10 @@ public final class StoreStartException extends RutileException {
     return new StoreStartException(
         ErrorCodes.SERVER_IO,
         ErrorCategory.CALLER,
-        "storage.data-dir = \"" + directory + "\" cannot be used: " + cause,
+        "storage.data-dir = \""
+            + directory
+            + "\" cannot be used: "
+            + Causes.describe(cause, Path.of(directory)),
         cause);
   }
 

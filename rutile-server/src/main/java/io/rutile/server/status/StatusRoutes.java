@@ -10,6 +10,7 @@ import io.rutile.profiler.ProfileEvent;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
+import io.rutile.rpc.http.JsonErrors;
 import io.rutile.rpc.http.Router;
 import io.rutile.store.RegionStatus;
 import java.util.LinkedHashMap;
@@ -151,7 +152,7 @@ public final class StatusRoutes {
     try {
       return JSON.readValue(request.body(), new TypeReference<Map<String, Object>>() {});
     } catch (JacksonException e) {
-      throw new HttpException(400, "the body is not a JSON object: " + e.getOriginalMessage());
+      throw new HttpException(400, "the body is not a JSON object: " + JsonErrors.describe(e));
     }
   }
 }

@@ -3,8 +3,8 @@ package io.rutile.server.join;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.rutile.base.release.Build;
 import io.rutile.base.release.ReleaseVersion;
-import io.rutile.base.release.StoreProgram;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreState;
@@ -62,11 +62,7 @@ class JoinCheckTest {
   }
 
   private static Store rutile(String version) {
-    return Store.newBuilder()
-        .setId(5)
-        .setVersion(version)
-        .setGitHash(StoreProgram.GIT_HASH)
-        .build();
+    return Store.newBuilder().setId(5).setVersion(version).setGitHash(Build.GIT_HASH).build();
   }
 
   private static SharedSettings own(APIVersion api) {

@@ -25,7 +25,12 @@ public final class RocksErrors {
 
   /** The exception to throw; {@code what} names the directory, file or operation. */
   public static EngineException translate(String what, RocksDBException e) {
-    EngineException translated = new EngineException(kindOf(e), what + ": " + e.getMessage(), e);
+    EngineException.Kind kind = kindOf(e);
+    String cause =
+        kind == EngineException.Kind.LOCKED
+            ? "another store or tool is using this directory; stop it, or use another data directory"
+            : e.getMessage();
+    EngineException translated = new EngineException(kind, what + ": " + cause, e);
     if (translated.kind() == EngineException.Kind.CORRUPTION) {
       report(translated);
     }

@@ -1,0 +1,58 @@
+package io.rutile.cli.command;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
+import io.rutile.base.error.RutileException;
+import io.rutile.base.text.Causes;
+import io.rutile.rpc.channel.ChannelPool;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.List;
+import java.util.StringJoiner;
+
+/**
+ * Checks a tool's {@code --pd} before it connects. A client waits for a PD leader, which is right
+ * during an election, but after a mistyped address it would keep the user waiting for nothing.
+ */
+public final class PdEndpoints {
+  private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+
+  private PdEndpoints() {}
+
+  /** No endpoint accepts a connection. The message gives the cause for each. */
+  public static final class UnreachableException extends RutileException {
+    private UnreachableException(String causes) {
+      super(ErrorCodes.SERVER_IO, ErrorCategory.CALLER, "cannot reach PD at " + causes);
+    }
+  }
+
+  /**
+   * @param endpoints as {@code host:port}, with or without a scheme
+   * @throws UnreachableException unless at least one accepts a connection
+   */
+  public static void requireReachable(List<String> endpoints) {
+    StringJoiner causes = new StringJoiner("; ");
+    for (String endpoint : endpoints) {
+      try (Socket socket = new Socket()) {
+        socket.connect(address(endpoint), CONNECT_TIMEOUT_MILLIS);
+        return;
+      } catch (IOException e) {
+        causes.add(endpoint + ": " + Causes.describe(e));
+      } catch (IllegalArgumentException e) {
+        causes.add(endpoint + ": expected HOST:PORT");
+      }
+    }
+    throw new UnreachableException(causes.toString());
+  }
+
+  private static InetSocketAddress address(String endpoint) {
+    String address = ChannelPool.withoutScheme(endpoint);
+    int colon = address.lastIndexOf(':');
+    if (colon < 0) {
+      throw new IllegalArgumentException("no port");
+    }
+    return new InetSocketAddress(
+        address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
+  }
+}

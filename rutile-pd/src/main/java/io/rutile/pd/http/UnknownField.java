@@ -1,0 +1,71 @@
+package io.rutile.pd.http;
+
+import io.rutile.base.config.Nearest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * A field of a JSON document that its reader would skip. Newer clients may send fields that this
+ * release does not know, so those are tolerated. A near miss of a known field is a typo, and
+ * skipping it would apply something other than what was meant: a rule without its constraints.
+ *
+ * @param line counted from 1
+ * @param meant the known field that it resembles, if any
+ */
+public record UnknownField(int line, String name, @Nullable String meant) {
+  /** The fields of placement rules, their batches, groups and bundles. */
+  public static final List<String> OF_PLACEMENT_RULES =
+      List.of(
+          ("group_id id index override start_key end_key role is_witness count label_constraints"
+                  + " key op values location_labels isolation_level version create_timestamp"
+                  + " action delete_by_id_prefix group_index group_override rules")
+              .split(" "));
+
+  /** The fields of region label rules and their patches. */
+  static final List<String> OF_LABEL_RULES =
+      List.of(
+          "id index labels key value ttl start_at rule_type data start_key end_key sets deletes"
+              .split(" "));
+
+  /**
+   * The fields, at any depth, that are not among {@code known}.
+   *
+   * @throws JacksonException if the document is malformed
+   */
+  public static List<UnknownField> find(byte[] json, List<String> known) {
+    List<UnknownField> found = new ArrayList<>();
+    try (JsonParser parser = JsonMapper.shared().createParser(json)) {
+      for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        if (token == JsonToken.PROPERTY_NAME && !known.contains(parser.currentName())) {
+          String name = parser.currentName();
+          found.add(
+              new UnknownField(
+                  parser.currentTokenLocation().getLineNr(),
+                  name,
+                  Nearest.to(name.toLowerCase(Locale.ROOT), known)));
+        }
+      }
+    }
+    return found;
+  }
+
+  public boolean isTypo() {
+    return meant != null;
+  }
+
+  @Override
+  public String toString() {
+    return "line "
+        + line
+        + ": unknown field \""
+        + name
+        + "\""
+        + (meant == null ? "" : "; did you mean \"" + meant + "\"?");
+  }
+}

@@ -1,0 +1,24 @@
+package io.rutile.rpc.http;
+
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.TokenStreamLocation;
+
+/** Says what is wrong with a JSON document that a person wrote, and where. */
+public final class JsonErrors {
+  private JsonErrors() {}
+
+  /** One line, such as {@code line 3, column 9: Unexpected character ...}. */
+  public static String describe(JacksonException e) {
+    // Jackson appends the state of its parser and the options that would accept the input.
+    String problem =
+        e.getOriginalMessage()
+            .lines()
+            .findFirst()
+            .orElse("")
+            .replaceFirst("(?: \\(start marker at | \\(for \\w+ starting at |: enable `).*", "");
+    TokenStreamLocation at = e.getLocation();
+    return at == null || at.getLineNr() < 1
+        ? problem
+        : "line " + at.getLineNr() + ", column " + at.getColumnNr() + ": " + problem;
+  }
+}
