@@ -75,7 +75,7 @@ final class MetaLoop implements AutoCloseable {
   private final Ticker ticker;
   private final Thread thread;
   private volatile Leadership leadership = Leadership.NONE;
-  private volatile RaftProgress progress = new RaftProgress(0, 0, 0);
+  private volatile RaftProgress progress;
   private volatile Set<Long> voters;
   private volatile boolean running = true;
   private long claimedTerm;
@@ -108,6 +108,7 @@ final class MetaLoop implements AutoCloseable {
     this.snapshotIndex = base.getAppliedIndex();
     this.lease = newLease(0);
     this.node = new RaftNode(config(base, fresh), log);
+    this.progress = new RaftProgress(node.term(), node.commitIndex(), base.getAppliedIndex());
     this.barriers = new ReadBarriers(node);
     this.pending = new PendingWrites(options.random().nextLong());
     this.changes = new GroupChanges(options.memberId(), node, machine, pending);

@@ -27,8 +27,13 @@ import io.rutile.meta.peer.GrpcPeerTransport;
 import io.rutile.meta.peer.JoinClient;
 import io.rutile.meta.peer.PeerProbes;
 import io.rutile.meta.peer.PeerService;
+import io.rutile.pd.access.AccessException;
+import io.rutile.pd.access.MemberAccess;
+import io.rutile.pd.access.PolicyChanges;
+import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.LocalRecords;
 import io.rutile.pd.core.RegionFile;
+import io.rutile.pd.http.AccessRoutes;
 import io.rutile.pd.http.AdminRoutes;
 import io.rutile.pd.http.ClusterMetrics;
 import io.rutile.pd.http.ClusterRoutes;
@@ -68,10 +73,12 @@ import io.rutile.pd.service.Gate;
 import io.rutile.pd.service.KeyspaceService;
 import io.rutile.pd.service.MemberForwarding;
 import io.rutile.pd.service.MetaStorageService;
+import io.rutile.pd.service.PdRequestFilter;
 import io.rutile.pd.service.PdService;
 import io.rutile.pd.service.RegionSyncClient;
 import io.rutile.pd.service.RequestLimits;
 import io.rutile.pd.service.ResourceManagerService;
+import io.rutile.pd.service.ServerSurvey;
 import io.rutile.pd.sync.RegionReplica;
 import io.rutile.pd.takeover.Inheritance;
 import io.rutile.pd.takeover.TakeOver;
@@ -130,6 +137,7 @@ public final class PdServer implements AutoCloseable {
 
   private final @Nullable TlsIdentity tls;
   private final ChannelOptions channelOptions;
+  private final MemberAccess access;
   private final String peerUrl;
   private final long memberId;
   private final RaftMetaStore store;
@@ -162,12 +170,14 @@ public final class PdServer implements AutoCloseable {
         opened(tls);
       }
       this.channelOptions = ChannelOptions.of(tls);
+      this.access = opened(new MemberAccess(clock, new PdRequestFilter(this::session)));
       URI peerListen = URI.create(config.peerUrl());
       OnePortServer peerServer =
           opened(
               OnePortServer.builder()
                   .address(peerListen.getHost(), Math.max(0, peerListen.getPort()))
                   .tls(tls)
+                  .access(access.peerPort())
                   .onEventLoop()
                   .start());
       this.peerUrl = advertised(config.advertisePeerUrl(), peerListen, peerServer.port());
@@ -180,8 +190,9 @@ public final class PdServer implements AutoCloseable {
       this.store = opened(openStore(directory, setup, forced, transport, fatal));
       EtcdLayout.markAsMember(config.dataDir());
       transport.attach(store);
-      peerServer.addService(new PeerService(store, setup.groupId()));
       this.meta = new MetaKv(store);
+      loadAccessPolicy();
+      peerServer.addService(new PeerService(store, setup.groupId()));
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
       this.regions = opened(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
       this.cycle = opened(leaderCycle(directory));
@@ -200,6 +211,22 @@ public final class PdServer implements AutoCloseable {
       closeParts();
       throw e;
     }
+  }
+
+  /** Before any port serves, so that a restart opens no gap. */
+  private void loadAccessPolicy() {
+    await(() -> MemberAccess.hasReplayed(store), START_MILLIS);
+    if (tls != null) {
+      access.follow(store, memberId);
+    } else if (MemberAccess.stored(meta).getEnabled()) {
+      throw new AccessException(
+          "access control is on, which needs TLS; restore the [security] settings, and run"
+              + " `pd-ctl access disable` before you remove them");
+    }
+  }
+
+  private @Nullable LeaderSession session() {
+    return cycle.session();
   }
 
   private LeaderCycle leaderCycle(Path directory) {
@@ -351,6 +378,7 @@ public final class PdServer implements AutoCloseable {
     return OnePortServer.builder()
         .address(address.getHost(), Math.max(0, address.getPort()))
         .tls(tls)
+        .access(access.clientPort())
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members))
@@ -400,6 +428,8 @@ public final class PdServer implements AutoCloseable {
     new ResourceRoutes(leading).addTo(router);
     new AdminRoutes(leading).addTo(router);
     new UnsafeRoutes(leading).addTo(router);
+    ServerSurvey servers = new ServerSurvey(cycle, members, channelOptions);
+    new AccessRoutes(leading, new PolicyChanges(servers, access::refresh)).addTo(router);
     new RegionScheduleRoutes(leading).addTo(router);
     new TrendRoutes(leading, clock).addTo(router);
     new HotHistoryRoutes(hotHistory, clock).addTo(router);

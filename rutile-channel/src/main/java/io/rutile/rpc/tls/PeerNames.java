@@ -7,15 +7,59 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
-/** Checks that a peer's certificate names somebody who is admitted. Stateless. */
+/** Reads and checks the names in a peer's certificate. Stateless. */
 public final class PeerNames {
+  /** The name of a peer that has no certificate, or one without a usable name. */
+  public static final String ANONYMOUS = "";
+
+  private static final String CACHED_NAME = PeerNames.class.getName();
+  private static final int DNS_NAME = 2;
+  private static final int URI_NAME = 6;
+
   private PeerNames() {}
+
+  /** The name by which access rules know the session's peer. It is parsed once per session. */
+  public static String name(@Nullable SSLSession session) {
+    if (session == null) {
+      return ANONYMOUS;
+    }
+    if (session.getValue(CACHED_NAME) instanceof String cached) {
+      return cached;
+    }
+    try {
+      String name = name((X509Certificate) session.getPeerCertificates()[0]);
+      session.putValue(CACHED_NAME, name);
+      return name;
+    } catch (SSLPeerUnverifiedException e) {
+      return ANONYMOUS;
+    }
+  }
+
+  /** The Common Name or, without one, the first URI or DNS Subject Alternative Name. */
+  static String name(X509Certificate certificate) {
+    try {
+      String commonName = commonName(certificate);
+      Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
+      if (!commonName.isEmpty() || alternatives == null) {
+        return commonName;
+      }
+      return Stream.of(URI_NAME, DNS_NAME)
+          .flatMap(type -> alternatives.stream().filter(name -> name.get(0).equals(type)))
+          .map(name -> name.get(1).toString())
+          .findFirst()
+          .orElse(ANONYMOUS);
+    } catch (InvalidNameException | CertificateParsingException e) {
+      return ANONYMOUS;
+    }
+  }
 
   /** Whether the certificate of the session's peer has names that are allowed. */
   public static boolean admitted(SSLSession session, AllowedNames allowed) {

@@ -34,6 +34,7 @@ public final class TlsIdentity implements AutoCloseable {
 
   private final TlsFiles files;
   private final ScheduledExecutorService reloader;
+  private final AdvancedTlsX509KeyManager key;
   private final SslContext server;
   private final SslContext pages;
   private final SslContext client;
@@ -42,16 +43,34 @@ public final class TlsIdentity implements AutoCloseable {
   private TlsIdentity(
       TlsFiles files,
       ScheduledExecutorService reloader,
-      SslContext server,
-      SslContext pages,
-      SslContext client,
-      SSLContext httpClient) {
+      AdvancedTlsX509KeyManager key,
+      AdvancedTlsX509TrustManager trust)
+      throws IOException, GeneralSecurityException {
     this.files = files;
     this.reloader = reloader;
-    this.server = server;
-    this.pages = pages;
-    this.client = client;
-    this.httpClient = httpClient;
+    this.key = key;
+    // gRPC's own clients offer HTTP/2 alone. One that offers HTTP/1.1 as well asks for a page.
+    this.server =
+        GrpcSslContexts.configure(SslContextBuilder.forServer(key), SslProvider.JDK)
+            .trustManager(trust)
+            .clientAuth(ClientAuth.REQUIRE)
+            .applicationProtocolConfig(
+                offering(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2))
+            .build();
+    this.pages =
+        SslContextBuilder.forServer(key)
+            .sslProvider(SslProvider.JDK)
+            .trustManager(trust)
+            .clientAuth(files.allowedNames().isAny() ? ClientAuth.OPTIONAL : ClientAuth.REQUIRE)
+            .applicationProtocolConfig(offering(ApplicationProtocolNames.HTTP_1_1))
+            .build();
+    this.client =
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+            .keyManager(key)
+            .trustManager(trust)
+            .build();
+    this.httpClient = SSLContext.getInstance("TLS");
+    httpClient.init(new KeyManager[] {key}, new TrustManager[] {trust}, null);
   }
 
   /**
@@ -74,29 +93,7 @@ public final class TlsIdentity implements AutoCloseable {
       TlsReload reload = new TlsReload(files, key, trust);
       reload.load();
       reloader.scheduleWithFixedDelay(reload, reloadMillis, reloadMillis, TimeUnit.MILLISECONDS);
-      // gRPC's own clients offer HTTP/2 alone. One that offers HTTP/1.1 as well asks for a page.
-      SslContext server =
-          GrpcSslContexts.configure(SslContextBuilder.forServer(key), SslProvider.JDK)
-              .trustManager(trust)
-              .clientAuth(ClientAuth.REQUIRE)
-              .applicationProtocolConfig(
-                  offering(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2))
-              .build();
-      SslContext pages =
-          SslContextBuilder.forServer(key)
-              .sslProvider(SslProvider.JDK)
-              .trustManager(trust)
-              .clientAuth(files.allowedNames().isAny() ? ClientAuth.NONE : ClientAuth.REQUIRE)
-              .applicationProtocolConfig(offering(ApplicationProtocolNames.HTTP_1_1))
-              .build();
-      SslContext client =
-          GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-              .keyManager(key)
-              .trustManager(trust)
-              .build();
-      SSLContext httpClient = SSLContext.getInstance("TLS");
-      httpClient.init(new KeyManager[] {key}, new TrustManager[] {trust}, null);
-      return new TlsIdentity(files, reloader, server, pages, client, httpClient);
+      return new TlsIdentity(files, reloader, key, trust);
     } catch (TlsException e) {
       reloader.shutdownNow();
       throw e;
@@ -119,14 +116,19 @@ public final class TlsIdentity implements AutoCloseable {
     return files;
   }
 
+  /** The name by which access rules know this process. */
+  public String name() {
+    return PeerNames.name(key.getCertificateChain(key.chooseServerAlias("", null, null))[0]);
+  }
+
   /** For a port that serves gRPC and pages. Every client shows a certificate. */
   public SslContext serverContext() {
     return server;
   }
 
   /**
-   * For a port that serves pages alone. Clients show a certificate only when names are allowed, as
-   * TiKV has it on its status port.
+   * For a port that serves pages alone. As on TiKV's status port, a certificate is required only
+   * when names are allowed. It is always requested, for access control.
    */
   public SslContext pagesContext() {
     return pages;

@@ -25,6 +25,7 @@ final class VerbTable {
     ConfigVerbs.addTo(table);
     RuleVerbs.addTo(table);
     UnsafeVerbs.addTo(table);
+    AccessVerbs.addTo(table);
     return table;
   }
 

@@ -45,6 +45,7 @@ public final class ErrorCodes {
   public static final String SERVER_ADDRESS_IN_USE = "KV:Server:AddressInUse";
   public static final String SERVER_TLS = "KV:Server:Tls";
   public static final String SERVER_IO = "KV:Server:Io";
+  public static final String SERVER_PERMISSION_DENIED = "KV:Server:PermissionDenied";
 
   public static final String STORAGE_CLOSED = "KV:Storage:Closed";
   public static final String STORAGE_KEY_TOO_LARGE = "KV:Storage:KeyTooLarge";

@@ -165,7 +165,7 @@ final class PeerLink {
     @Override
     public void onError(Throwable failure) {
       broken(this, String.valueOf(failure.getMessage()));
-      if (Status.fromThrowable(failure).getCode() == PeerService.REMOVED.getCode()) {
+      if (PeerService.meansRemoved(Status.fromThrowable(failure))) {
         listener.removed();
       }
     }

@@ -7,6 +7,7 @@ import io.rutile.proto.pdmetapb.PdPeerGrpc;
 import io.rutile.proto.pdmetapb.PeerAck;
 import io.rutile.proto.pdmetapb.PeerFrame;
 import io.rutile.proto.pdmetapb.PublishRequest;
+import java.util.Objects;
 
 /** What other members send. Never blocks: everything is handed to the store's thread. */
 public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
@@ -21,6 +22,12 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
   public PeerService(RaftMetaStore store, long groupId) {
     this.store = store;
     this.groupId = groupId;
+  }
+
+  /** Access control refuses with the same code, and that must not stop a member. */
+  static boolean meansRemoved(Status status) {
+    return status.getCode() == REMOVED.getCode()
+        && Objects.equals(status.getDescription(), REMOVED.getDescription());
   }
 
   @Override

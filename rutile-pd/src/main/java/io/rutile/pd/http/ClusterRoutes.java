@@ -15,6 +15,7 @@ import io.rutile.pd.keyspace.ConfigConflictException;
 import io.rutile.pd.tso.TsoException;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.keyspacepb.KeyspaceState;
+import io.rutile.rpc.access.Right;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
@@ -45,6 +46,7 @@ public final class ClusterRoutes {
         .get(V1 + "/cluster/status", leading.handler(ClusterRoutes::status))
         .get(V1 + "/min-resolved-ts", leading.handler(ClusterRoutes::minResolvedTs))
         .get(V1 + "/min-resolved-ts/{id}", leading.handler(ClusterRoutes::storeMinResolvedTs))
+        .allow(Right.CLIENT, V1 + "/min-resolved-ts", V1 + "/min-resolved-ts/{id}")
         .get(V1 + "/gc/safepoint", leading.handler(ClusterRoutes::safePoints))
         .delete(V1 + "/gc/safepoint/{service}", leading.handler(ClusterRoutes::releaseSafePoint))
         .post(V1 + "/admin/reset-ts", leading.handler(ClusterRoutes::resetTs))

@@ -3,6 +3,7 @@ package io.rutile.pd.http;
 import io.rutile.base.text.Causes;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.proto.pdpb.Member;
+import io.rutile.rpc.access.CallerChain;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
@@ -36,7 +37,8 @@ public final class LeaderRedirect implements AutoCloseable {
   private static final long MAX_SECONDS = 600;
 
   /** What a request takes along: {@code accept} chooses the form of a profile. */
-  private static final List<String> HANDED_ON = List.of("accept", "content-type");
+  private static final List<String> HANDED_ON =
+      List.of("accept", "content-type", CallerChain.HEADER);
 
   private static final List<String> HANDED_BACK =
       List.of("content-type", "content-disposition", "content-security-policy");

@@ -6,6 +6,7 @@ import io.rutile.base.release.ReleaseVersion;
 import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.proto.pdpb.Member;
+import io.rutile.rpc.access.Right;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
@@ -57,7 +58,11 @@ public final class MemberRoutes {
         .get("/pd/api/v2/ready", this::ready)
         .get("/pd/api/v2/readyz", this::ready)
         .post(V1 + "/admin/log", MemberRoutes::setLogLevel)
-        .get("/metrics", this::metrics);
+        .get("/metrics", this::metrics)
+        .allow(Right.ANYONE, "/health", "/pd/ping", V1 + "/ping")
+        .allow(Right.ANYONE, "/pd/api/v2/ready", "/pd/api/v2/readyz")
+        .allow(Right.CLIENT, "/metrics", "/pd/health", V1 + "/health", V1 + "/version")
+        .allow(Right.CLIENT, V1 + "/status", V1 + "/members", V1 + "/leader");
   }
 
   /** Whether clients can be served over this member. */

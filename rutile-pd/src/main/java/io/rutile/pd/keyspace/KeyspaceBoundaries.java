@@ -1,6 +1,7 @@
 package io.rutile.pd.keyspace;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyspacePrefix;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
@@ -28,7 +29,7 @@ public final class KeyspaceBoundaries {
         ruleId(keyspaceId),
         0,
         List.of(Label.of("id", String.valueOf(keyspaceId))),
-        List.of(range('r', keyspaceId), range('x', keyspaceId)));
+        List.of(range(true, keyspaceId), range(false, keyspaceId)));
   }
 
   /**
@@ -38,7 +39,7 @@ public final class KeyspaceBoundaries {
    * @param raw whether its raw keys are meant, or its transactional ones
    */
   public static boolean exist(int keyspaceId, boolean raw, RegionTree regions) {
-    KeyRange range = range(raw ? 'r' : 'x', keyspaceId);
+    KeyRange range = range(raw, keyspaceId);
     return isBoundary(range.start(), regions) && isBoundary(range.end(), regions);
   }
 
@@ -47,13 +48,12 @@ public final class KeyspaceBoundaries {
     return region != null && Bytes.compare(region.startKey(), key) == 0;
   }
 
-  private static KeyRange range(char mode, int id) {
-    return new KeyRange(bound(mode, id), bound(mode, id + 1));
+  private static KeyRange range(boolean raw, int id) {
+    return new KeyRange(bound(raw, id), bound(raw, id + 1));
   }
 
   /** The highest id is reserved, so that the one after always fits. */
-  private static byte[] bound(char mode, int id) {
-    return MemComparable.encode(
-        new byte[] {(byte) mode, (byte) (id >>> 16), (byte) (id >>> 8), (byte) id});
+  private static byte[] bound(boolean raw, int id) {
+    return MemComparable.encode(raw ? KeyspacePrefix.raw(id) : KeyspacePrefix.txn(id));
   }
 }

@@ -31,7 +31,7 @@ final class ScheduleCalls {
   static ScatterRegionResponse scatter(LeaderSession session, ScatterRegionRequest request) {
     RequestLimits.checkBatch("regions", request.getRegionsIdCount());
     boolean many = request.getRegionsIdCount() > 0;
-    List<Long> regions = many ? request.getRegionsIdList() : List.of(oldRegionId(request));
+    List<Long> regions = regionsOf(request);
     ScatterRounds.Outcome outcome =
         session
             .cluster()
@@ -46,6 +46,12 @@ final class ScheduleCalls {
         .setFinishedPercentage(outcome.finishedPercentage())
         .addAllFailedRegionsId(outcome.failedIds())
         .build();
+  }
+
+  static List<Long> regionsOf(ScatterRegionRequest request) {
+    return request.getRegionsIdCount() > 0
+        ? request.getRegionsIdList()
+        : List.of(oldRegionId(request));
   }
 
   @SuppressWarnings("deprecation") // older clients name one region this way

@@ -29,21 +29,16 @@ import org.jspecify.annotations.Nullable;
  * and compression run elsewhere.
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
-  private static final HttpResponse REFUSED =
-      HttpResponse.text(403, "the client certificate is not allowed by this server");
 
   private final Router router;
-  private final boolean admitted;
+  private final HttpGuard guard;
   private final Executor executor;
   private final ArrayDeque<Exchange> waiting = new ArrayDeque<>();
   private boolean busy;
 
-  /**
-   * @param admitted whether the client's certificate has a name that is allowed
-   */
-  HttpConnectionHandler(Router router, boolean admitted, Executor executor) {
+  HttpConnectionHandler(Router router, HttpGuard guard, Executor executor) {
     this.router = router;
-    this.admitted = admitted;
+    this.guard = guard;
     this.executor = executor;
   }
 
@@ -120,9 +115,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   }
 
   private HttpResponse answer(HttpRequest request) {
-    return admitted || router.isOpen(request)
-        ? GzipResponses.encode(request, router.handle(request))
-        : REFUSED;
+    HttpResponse refusal = guard.refusal(router, request);
+    return refusal == null ? GzipResponses.encode(request, router.handle(request)) : refusal;
   }
 
   private static void respond(
@@ -141,13 +135,14 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     }
   }
 
-  private static HttpRequest toRequest(FullHttpRequest message) {
+  private HttpRequest toRequest(FullHttpRequest message) {
     QueryStringDecoder url = new QueryStringDecoder(message.uri());
     Map<String, String> headers = new HashMap<>();
     message
         .headers()
         .forEach(entry -> headers.put(entry.getKey().toLowerCase(Locale.ROOT), entry.getValue()));
     headers.put(HttpRequest.TARGET, message.uri());
+    guard.identify(headers);
     return new HttpRequest(
         message.method().name(),
         url.path(),

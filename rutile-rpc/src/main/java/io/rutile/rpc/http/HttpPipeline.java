@@ -4,9 +4,13 @@ import io.netty.channel.ChannelHandler;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.timeout.IdleStateHandler;
+import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.tls.TlsIdentity;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /** What turns a connection's bytes into routed requests. Shared by all connections of a server. */
 public final class HttpPipeline {
@@ -15,27 +19,38 @@ public final class HttpPipeline {
   private final Router router;
   private final Executor executor;
   private final int maxBodyBytes;
+  private final @Nullable TlsIdentity tls;
+  private final @Nullable AccessControl access;
 
   /**
    * @param executor runs handlers, which may block
    * @param maxBodyBytes a larger request body is answered with status 413
+   * @param tls null for plain text
+   * @param access applies only with TLS
    */
-  public HttpPipeline(Router router, Executor executor, int maxBodyBytes) {
+  public HttpPipeline(
+      Router router,
+      Executor executor,
+      int maxBodyBytes,
+      @Nullable TlsIdentity tls,
+      @Nullable AccessControl access) {
     this.router = router;
     this.executor = executor;
     this.maxBodyBytes = maxBodyBytes;
+    this.tls = tls;
+    this.access = access;
   }
 
   /**
    * New handlers for one connection, in the order of the pipeline.
    *
-   * @param admitted false to answer all but open pages with status 403
+   * @param session null without TLS
    */
-  public List<ChannelHandler> handlers(boolean admitted) {
+  public List<ChannelHandler> handlers(@Nullable SSLSession session) {
     return List.of(
         new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
         new HttpServerCodec(),
         new HttpObjectAggregator(maxBodyBytes),
-        new HttpConnectionHandler(router, admitted, executor));
+        new HttpConnectionHandler(router, HttpGuard.of(tls, session, access), executor));
   }
 }

@@ -12,9 +12,9 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.netty.ServerStartException;
-import io.rutile.rpc.tls.PeerNames;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -46,10 +46,21 @@ public final class HttpServer implements AutoCloseable {
    */
   public static HttpServer start(
       EventLoops loops, String host, int port, Router router, @Nullable TlsIdentity tls) {
+    return start(loops, host, port, router, tls, null);
+  }
+
+  /** The same with access control, which applies only with TLS. */
+  public static HttpServer start(
+      EventLoops loops,
+      String host,
+      int port,
+      Router router,
+      @Nullable TlsIdentity tls,
+      @Nullable AccessControl access) {
     ExecutorService handlers =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
     ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-    HttpPipeline pipeline = new HttpPipeline(router, handlers, MAX_BODY_BYTES);
+    HttpPipeline pipeline = new HttpPipeline(router, handlers, MAX_BODY_BYTES, tls, access);
     ServerBootstrap bootstrap =
         new ServerBootstrap()
             .group(loops.group())
@@ -94,21 +105,19 @@ public final class HttpServer implements AutoCloseable {
     protected void initChannel(Channel channel) {
       all.add(channel);
       if (tls == null) {
-        channel.pipeline().addLast(http.handlers(true).toArray(ChannelHandler[]::new));
+        channel.pipeline().addLast(http.handlers(null).toArray(ChannelHandler[]::new));
         return;
       }
       channel.pipeline().addLast(tls.pagesContext().newHandler(channel.alloc()));
-      channel.pipeline().addLast(new AfterHandshake(http, tls));
+      channel.pipeline().addLast(new AfterHandshake(http));
     }
   }
 
   private static final class AfterHandshake extends ChannelInboundHandlerAdapter {
     private final HttpPipeline http;
-    private final TlsIdentity tls;
 
-    AfterHandshake(HttpPipeline http, TlsIdentity tls) {
+    AfterHandshake(HttpPipeline http) {
       this.http = http;
-      this.tls = tls;
     }
 
     @Override
@@ -122,8 +131,8 @@ public final class HttpServer implements AutoCloseable {
         return;
       }
       var session = ctx.pipeline().get(SslHandler.class).engine().getSession();
-      boolean admitted = PeerNames.admitted(session, tls.files().allowedNames());
-      ctx.pipeline().addLast(http.handlers(admitted).toArray(ChannelHandler[]::new));
+
+      ctx.pipeline().addLast(http.handlers(session).toArray(ChannelHandler[]::new));
       ctx.pipeline().remove(this);
     }
 

@@ -1,5 +1,6 @@
 package io.rutile.rpc.http;
 
+import io.rutile.rpc.access.Right;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,6 +26,7 @@ public final class Router {
 
   private final Node root = new Node();
   private final Set<String> openPaths = new HashSet<>();
+  private final Map<Node, Right> readRights = new HashMap<>();
   private final Around around;
 
   /** Stands around every handler, to time it for example. */
@@ -55,6 +57,27 @@ public final class Router {
   /** Whether any peer may make this request, whatever its certificate's names. */
   boolean isOpen(HttpRequest request) {
     return request.method().equals("GET") && openPaths.contains(request.path());
+  }
+
+  /**
+   * Lets callers with a lesser right GET these paths, which must have routes already. With access
+   * control on, every other request needs {@link Right#ADMIN}.
+   */
+  public Router allow(Right right, String... paths) {
+    for (String path : paths) {
+      Node node = find(root, parts(path), 0, new ArrayList<>());
+      if (node == null) {
+        throw new IllegalArgumentException("no route for " + path);
+      }
+      readRights.put(node, right);
+    }
+    return this;
+  }
+
+  Right rightOf(HttpRequest request) {
+    boolean reads = request.method().equals("GET") || request.method().equals("HEAD");
+    Node node = reads ? find(root, parts(request.path()), 0, new ArrayList<>()) : null;
+    return readRights.getOrDefault(node, Right.ADMIN);
   }
 
   public Router post(String path, HttpHandler handler) {

@@ -6,6 +6,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.rutile.rpc.access.CallerChain;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -18,7 +19,7 @@ public final class CallProxy {
   private CallProxy() {}
 
   /**
-   * Starts the call on {@code target} with {@code headers}.
+   * Starts the call on {@code target} with {@code headers}, in the name of the original caller.
    *
    * @return what an interceptor returns for the call
    */
@@ -26,6 +27,7 @@ public final class CallProxy {
       ServerCall<Q, R> call, Metadata headers, Channel target) {
     ClientCall<Q, R> onward = target.newCall(call.getMethodDescriptor(), CallOptions.DEFAULT);
     Answers<Q, R> answers = new Answers<>(call, onward);
+    CallerChain.append(headers, call);
     onward.start(answers, headers);
     onward.request(1);
     call.request(1);

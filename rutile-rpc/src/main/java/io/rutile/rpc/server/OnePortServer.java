@@ -13,6 +13,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.http.HttpServer;
 import io.rutile.rpc.http.Router;
@@ -142,6 +143,7 @@ public final class OnePortServer implements AutoCloseable {
     private String host = "127.0.0.1";
     private int port;
     private @Nullable TlsIdentity tls;
+    private @Nullable AccessControl access;
     private @Nullable EventLoops loops;
     private @Nullable MemoryQuota quota;
     private GrpcServerConfig config = GrpcServerConfig.defaults();
@@ -169,6 +171,12 @@ public final class OnePortServer implements AutoCloseable {
     /** TLS for both protocols; the identity stays the caller's to close. */
     public Builder tls(@Nullable TlsIdentity identity) {
       this.tls = identity;
+      return this;
+    }
+
+    /** Checks every call and HTTP request before any other interceptor. Applies only with TLS. */
+    public Builder access(AccessControl control) {
+      this.access = control;
       return this;
     }
 
@@ -262,7 +270,9 @@ public final class OnePortServer implements AutoCloseable {
           NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
               .protocolNegotiator(
                   new OnePortNegotiator(
-                      new HttpPipeline(router, virtualThreads, HttpServer.MAX_BODY_BYTES), tls))
+                      new HttpPipeline(
+                          router, virtualThreads, HttpServer.MAX_BODY_BYTES, tls, access),
+                      tls))
               .executor(executor)
               .fallbackHandlerRegistry(late)
               .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));
@@ -281,8 +291,8 @@ public final class OnePortServer implements AutoCloseable {
       for (ServerInterceptor interceptor : interceptors.reversed()) {
         builder.intercept(interceptor);
       }
-      if (tls != null && !tls.files().allowedNames().isAny()) {
-        builder.intercept(new PeerNameInterceptor(tls.files().allowedNames()));
+      if (tls != null) {
+        checkCallers(builder, tls);
       }
       builder.intercept(new MemoryQuotaInterceptor(limit));
       if (config.gzip() != null) {
@@ -292,6 +302,15 @@ public final class OnePortServer implements AutoCloseable {
       builder.addService(health.getHealthService());
       builder.addService(ProtoReflectionServiceV1.newInstance());
       return listen(builder.build(), health, limit, late);
+    }
+
+    private void checkCallers(NettyServerBuilder builder, TlsIdentity identity) {
+      if (access != null) {
+        builder.intercept(access).addService(access.describeService(identity));
+      }
+      if (!identity.files().allowedNames().isAny()) {
+        builder.intercept(new PeerNameInterceptor(identity.files().allowedNames()));
+      }
     }
 
     private OnePortServer listen(

@@ -15,7 +15,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
 import io.rutile.rpc.http.HttpPipeline;
-import io.rutile.rpc.tls.PeerNames;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -124,10 +123,8 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
   }
 
   private void toHttp(ChannelHandlerContext ctx) {
-    SSLSession session = session(ctx);
-    boolean admitted =
-        tls == null || (session != null && PeerNames.admitted(session, tls.files().allowedNames()));
-    List<ChannelHandler> handlers = http.handlers(admitted);
+
+    List<ChannelHandler> handlers = http.handlers(session(ctx));
     for (ChannelHandler handler : handlers.reversed()) {
       ctx.pipeline().addAfter(ctx.name(), null, handler);
     }

@@ -16,6 +16,7 @@ import io.rutile.client.pd.TsoRange;
 import io.rutile.coprocessor.request.Coprocessor;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.region.observe.RegionObserver;
+import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.Gzip;
@@ -24,6 +25,8 @@ import io.rutile.rpc.http.Router;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.tls.TlsIdentity;
+import io.rutile.server.access.PolicyWatch;
+import io.rutile.server.access.StoreRequestFilter;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.join.JoinCheck;
@@ -104,6 +107,10 @@ public final class StoreNode implements AutoCloseable {
   private final MetricRegistry metrics = new MetricRegistry();
   private final SlowLog slowLog = new SlowLog(clock);
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
+  private final AtomicReference<@Nullable Store> serving = new AtomicReference<>();
+  private final AccessControl access =
+      new AccessControl(
+          clock, new StoreRequestFilter(clock, id -> region(id).map(RegionStatus::region)));
   private String address = "";
   private String statusAddress = "";
   private String version = TIKV_VERSION;
@@ -161,12 +168,14 @@ public final class StoreNode implements AutoCloseable {
     KnownStores knownStores = new KnownStores(clock, wire.timers());
     OnePortServer server = listen(wire, knownStores);
     Readiness readiness = new Readiness();
-    AtomicReference<@Nullable Store> serving = new AtomicReference<>();
-    DashboardRoutes dashboard = dashboard(wire, serving);
-    openStatusPort(wire, readiness, serving, dashboard);
+    DashboardRoutes dashboard = dashboard(wire);
+    openStatusPort(wire, readiness, dashboard);
     readiness.require("store_serving", () -> serving.get() != null);
 
     PdClient pd = opened(connectToPd(wire));
+    if (wire.tls() != null) {
+      opened(PolicyWatch.start(pd, access, clock, wire.timers()));
+    }
     ClientPdGateway gateway = opened(new ClientPdGateway(pd, new PdMetrics(metrics, clock)));
     StoreAddresses addresses = new StoreAddresses(gateway);
     StoreData data = StoreData.open(directory, live, metrics, clock, started::push);
@@ -181,7 +190,7 @@ public final class StoreNode implements AutoCloseable {
     DataMovement movement = new DataMovement(live);
     List<RegionObserver> observers =
         List.of(leadership, movement.feeds(), movement.log(), resolvedTs);
-    Store store = openStore(data, gateway, transport(wire, gateway, serving), hooks, observers);
+    Store store = openStore(data, gateway, transport(wire, gateway), hooks, observers);
     storeId = store.storeId();
     live.onChange(changed -> store.configure(changed.raftstore()));
     TxnStorage storage = startTransactions(wire, data, store, pd, addresses);
@@ -275,8 +284,7 @@ public final class StoreNode implements AutoCloseable {
     return new Wire(loops, timers, tls, options, opened(new ChannelPool(options, loops)));
   }
 
-  private GrpcRaftTransport transport(
-      Wire wire, ClientPdGateway gateway, AtomicReference<@Nullable Store> serving) {
+  private GrpcRaftTransport transport(Wire wire, ClientPdGateway gateway) {
     GrpcRaftTransport transport =
         new GrpcRaftTransport(
             raftChannels(wire),
@@ -385,6 +393,7 @@ public final class StoreNode implements AutoCloseable {
             .address(endpoint.host(), endpoint.port())
             .eventLoops(wire.loops())
             .tls(wire.tls())
+            .access(access)
             .config(config.grpc())
             .memoryQuota(memory)
             .onEventLoop()
@@ -401,36 +410,26 @@ public final class StoreNode implements AutoCloseable {
     return opened(server);
   }
 
-  private void openStatusPort(
-      Wire wire,
-      Readiness readiness,
-      AtomicReference<@Nullable Store> serving,
-      DashboardRoutes dashboard) {
+  private void openStatusPort(Wire wire, Readiness readiness, DashboardRoutes dashboard) {
     if (config.server().statusAddr().isEmpty()) {
       return;
     }
     StatusRoutes routes =
         new StatusRoutes(
-            metrics,
-            readiness,
-            live,
-            id -> {
-              Store store = serving.get();
-              return store == null ? Optional.empty() : store.region(id);
-            },
-            () -> "store " + storeId + " at " + address);
+            metrics, readiness, live, this::region, () -> "store " + storeId + " at " + address);
     Router router = routes.router();
     dashboard.addTo(router);
     Endpoint endpoint =
         Endpoint.of(config.server().statusAddr(), config.server().advertiseStatusAddr());
     HttpServer http =
         opened(
-            HttpServer.start(wire.loops(), endpoint.host(), endpoint.port(), router, wire.tls()));
+            HttpServer.start(
+                wire.loops(), endpoint.host(), endpoint.port(), router, wire.tls(), access));
     statusAddress = endpoint.advertisedBeside(address, http.port());
     started.push(routes::stop);
   }
 
-  private DashboardRoutes dashboard(Wire wire, AtomicReference<@Nullable Store> serving) {
+  private DashboardRoutes dashboard(Wire wire) {
     LoadSampler load = new LoadSampler(clock, metrics);
     load.start(wire.timers());
     // Not a method reference, which would load Logback in programs that bring another one.
@@ -443,6 +442,11 @@ public final class StoreNode implements AutoCloseable {
         slowLog::recent,
         movement.feeds()::status,
         movement.backups().journal()::recent);
+  }
+
+  private Optional<RegionStatus> region(long id) {
+    Store store = serving.get();
+    return store == null ? Optional.empty() : store.region(id);
   }
 
   /** Who this is, for people; {@code store} is null until it serves. */

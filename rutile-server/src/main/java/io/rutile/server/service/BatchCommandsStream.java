@@ -17,6 +17,10 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
+import io.rutile.rpc.access.AccessDeniedException;
+import io.rutile.rpc.access.Caller;
+import io.rutile.rpc.access.Right;
+import io.rutile.server.access.TenantKeys;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.raw.RawPoint;
 import io.rutile.txn.raw.RawPut;
@@ -25,6 +29,7 @@ import io.rutile.txn.storage.BatchSink;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,6 +48,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A frame counts against the {@link MemoryQuota} until all of it is answered. Where it does not
  * fit any more, its items are refused as busy and the stream goes on: other requests on it have
  * nothing to do with this one.
+ *
+ * <p>Each item of a tenant passes the same filter as the RPC of its kind, and is refused by itself.
  *
  * <p>Threads: the transport calls {@link #onNext} from one thread at a time and is never blocked;
  * answers come from any thread and leave through the {@link BatchWriter}.
@@ -65,6 +72,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicBoolean paused = new AtomicBoolean();
   private final Runnable gone;
+  private final @Nullable Caller caller = Caller.ofStream();
   private volatile boolean halfClosed;
   private boolean refused;
 
@@ -165,6 +173,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     private final long memoryBytes;
     private final Iterator<Request> others;
 
+    /** Null unless the caller is limited to some keys. */
+    private final @Nullable Caller tenant;
+
     /** Requests that are not answered yet, and one for the taking of them. */
     private final AtomicInteger open = new AtomicInteger(1);
 
@@ -178,6 +189,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       this.memoryBytes =
           context.memory().messageBytes(frame.encoded().length, frame.decodedBytes());
       this.others = frame.others().iterator();
+      this.tenant = caller == null || caller.privileges().has(Right.ADMIN) ? null : caller;
     }
 
     /** Takes the items in their order, up to the first one that ends the stream. */
@@ -217,29 +229,49 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
           continue;
         }
         RawPoint point = frame.point(i);
-        Request item = point == null ? others.next() : null;
-        Command<?, ?> command =
-            item != null
-                ? commands.of(item.getCmdCase())
-                : point instanceof RawGet ? commands.rawGet : commands.rawPut;
+        Request item = point == null ? others.next() : Request.getDefaultInstance();
+        Command<?, ?> command = commandOf(point, item);
         if (command != null) {
           command.metrics().served(beginNanos, Context.getDefaultInstance(), busy);
           writer.add(frame.id(i), command.failedItem(busy));
-        } else if (item != null) {
+        } else {
           take(frame.id(i), item);
         }
       }
     }
 
     private void take(int index) {
-      switch (frame.point(index)) {
-        case null -> take(frame.id(index), others.next());
-        case RawGet get -> take(frame.id(index), get);
-        case RawPut put -> take(frame.id(index), put);
+      RawPoint point = frame.point(index);
+      Request item = point == null ? others.next() : Request.getDefaultInstance();
+      try {
+        switch (point) {
+          case null -> take(frame.id(index), item);
+          case RawGet get -> take(frame.id(index), get);
+          case RawPut put -> take(frame.id(index), put);
+        }
+      } catch (AccessDeniedException denial) {
+        Command<?, ?> command = Objects.requireNonNull(commandOf(point, item));
+
+        writer.add(frame.id(index), command.deniedItem(denial));
       }
     }
 
+    private @Nullable Command<?, ?> commandOf(@Nullable RawPoint point, Request item) {
+      return switch (point) {
+        case null -> commands.of(item.getCmdCase());
+        case RawGet _ -> commands.rawGet;
+        case RawPut _ -> commands.rawPut;
+      };
+    }
+
+    private <Q extends Message> Q confine(Q request) {
+      return tenant == null ? request : tenant.confine(request);
+    }
+
     private void take(long id, RawGet get) {
+      if (tenant != null) {
+        TenantKeys.readable(tenant).inColumnFamily(get.family()).require(get.key());
+      }
       if (accepts(get.context())) {
         rawGets = rawGets == null ? points(commands.rawGet, Response.RAWGET_FIELD_NUMBER) : rawGets;
         rawGets.add(id, get);
@@ -247,6 +279,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
 
     private void take(long id, RawPut put) {
+      if (tenant != null) {
+        TenantKeys.writable(tenant).inColumnFamily(put.family()).require(put.key());
+      }
       if (accepts(put.context())) {
         rawPuts = rawPuts == null ? points(commands.rawPut, Response.RAWPUT_FIELD_NUMBER) : rawPuts;
         rawPuts.add(id, put);
@@ -256,9 +291,10 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     private void take(long id, Request item) {
       switch (item.getCmdCase()) {
         case GET -> {
-          if (accepts(item.getGet().getContext())) {
+          GetRequest get = confine(item.getGet());
+          if (accepts(get.getContext())) {
             gets = gets == null ? points(commands.get, Response.GET_FIELD_NUMBER) : gets;
-            gets.add(id, item.getGet());
+            gets.add(id, get);
           }
         }
         // One that came with another command in the same item, of which the last one counts.
@@ -310,7 +346,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
 
     private <Q extends Message, R> void serve(Command<Q, R> command, long id, Request item) {
-      Q request = command.requestOf(item);
+      Q request = confine(command.requestOf(item));
       Context of = command.contextOf(request);
       if (!accepts(of)) {
         return;

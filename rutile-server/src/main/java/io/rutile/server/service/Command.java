@@ -11,6 +11,7 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
+import io.rutile.rpc.access.AccessDeniedException;
 import io.rutile.rpc.server.ServiceMethods;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -133,6 +134,12 @@ final class Command<Q extends Message, R> {
   /** {@link #failed} as an item of a BatchCommands answer. */
   Response failedItem(Throwable failure) {
     return item(failed(failure));
+  }
+
+  /** The item that tells the client that it may not make this request. */
+  Response deniedItem(AccessDeniedException denial) {
+    return item(
+        form.of().apply(DeniedItems.response(noResponse, String.valueOf(denial.getMessage()))));
   }
 
   private Error errorOf(Throwable failure) {

@@ -7,6 +7,7 @@ import io.rutile.dashboard.DashboardFiles;
 import io.rutile.dashboard.ProfilePages;
 import io.rutile.profiler.JvmReports;
 import io.rutile.profiler.ProfileEvent;
+import io.rutile.rpc.access.Right;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
@@ -71,7 +72,9 @@ public final class StatusRoutes {
         .get("/debug/pprof/mutex", request -> profile(request, ProfileEvent.LOCK))
         .get("/debug/pprof/heap", this::heap)
         .get(DashboardFiles.ROOT + "/api/profile", request -> profile(request, ProfileEvent.CPU))
-        .get("/debug/pprof/cmdline", request -> HttpResponse.text(200, commandLine()));
+        .get("/debug/pprof/cmdline", request -> HttpResponse.text(200, commandLine()))
+        .allow(Right.ANYONE, "/status", "/ready")
+        .allow(Right.CLIENT, "/metrics");
   }
 
   /** Ends requests that would otherwise take long. */

@@ -36,8 +36,8 @@ public final class PessimisticRollbackScan extends Command<PessimisticRollbackRe
   @Override
   public WriteResult<PessimisticRollbackResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getStartVersion());
-    LockScanner.Batch batch = new LockScanner.Batch();
-    LockScanner.scan(env.snapshot(), fromKey, Bytes.EMPTY, this::matches, batch, env.statistics());
+    LockScanner.Batch batch =
+        ScopedLocks.of(request.hasScope(), request.getScope()).next(env, fromKey, this::matches);
     WriteResult.Builder<PessimisticRollbackResponse> result = WriteResult.builder();
     if (!batch.locks().isEmpty()) {
       List<byte[]> keys = batch.locks().stream().map(KeyLock::encodedKey).toList();

@@ -63,8 +63,8 @@ public final class ResolveLockScan extends Command<ResolveLockResponse> {
         Requests.checkCommitTs(startTs, commitTs);
       }
     });
-    LockScanner.Batch batch = new LockScanner.Batch();
-    LockScanner.scan(env.snapshot(), fromKey, Bytes.EMPTY, this::isKnown, batch, env.statistics());
+    LockScanner.Batch batch =
+        ScopedLocks.of(request.hasScope(), request.getScope()).next(env, fromKey, this::isKnown);
     List<KeyLock> locks = batch.locks();
     ResolveLockResponse done = ResolveLockResponse.getDefaultInstance();
     if (locks.isEmpty()) {

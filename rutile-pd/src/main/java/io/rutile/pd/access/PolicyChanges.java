@@ -1,0 +1,96 @@
+package io.rutile.pd.access;
+
+import io.rutile.meta.MetaKv;
+import io.rutile.proto.accesspb.Policy;
+import io.rutile.proto.accesspb.Role;
+import io.rutile.proto.accesspb.Rule;
+import io.rutile.rpc.access.AccessPolicy;
+import io.rutile.rpc.access.Right;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores changes to the policy on the leader, and refuses those that would lock the caller or a
+ * server out. Thread-safe; changes run one at a time.
+ */
+public final class PolicyChanges {
+  private static final Logger LOG = LoggerFactory.getLogger(PolicyChanges.class);
+
+  private final Supplier<List<ServerReport>> servers;
+  private final Runnable onChange;
+
+  /**
+   * @param servers asks every store and member
+   */
+  public PolicyChanges(Supplier<List<ServerReport>> servers, Runnable onChange) {
+    this.servers = servers;
+    this.onChange = onChange;
+  }
+
+  public List<ServerReport> servers() {
+    return servers.get();
+  }
+
+  /**
+   * @param caller the request's {@link io.rutile.rpc.access.CallerChain}
+   * @param force whether to accept servers that could not be verified
+   * @throws AccessException with everything that is wrong
+   */
+  public synchronized void apply(
+      MetaKv meta, UnaryOperator<Policy> edit, List<String> caller, boolean force) {
+    Policy before = MemberAccess.stored(meta);
+    Policy after = edit.apply(before).toBuilder().setVersion(before.getVersion() + 1).build();
+    String operator = new AccessPolicy(before).principal(caller);
+    List<String> problems = problems(before, after, operator, force);
+    if (!problems.isEmpty()) {
+      throw new AccessException("access policy not changed: " + String.join("; ", problems));
+    }
+    meta.put(AccessPolicy.KEY, after.toByteArray());
+    onChange.run();
+    LOG.atInfo()
+        .addKeyValue("identity", operator)
+        .addKeyValue("version", after.getVersion())
+        .log("changed access policy");
+  }
+
+  List<String> problems(Policy before, Policy after, String operator, boolean force) {
+    List<String> problems = new ArrayList<>();
+    if (!after.getEnabled()) {
+      return problems;
+    }
+    AccessPolicy policy = new AccessPolicy(after);
+    if (!policy.privilegesOf(operator).has(Right.ADMIN)) {
+      problems.add("your certificate \"" + operator + "\" would not have the admin role");
+    }
+    if (before.getEnabled() && clusterNames(after).containsAll(clusterNames(before))) {
+      return problems;
+    }
+    for (ServerReport report : servers.get()) {
+      switch (report) {
+        case ServerReport.Enforcing(String server, String name, long _) -> {
+          if (!policy.privilegesOf(name).has(Right.CLUSTER)) {
+            problems.add(
+                server + " has the certificate \"" + name + "\", which needs the cluster role");
+          }
+        }
+        case ServerReport.Unverified(String server, String reason) -> {
+          if (!force) {
+            problems.add(server + " " + reason + " (--force overrides this)");
+          }
+        }
+      }
+    }
+    return problems;
+  }
+
+  private static List<String> clusterNames(Policy policy) {
+    return policy.getRulesList().stream()
+        .filter(rule -> rule.getRole() == Role.CLUSTER)
+        .map(Rule::getName)
+        .toList();
+  }
+}

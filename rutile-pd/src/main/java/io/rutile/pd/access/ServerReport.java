@@ -1,0 +1,15 @@
+package io.rutile.pd.access;
+
+/** What a store or PD member answered when asked about access control. */
+public sealed interface ServerReport {
+  /** Which server, for people. */
+  String server();
+
+  /**
+   * @param name the name in its certificate
+   */
+  record Enforcing(String server, String name, long policyVersion) implements ServerReport {}
+
+  /** It is down, or it is an earlier release, TiKV or TiFlash. */
+  record Unverified(String server, String reason) implements ServerReport {}
+}

@@ -1,0 +1,77 @@
+package io.rutile.pd.service;
+
+import com.google.protobuf.Message;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.etcdserverpb.RangeRequest;
+import io.rutile.proto.keyspacepb.LoadKeyspaceByIDRequest;
+import io.rutile.proto.keyspacepb.LoadKeyspaceRequest;
+import io.rutile.proto.pdpb.ScatterRegionRequest;
+import io.rutile.rpc.access.Caller;
+import io.rutile.rpc.access.KeySet;
+import io.rutile.rpc.access.RequestFilter;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The requests to PD that a tenant may make only about its own data. */
+public final class PdRequestFilter implements RequestFilter {
+  /** Older clients read the GC safe point from this etcd key, behind a prefix in a keyspace. */
+  private static final String SAFE_POINT_KEY = "/tidb/store/gcworker/saved_safe_point";
+
+  private final Supplier<@Nullable LeaderSession> leader;
+
+  public PdRequestFilter(Supplier<@Nullable LeaderSession> leader) {
+    this.leader = leader;
+  }
+
+  @Override
+  public Message confine(Caller tenant, Message request) {
+    Map<String, Integer> keyspaces = tenant.privileges().keyspaces();
+    switch (request) {
+      case LoadKeyspaceRequest load -> {
+        if (!keyspaces.containsKey(load.getName())) {
+          throw tenant.deny("load a keyspace that it has no grant for");
+        }
+      }
+      case LoadKeyspaceByIDRequest load -> {
+        if (!keyspaces.containsValue(load.getId())) {
+          throw tenant.deny("load keyspace " + load.getId());
+        }
+      }
+      case RangeRequest read -> {
+        if (!read.getRangeEnd().isEmpty()
+            || !read.getKey().toStringUtf8().endsWith(SAFE_POINT_KEY)) {
+          throw tenant.deny("read etcd keys other than the GC safe point");
+        }
+      }
+      case ScatterRegionRequest scatter -> checkScatter(tenant, scatter);
+      default -> throw RequestFilter.refusal(tenant, request);
+    }
+    return request;
+  }
+
+  /** client-go scatters the regions that it has split off for a very large transaction. */
+  private void checkScatter(Caller tenant, ScatterRegionRequest scatter) {
+    LeaderSession session = leader.get();
+    if (session == null || !session.isBootstrapped()) {
+      return; // The call fails here, or is forwarded and checked by the leader.
+    }
+    for (long id : ScheduleCalls.regionsOf(scatter)) {
+      RegionInfo region = session.cluster().image().regions().region(id);
+      boolean foreign =
+          region == null
+              ? tenant.privileges().writable().ranges().isEmpty()
+              : tenant.privileges().writable().within(userKeys(region)).isEmpty();
+      if (foreign) {
+        throw tenant.deny("scatter region " + id);
+      }
+    }
+  }
+
+  private static KeySet.Range userKeys(RegionInfo region) {
+    return new KeySet.Range(
+        KeyCodec.decodeBound(region.startKey()), KeyCodec.decodeBound(region.endKey()));
+  }
+}

@@ -1,0 +1,96 @@
+package io.rutile.pd.service;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.rutile.pd.access.ServerReport;
+import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.member.LeaderCycle;
+import io.rutile.pd.member.MemberDirectory;
+import io.rutile.proto.accesspb.DescribeRequest;
+import io.rutile.proto.accesspb.DescribeResponse;
+import io.rutile.proto.accesspb.EnforcerGrpc;
+import io.rutile.proto.pdpb.Member;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Asks all members and stores at once whether they enforce the access policy. Blocks. */
+public final class ServerSurvey implements Supplier<List<ServerReport>> {
+  private static final long TIMEOUT_SECONDS = 5;
+
+  private final LeaderCycle cycle;
+  private final MemberDirectory members;
+  private final ChannelOptions options;
+
+  public ServerSurvey(LeaderCycle cycle, MemberDirectory members, ChannelOptions options) {
+    this.cycle = cycle;
+    this.members = members;
+    this.options = options;
+  }
+
+  @Override
+  public List<ServerReport> get() {
+    LeaderSession session = cycle.session();
+    if (session == null) {
+      throw Gate.notLeader();
+    }
+    // New connections, since an old one may be backing off from a server that is up again.
+    try (ChannelPool channels = new ChannelPool(options)) {
+      List<CompletableFuture<ServerReport>> reports = new ArrayList<>();
+      for (Member member : members.members()) {
+        String url = member.getClientUrlsCount() == 0 ? "" : member.getClientUrls(0);
+        reports.add(ask(channels, "PD member " + member.getName(), url));
+      }
+      if (session.isBootstrapped()) {
+        for (StoreInfo store : session.cluster().image().storeList()) {
+          if (!store.isRemoved()) {
+            reports.add(ask(channels, "store " + store.id(), store.meta().getAddress()));
+          }
+        }
+      }
+      return reports.stream().map(CompletableFuture::join).toList();
+    }
+  }
+
+  private static CompletableFuture<ServerReport> ask(
+      ChannelPool channels, String server, String address) {
+    Answer answer = new Answer(server, new CompletableFuture<>());
+    try {
+      EnforcerGrpc.newStub(channels.channel(address))
+          .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .describe(DescribeRequest.getDefaultInstance(), answer);
+    } catch (IllegalArgumentException e) {
+      answer.report.complete(new ServerReport.Unverified(server, "has no valid address"));
+    }
+    return answer.report;
+  }
+
+  private record Answer(String server, CompletableFuture<ServerReport> report)
+      implements StreamObserver<DescribeResponse> {
+    @Override
+    public void onNext(DescribeResponse response) {
+      report.complete(
+          new ServerReport.Enforcing(server, response.getName(), response.getPolicyVersion()));
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      Status status = Status.fromThrowable(failure);
+      String reason =
+          status.getCode() == Status.Code.UNIMPLEMENTED
+              ? "does not support access control and would stay open to every certificate"
+              : "did not answer: " + status.getDescription();
+      report.complete(new ServerReport.Unverified(server, reason));
+    }
+
+    @Override
+    public void onCompleted() {
+      report.complete(new ServerReport.Unverified(server, "sent no answer"));
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package io.rutile.rpc.access;
+
+import io.grpc.BindableService;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.stub.StreamObserver;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.log.LogThrottle;
+import io.rutile.proto.accesspb.DescribeRequest;
+import io.rutile.proto.accesspb.DescribeResponse;
+import io.rutile.proto.accesspb.EnforcerGrpc;
+import io.rutile.proto.accesspb.Policy;
+import io.rutile.rpc.tls.TlsIdentity;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Enforces the access policy on one server's ports.
+ *
+ * <p>It never fails open: it allows only health checks until the first {@link #update}, and keeps
+ * the last policy until the next. An update also ends the open streams that it no longer allows. A
+ * server without TLS cannot identify callers and does not install it.
+ *
+ * <p>Thread-safe.
+ */
+public final class AccessControl implements ServerInterceptor {
+  private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
+
+  private final RequestFilter filter;
+  private final LogThrottle denials;
+  private final Set<GuardedCall<?, ?>> streams = ConcurrentHashMap.newKeySet();
+  private volatile AccessPolicy policy = AccessPolicy.PENDING;
+
+  public AccessControl(Clock clock, RequestFilter filter) {
+    this.filter = filter;
+    this.denials = new LogThrottle(clock, LOG_INTERVAL);
+  }
+
+  /** Enforces this policy from now on. */
+  public synchronized void update(Policy changed) {
+    if (isLoaded() && changed.equals(policy.source())) {
+      return;
+    }
+    policy = new AccessPolicy(changed);
+    streams.forEach(GuardedCall::recheck);
+    if (changed.getVersion() > 0) {
+      LOG.atInfo()
+          .addKeyValue("enabled", changed.getEnabled())
+          .addKeyValue("version", changed.getVersion())
+          .log("loaded access policy");
+    }
+  }
+
+  public boolean isLoaded() {
+    return policy != AccessPolicy.PENDING;
+  }
+
+  /**
+   * @param chain the names of a {@link CallerChain}
+   */
+  public Caller caller(List<String> chain) {
+    return new Caller(this, chain);
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Caller caller = caller(CallerChain.of(call, headers));
+    GuardedCall<Q, R> guarded = new GuardedCall<>(call, caller, streams::remove);
+    if (call.getMethodDescriptor().getType() == MethodType.UNARY) {
+      return guarded.start(headers, next);
+    }
+    // Registered before the first check, so that no update falls between the two.
+    streams.add(guarded);
+    Context context = Context.current().withValue(Caller.OF_STREAM, caller);
+    Context outer = context.attach();
+    try {
+      return guarded.start(headers, next);
+    } catch (RuntimeException e) {
+      streams.remove(guarded);
+      throw e;
+    } finally {
+      context.detach(outer);
+    }
+  }
+
+  /** Tells PD that this server enforces the policy, and under which name it calls others. */
+  public BindableService describeService(TlsIdentity identity) {
+    return new EnforcerGrpc.EnforcerImplBase() {
+      @Override
+      public void describe(DescribeRequest request, StreamObserver<DescribeResponse> out) {
+        out.onNext(
+            DescribeResponse.newBuilder()
+                .setName(identity.name())
+                .setPolicyVersion(policy.source().getVersion())
+                .build());
+        out.onCompleted();
+      }
+    };
+  }
+
+  AccessPolicy policy() {
+    return policy;
+  }
+
+  RequestFilter filter() {
+    return filter;
+  }
+
+  AccessDeniedException denied(String name, String action) {
+    long count = denials.record();
+    if (count > 0) {
+      LOG.atWarn()
+          .addKeyValue("identity", name)
+          .addKeyValue("action", action)
+          .addKeyValue("denials", count)
+          .log("access denied");
+    }
+    String who = name.isEmpty() ? "a caller without a certificate name" : '"' + name + '"';
+    return AccessDeniedException.denied(who + " may not " + action);
+  }
+}

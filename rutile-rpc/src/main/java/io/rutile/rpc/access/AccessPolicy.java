@@ -1,0 +1,121 @@
+package io.rutile.rpc.access;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyspacePrefix;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
+import io.rutile.proto.accesspb.Grant;
+import io.rutile.proto.accesspb.Policy;
+import io.rutile.proto.accesspb.Rule;
+import io.rutile.rpc.access.KeySet.Range;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** A {@link Policy} prepared for lookups. Immutable. */
+public final class AccessPolicy {
+  /** Where PD's key-value store keeps the policy. Access control is off while the key is absent. */
+  public static final String KEY = "/rutile/access/policy";
+
+  /** In force until a server has learned the real policy: it allows only health checks. */
+  static final AccessPolicy PENDING =
+      new AccessPolicy(Policy.newBuilder().setEnabled(true).build());
+
+  private final Policy source;
+  private final Map<String, Privileges> byName = new HashMap<>();
+
+  public AccessPolicy(Policy source) {
+    this.source = source;
+    List<KeySet> writers =
+        source.getRulesList().stream().map(rule -> keys(rule, Grant::getWrite)).toList();
+    for (Rule rule : source.getRulesList()) {
+      byName.put(
+          rule.getName(),
+          switch (rule.getRole()) {
+            case CLUSTER -> Privileges.CLUSTER;
+            case ADMIN -> Privileges.ADMIN;
+            case TENANT -> tenant(rule, writers);
+            case UNRECOGNIZED -> Privileges.NONE;
+          });
+    }
+  }
+
+  /**
+   * @param stored the value of {@link #KEY}, or null if there is none
+   */
+  public static Policy parse(byte @Nullable [] stored) {
+    try {
+      return stored == null ? Policy.getDefaultInstance() : Policy.parseFrom(stored);
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptionException(
+          ErrorCodes.SERVER_CONFIG,
+          "the access policy in PD's key " + KEY + " is corrupt: " + e.getMessage());
+    }
+  }
+
+  private static Privileges tenant(Rule rule, Collection<KeySet> writers) {
+    KeySet readable = keys(rule, grant -> true);
+    List<Range> related = new ArrayList<>(readable.ranges());
+    for (KeySet written : writers) {
+      if (written.overlaps(readable)) {
+        related.addAll(written.ranges());
+      }
+    }
+    Map<String, Integer> keyspaces = new HashMap<>();
+    for (Grant grant : rule.getGrantsList()) {
+      if (!grant.getKeyspace().isEmpty()) {
+        keyspaces.put(grant.getKeyspace(), grant.getKeyspaceId());
+      }
+    }
+    return new Privileges(
+        Right.KEYS,
+        readable,
+        keys(rule, Grant::getWrite),
+        KeySet.of(related),
+        Map.copyOf(keyspaces));
+  }
+
+  private static KeySet keys(Rule rule, Predicate<Grant> wanted) {
+    return KeySet.of(
+        rule.getGrantsList().stream()
+            .filter(wanted)
+            .flatMap(grant -> prefixes(grant).stream())
+            .map(Range::withPrefix)
+            .toList());
+  }
+
+  private static List<byte[]> prefixes(Grant grant) {
+    byte[] prefix = grant.getPrefix().toByteArray();
+    return grant.getKeyspace().isEmpty()
+        ? List.of(prefix)
+        : List.of(
+            Bytes.concat(KeyspacePrefix.raw(grant.getKeyspaceId()), prefix),
+            Bytes.concat(KeyspacePrefix.txn(grant.getKeyspaceId()), prefix));
+  }
+
+  Policy source() {
+    return source;
+  }
+
+  public Privileges privilegesOf(String name) {
+    return source.getEnabled() ? byName.getOrDefault(name, Privileges.NONE) : Privileges.CLUSTER;
+  }
+
+  /**
+   * The name that a call is judged by. Only a server of the cluster may speak for another caller.
+   *
+   * @param chain the original caller, then each server that forwarded the call
+   */
+  public String principal(List<String> chain) {
+    int at = chain.size() - 1;
+    while (at > 0 && privilegesOf(chain.get(at)).has(Right.CLUSTER)) {
+      at--;
+    }
+    return chain.get(at);
+  }
+}

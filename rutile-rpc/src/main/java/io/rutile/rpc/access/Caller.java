@@ -1,0 +1,91 @@
+package io.rutile.rpc.access;
+
+import com.google.protobuf.Message;
+import io.grpc.Context;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sender of one call or stream. Its privileges follow the server's current policy, and asking
+ * for them costs two volatile reads while that is unchanged. Thread-safe.
+ */
+public final class Caller {
+  static final Context.Key<Caller> OF_STREAM = Context.key("caller");
+
+  private record Resolved(AccessPolicy policy, String name, Privileges privileges) {}
+
+  private final AccessControl control;
+  private final List<String> chain;
+  private volatile Resolved resolved;
+
+  Caller(AccessControl control, List<String> chain) {
+    this.control = control;
+    this.chain = chain;
+    this.resolved = resolve(control.policy(), chain);
+  }
+
+  /** The caller of the stream that this thread is starting; null on a server without TLS. */
+  public static @Nullable Caller ofStream() {
+    return OF_STREAM.get();
+  }
+
+  private static Resolved resolve(AccessPolicy policy, List<String> chain) {
+    String name = policy.principal(chain);
+    return new Resolved(policy, name, policy.privilegesOf(name));
+  }
+
+  private Resolved current() {
+    Resolved known = resolved;
+    AccessPolicy policy = control.policy();
+    if (known.policy != policy) {
+      known = resolve(policy, chain);
+      resolved = known;
+    }
+    return known;
+  }
+
+  public Privileges privileges() {
+    return current().privileges;
+  }
+
+  /**
+   * @param call the RPC or route, for the error message
+   * @throws AccessDeniedException unless the caller has the right
+   */
+  public void require(Right right, String call) {
+    if (!privileges().has(right)) {
+      throw deny("call " + call, right);
+    }
+  }
+
+  /**
+   * The request as this caller may have it served.
+   *
+   * @throws AccessDeniedException if it reaches beyond the caller's keys
+   */
+  @SuppressWarnings("unchecked") // A filter keeps the type.
+  public <Q extends Message> Q confine(Q request) {
+    return privileges().has(Right.ADMIN) ? request : (Q) control.filter().confine(this, request);
+  }
+
+  /** As {@link #deny(String)}, for an action that needs a right. */
+  public AccessDeniedException deny(String action, Right needed) {
+    return deny(
+        privileges().has(Right.CLIENT)
+            ? action + ": it needs the " + needed.name().toLowerCase(Locale.ROOT) + " role"
+            : action + ": no access rule names it");
+  }
+
+  /**
+   * Logs a refusal and returns the exception to throw.
+   *
+   * @param action completes "may not"
+   */
+  public AccessDeniedException deny(String action) {
+    Resolved now = current();
+    return now.policy == AccessPolicy.PENDING
+        ? AccessDeniedException.retry("this server has not loaded the access policy from PD yet")
+        : control.denied(now.name, action);
+  }
+}

@@ -1,0 +1,144 @@
+package io.rutile.rpc.access;
+
+import com.google.protobuf.Message;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import java.util.function.Consumer;
+
+/**
+ * A call that is checked when it starts, for each request, and when the policy changes.
+ *
+ * <p>A refusal closes the call behind its handler's back, from any thread. To the handler that
+ * looks like a cancellation by the client, which it already copes with. The lock orders the
+ * handler's writes with the refusal, since a {@link ServerCall} is not thread-safe.
+ */
+final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  private final Caller caller;
+  private final String method;
+  private final Right right;
+  private final Consumer<GuardedCall<Q, R>> onEnd;
+  private volatile boolean refused;
+
+  // Guarded by this.
+  private boolean closed;
+  private KeySet readable;
+
+  GuardedCall(ServerCall<Q, R> call, Caller caller, Consumer<GuardedCall<Q, R>> onEnd) {
+    super(call);
+    this.caller = caller;
+    this.method = call.getMethodDescriptor().getFullMethodName();
+    this.right = RpcRights.of(method);
+    this.onEnd = onEnd;
+    this.readable = caller.privileges().readable();
+  }
+
+  Listener<Q> start(Metadata headers, ServerCallHandler<Q, R> next) {
+    try {
+      caller.require(right, method);
+    } catch (AccessDeniedException e) {
+      refuse(e);
+      return new Requests(new Listener<>() {});
+    }
+    return new Requests(next.startCall(this, headers));
+  }
+
+  /** A subscription was checked only when it was made, so it ends if any keys are taken away. */
+  synchronized void recheck() {
+    try {
+      caller.require(right, method);
+    } catch (AccessDeniedException e) {
+      refuse(e);
+      return;
+    }
+    KeySet before = readable;
+    readable = caller.privileges().readable();
+    if (right == Right.KEYS && !readable.containsAll(before)) {
+      refuse(AccessDeniedException.retry("the caller's access rule changed; subscribe again"));
+    }
+  }
+
+  private synchronized void refuse(AccessDeniedException cause) {
+    if (!closed) {
+      closed = true;
+      refused = true;
+      super.close(cause.status(), new Metadata());
+    }
+  }
+
+  @Override
+  public synchronized void sendHeaders(Metadata headers) {
+    if (!refused) {
+      super.sendHeaders(headers);
+    }
+  }
+
+  @Override
+  public synchronized void sendMessage(R message) {
+    if (!refused) {
+      super.sendMessage(message);
+    }
+  }
+
+  @Override
+  public synchronized void close(Status status, Metadata trailers) {
+    if (!refused) {
+      closed = true;
+      super.close(status, trailers);
+    }
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return refused || super.isCancelled();
+  }
+
+  private final class Requests extends SimpleForwardingServerCallListener<Q> {
+    Requests(Listener<Q> handler) {
+      super(handler);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // Confining keeps the type.
+    public void onMessage(Q request) {
+      if (refused) {
+        return;
+      }
+      Q allowed;
+      try {
+        caller.require(right, method);
+        allowed = right == Right.KEYS ? (Q) caller.confine((Message) request) : request;
+      } catch (AccessDeniedException e) {
+        refuse(e);
+        return;
+      }
+      super.onMessage(allowed);
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!refused) {
+        super.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      onEnd.accept(GuardedCall.this);
+      super.onCancel();
+    }
+
+    @Override
+    public void onComplete() {
+      onEnd.accept(GuardedCall.this);
+      if (refused) {
+        super.onCancel();
+      } else {
+        super.onComplete();
+      }
+    }
+  }
+}

@@ -1,0 +1,15 @@
+package io.rutile.rpc.access;
+
+/** What an RPC or HTTP route requires of its caller. Each right includes those before it. */
+public enum Right {
+  /** Health checks: no rule is needed. */
+  ANYONE,
+  /** Any name that has a rule: timestamps, routing and metrics. */
+  CLIENT,
+  /** As {@link #CLIENT}, but a tenant's requests must pass the server's {@link RequestFilter}. */
+  KEYS,
+  /** All data and all administration. */
+  ADMIN,
+  /** Traffic between stores and PD members. */
+  CLUSTER
+}

@@ -1,0 +1,58 @@
+package io.rutile.rpc.http;
+
+import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.access.AccessDeniedException;
+import io.rutile.rpc.access.CallerChain;
+import io.rutile.rpc.tls.PeerNames;
+import io.rutile.rpc.tls.TlsIdentity;
+import java.util.Map;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which requests of one connection reach the router.
+ *
+ * @param admitted whether the client's certificate passes {@code cert-allowed-cn}
+ * @param name the name in that certificate; null without TLS
+ * @param access null if the server has no access control
+ */
+record HttpGuard(boolean admitted, @Nullable String name, @Nullable AccessControl access) {
+  private static final HttpResponse REFUSED =
+      HttpResponse.text(403, "the client certificate is not allowed by this server");
+
+  static HttpGuard of(
+      @Nullable TlsIdentity tls, @Nullable SSLSession session, @Nullable AccessControl access) {
+    if (tls == null) {
+      return new HttpGuard(true, null, null);
+    }
+    boolean admitted = session != null && PeerNames.admitted(session, tls.files().allowedNames());
+    return new HttpGuard(admitted, PeerNames.name(session), access);
+  }
+
+  /** Ends the {@link CallerChain} with this client. Without TLS there is no chain. */
+  void identify(Map<String, String> headers) {
+    String forwarded = headers.remove(CallerChain.HEADER);
+    if (name != null) {
+      headers.put(CallerChain.HEADER, CallerChain.append(forwarded, name));
+    }
+  }
+
+  /** Null if the request may be served. */
+  @Nullable HttpResponse refusal(Router router, HttpRequest request) {
+    if (!admitted && !router.isOpen(request)) {
+      return REFUSED;
+    }
+    String chain = request.header(CallerChain.HEADER);
+    if (access == null || chain == null) {
+      return null;
+    }
+    try {
+      access
+          .caller(CallerChain.parse(chain))
+          .require(router.rightOf(request), request.method() + " " + request.path());
+      return null;
+    } catch (AccessDeniedException e) {
+      return HttpResponse.text(e.httpStatus(), String.valueOf(e.getMessage()));
+    }
+  }
+}

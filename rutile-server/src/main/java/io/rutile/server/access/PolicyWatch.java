@@ -1,0 +1,90 @@
+package io.rutile.server.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Timers;
+import io.rutile.base.log.LogThrottle;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.proto.accesspb.Policy;
+import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.access.AccessPolicy;
+import io.rutile.store.pd.PdAnswers;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the access policy from PD every second. While PD is unavailable, the last policy stays in
+ * force. Runs on the store's timer and the PD client's threads, one read at a time.
+ */
+public final class PolicyWatch implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PolicyWatch.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final byte[] KEY = AccessPolicy.KEY.getBytes(UTF_8);
+
+  private final PdClient pd;
+  private final AccessControl control;
+  private final Timers timers;
+  private final LogThrottle failures;
+  private volatile boolean closed;
+
+  private PolicyWatch(PdClient pd, AccessControl control, Clock clock, Timers timers) {
+    this.pd = pd;
+    this.control = control;
+    this.timers = timers;
+    this.failures = new LogThrottle(clock, Duration.ofMinutes(1));
+  }
+
+  /** Waits for the first policy, so that the store never serves without one. */
+  public static PolicyWatch start(PdClient pd, AccessControl control, Clock clock, Timers timers) {
+    PolicyWatch watch = new PolicyWatch(pd, control, clock, timers);
+    control.update(new PdAnswers(clock).await(watch::read));
+    watch.schedule();
+    return watch;
+  }
+
+  private CompletableFuture<Policy> read() {
+    return pd.metaGet(KEY, Bytes.next(KEY))
+        .thenApply(found -> found.isEmpty() ? null : found.getFirst().getValue().toByteArray())
+        .thenApply(AccessPolicy::parse)
+        .exceptionally(PolicyWatch::offIfUnsupported);
+  }
+
+  /** A PD too old to have the call has no policy either. */
+  private static Policy offIfUnsupported(Throwable failure) {
+    if (failure.getCause() instanceof PdException cause
+        && cause.kind() == PdException.Kind.UNIMPLEMENTED) {
+      return Policy.getDefaultInstance();
+    }
+    throw new CompletionException(failure.getCause());
+  }
+
+  private void schedule() {
+    if (!closed) {
+      timers.after(INTERVAL.toNanos(), this::refresh);
+    }
+  }
+
+  private void refresh() {
+    read()
+        .thenAccept(control::update)
+        .whenComplete((done, failure) -> {
+          if (failure != null && !closed && failures.record() > 0) {
+            LOG.atWarn()
+                .addKeyValue("error", failure.getMessage())
+                .log("failed to refresh the access policy, the last one stays in force");
+          }
+          schedule();
+        });
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+  }
+}

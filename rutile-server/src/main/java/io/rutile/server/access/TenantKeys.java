@@ -1,0 +1,74 @@
+package io.rutile.server.access;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.log.Redaction;
+import io.rutile.rpc.access.AccessDeniedException;
+import io.rutile.rpc.access.Caller;
+import io.rutile.rpc.access.KeySet;
+import io.rutile.rpc.access.KeySet.Range;
+import java.util.List;
+
+/**
+ * The keys on which a tenant may do one thing. Each {@code require} throws {@link
+ * AccessDeniedException} for others.
+ *
+ * @param verb that thing, for error messages
+ */
+public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
+  public static TenantKeys readable(Caller tenant) {
+    return new TenantKeys(tenant, tenant.privileges().readable(), "read");
+  }
+
+  public static TenantKeys writable(Caller tenant) {
+    return new TenantKeys(tenant, tenant.privileges().writable(), "write");
+  }
+
+  static TenantKeys related(Caller tenant) {
+    return new TenantKeys(tenant, tenant.privileges().related(), "check the transaction on");
+  }
+
+  /** The other column families hold MVCC records, which a raw request could forge. */
+  public TenantKeys inColumnFamily(String name) {
+    if (!name.isEmpty() && !name.equals("default")) {
+      throw tenant.deny("use a column family other than default");
+    }
+    return this;
+  }
+
+  boolean contains(ByteString key) {
+    return allowed.contains(key.toByteArray());
+  }
+
+  public void require(byte[] key) {
+    if (!allowed.contains(key)) {
+      throw tenant.deny(verb + " key " + Redaction.key(key));
+    }
+  }
+
+  void require(ByteString key) {
+    require(key.toByteArray());
+  }
+
+  void require(List<ByteString> keys) {
+    keys.forEach(this::require);
+  }
+
+  void require(ByteString start, ByteString end) {
+    require(new Range(start.toByteArray(), end.toByteArray()));
+  }
+
+  void require(Range range) {
+    if (!allowed.contains(range)) {
+      throw deny(range, "");
+    }
+  }
+
+  AccessDeniedException deny(Range range, String advice) {
+    String end = range.end().length == 0 ? "+inf" : bound(range.end());
+    return tenant.deny(verb + " the range [" + bound(range.start()) + ", " + end + ")" + advice);
+  }
+
+  private static String bound(byte[] key) {
+    return key.length == 0 ? "-inf" : Redaction.key(key);
+  }
+}

@@ -1,0 +1,120 @@
+package io.rutile.server.access;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.RawScanRequest;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
+import io.rutile.proto.kvrpcpb.ScanRequest;
+import io.rutile.proto.metapb.Region;
+import io.rutile.rpc.access.Caller;
+import io.rutile.rpc.access.KeySet.Range;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongFunction;
+
+/**
+ * Narrows a tenant's scans to its readable keys.
+ *
+ * <p>Refusing every scan that reaches too far would break ordinary programs, which scan from a
+ * prefix with no upper bound. Their client then walks on through the remaining regions, starting
+ * each request at a region boundary. Those requests return nothing. Any other scan that has no
+ * readable key is refused.
+ */
+final class TenantScans {
+  private static final Range EVERYTHING = Range.withPrefix(Bytes.EMPTY);
+
+  private final LongFunction<Optional<Region>> regions;
+
+  /** A scan's keys as requests name them: a reverse scan starts at its upper bound. */
+  private record Bounds(ByteString start, ByteString end, boolean reverse) {
+    static Bounds of(Range range, boolean reverse) {
+      ByteString lower = ByteString.copyFrom(range.start());
+      ByteString upper = ByteString.copyFrom(range.end());
+      return reverse ? new Bounds(upper, lower, true) : new Bounds(lower, upper, false);
+    }
+
+    Range range() {
+      return reverse
+          ? new Range(end.toByteArray(), start.toByteArray())
+          : new Range(start.toByteArray(), end.toByteArray());
+    }
+  }
+
+  TenantScans(LongFunction<Optional<Region>> regions) {
+    this.regions = regions;
+  }
+
+  ScanRequest confine(Caller tenant, ScanRequest scan) {
+    Bounds asked = new Bounds(scan.getStartKey(), scan.getEndKey(), scan.getReverse());
+    Bounds allowed = narrow(TenantKeys.readable(tenant), asked, scan.getContext(), true);
+    return scan.toBuilder().setStartKey(allowed.start).setEndKey(allowed.end).build();
+  }
+
+  ScanLockRequest confine(Caller tenant, ScanLockRequest scan) {
+    Bounds asked = new Bounds(scan.getStartKey(), scan.getEndKey(), false);
+    Bounds allowed = narrow(TenantKeys.readable(tenant), asked, scan.getContext(), true);
+    return scan.toBuilder().setStartKey(allowed.start).setEndKey(allowed.end).build();
+  }
+
+  RawScanRequest confine(Caller tenant, RawScanRequest scan) {
+    TenantKeys keys = TenantKeys.readable(tenant).inColumnFamily(scan.getCf());
+    Bounds asked = new Bounds(scan.getStartKey(), scan.getEndKey(), scan.getReverse());
+    boolean encoded = scan.getContext().getApiVersion() == APIVersion.V2;
+    Bounds allowed = narrow(keys, asked, scan.getContext(), encoded);
+    return scan.toBuilder().setStartKey(allowed.start).setEndKey(allowed.end).build();
+  }
+
+  /**
+   * @param encoded whether the region's boundaries are encoded keys
+   */
+  private Bounds narrow(TenantKeys keys, Bounds asked, Context context, boolean encoded) {
+    Range range = asked.range();
+    if (keys.allowed().contains(range)) {
+      return asked;
+    }
+    Optional<Range> region = regionRange(context, encoded);
+    if (keys.allowed().within(range).isEmpty()
+        && region.isPresent()
+        && !startsAtBoundary(asked, region.get())) {
+      throw keys.deny(range, "");
+    }
+    Range inRegion = range.intersection(region.orElse(EVERYTHING));
+    List<Range> parts = keys.allowed().within(inRegion);
+    if (parts.size() > 1) {
+      // Serving only the first would tell the client that the region has no more keys.
+      throw keys.deny(range, ": it spans several granted prefixes, so scan them one by one");
+    }
+    return Bounds.of(
+        parts.isEmpty() ? nothingAt(inRegion, asked.reverse) : parts.getFirst(), asked.reverse);
+  }
+
+  /** Empty if the client's view of the region is stale, which the scan itself will report. */
+  private Optional<Range> regionRange(Context context, boolean encoded) {
+    return regions
+        .apply(context.getRegionId())
+        .filter(
+            region -> region.getRegionEpoch().getVersion() == context.getRegionEpoch().getVersion())
+        .map(region ->
+            new Range(
+                userKey(region.getStartKey(), encoded), userKey(region.getEndKey(), encoded)));
+  }
+
+  private static byte[] userKey(ByteString boundary, boolean encoded) {
+    return encoded ? KeyCodec.decodeBound(boundary.toByteArray()) : boundary.toByteArray();
+  }
+
+  private static boolean startsAtBoundary(Bounds scan, Range region) {
+    return Arrays.equals(scan.start.toByteArray(), scan.reverse ? region.end() : region.start());
+  }
+
+  /** An empty range where the scan starts, since it must start in its region. */
+  private static Range nothingAt(Range range, boolean reverse) {
+    byte[] start = reverse && range.end().length > 0 ? range.end() : range.start();
+    byte[] key = start.length > 0 ? start : Bytes.next(start);
+    return new Range(key, key);
+  }
+}

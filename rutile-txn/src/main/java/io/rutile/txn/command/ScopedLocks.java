@@ -1,0 +1,31 @@
+package io.rutile.txn.command;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.proto.kvrpcpb.KeyRange;
+import io.rutile.proto.kvrpcpb.KeyRanges;
+import io.rutile.txn.mvcc.LockScanner;
+import io.rutile.txn.record.LockRecord;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** The locks that a request without keys acts on: those of its region, or of its scope there. */
+record ScopedLocks(List<KeyRange> ranges) {
+  static ScopedLocks of(boolean hasScope, KeyRanges scope) {
+    return new ScopedLocks(
+        hasScope ? scope.getRangesList() : List.of(KeyRange.getDefaultInstance()));
+  }
+
+  /** The next batch of matching locks from an encoded key on. */
+  LockScanner.Batch next(CommandEnv env, byte[] fromKey, Predicate<LockRecord> filter) {
+    LockScanner.Batch batch = new LockScanner.Batch();
+    for (KeyRange range : ranges) {
+      byte[] start = KvScan.encodeBound(range.getStartKey().toByteArray());
+      byte[] end = KvScan.encodeBound(range.getEndKey().toByteArray());
+      byte[] from = Bytes.compare(start, fromKey) > 0 ? start : fromKey;
+      if (!batch.isFull() && Bytes.inRange(from, start, end)) {
+        LockScanner.scan(env.snapshot(), from, end, filter, batch, env.statistics());
+      }
+    }
+    return batch;
+  }
+}
