@@ -1,13 +1,17 @@
 package io.rutile.store;
 
+import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.api.RaftLogBatch;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.store.region.ApplyStates;
+import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotInstaller;
@@ -15,7 +19,8 @@ import io.rutile.store.snapshot.SnapshotInstaller;
 /**
  * Finishes what a crash interrupted while snapshots were put in place: data that is half there is
  * installed again from its files, and a log that does not continue from the region's truncation
- * point, because it was to begin anew and had not yet, begins anew. Runs before any peer is loaded.
+ * point, because it was to begin anew and had not yet, begins anew. So does the log of a leader
+ * that had applied entries before it could write them. Runs before any peer is loaded.
  */
 final class SnapshotRecovery {
   private final StoreOptions options;
@@ -57,9 +62,32 @@ final class SnapshotRecovery {
           applied.getAppliedIndex(),
           applied.getCommitTerm());
     }
-    if (!continues(regionId, applied.getTruncatedState())) {
-      batch.reset(regionId, applied.getTruncatedState().getIndex() + 1);
+    RaftTruncatedState truncated =
+        isAheadOfLog(regionId, applied)
+            ? truncateAtApplied(regionId, applied)
+            : applied.getTruncatedState();
+    if (!continues(regionId, truncated)) {
+      batch.reset(regionId, truncated.getIndex() + 1);
     }
+  }
+
+  /** False also for a log that has lost synced entries or its vote, which fails to open later. */
+  private boolean isAheadOfLog(long regionId, RaftApplyState applied) {
+    long last = Math.max(log.lastIndex(regionId), applied.getTruncatedState().getIndex());
+    return last < applied.getAppliedIndex()
+        && last >= ApplyStates.durableIndex(applied)
+        && log.state(regionId) != null;
+  }
+
+  /** The data stands in for the entries that never reached the log, as a snapshot would. */
+  private RaftTruncatedState truncateAtApplied(long regionId, RaftApplyState applied) {
+    RaftApplyState state =
+        SnapshotInstaller.applyState(applied.getAppliedIndex(), applied.getCommitTerm());
+    try (WriteBatch write = engine.newWriteBatch()) {
+      write.put(Cf.RAFT, LocalKeys.applyState(regionId), state.toByteArray());
+      engine.write(write, true);
+    }
+    return state.getTruncatedState();
   }
 
   private boolean continues(long regionId, RaftTruncatedState truncated) {

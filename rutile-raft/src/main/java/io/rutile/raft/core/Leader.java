@@ -12,6 +12,7 @@ final class Leader implements Role {
 
   final ProgressTable progress = new ProgressTable();
   final ReadIndexQueue reads = new ReadIndexQueue();
+  final ApplyAhead applyAhead;
 
   int ticksSinceHeartbeat;
   int ticksSinceQuorumCheck;
@@ -45,6 +46,7 @@ final class Leader implements Role {
 
   Leader(long termStartIndex) {
     this.termStartIndex = termStartIndex;
+    this.applyAhead = new ApplyAhead(termStartIndex - 1);
   }
 
   @Override

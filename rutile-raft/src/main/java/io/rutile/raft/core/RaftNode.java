@@ -12,6 +12,7 @@ import io.rutile.raft.quorum.CommitGroups;
 import io.rutile.raft.quorum.Majority;
 import io.rutile.raft.readonly.ReadRequest;
 import io.rutile.raft.tracker.Progress;
+import io.rutile.raft.tracker.Progress.Owed;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -70,6 +71,37 @@ public final class RaftNode {
   /** Holds committed entries back while the state machine is too far behind. */
   public void pauseApply(boolean paused) {
     peer.log.pauseApply(paused);
+  }
+
+  /**
+   * Lets a leader apply up to this many committed entries that its own log does not hold durably
+   * yet; 0 at the start of each term. After a crash the state machine may then be ahead of the log,
+   * and the driver has to restart the log behind the applied index, as it does after a snapshot.
+   */
+  public void setApplyAheadLimit(long entries) {
+    if (peer.role instanceof Leader leader) {
+      leader.applyAhead.setLimit(entries);
+    }
+  }
+
+  /** Makes the entry just proposed a barrier: it is applied only once it is durable here. */
+  public void markBarrier() {
+    if (peer.role instanceof Leader leader) {
+      leader.applyAhead.addBarrier(peer.log.lastIndex(), peer.log.persisted());
+    }
+  }
+
+  /** Whether a leader has yet to apply a barrier, a conf change or an entry of an earlier term. */
+  public boolean hasPendingBarrier() {
+    return peer.role instanceof Leader leader
+        && leader.applyAhead.hasBarrierAfter(peer.log.applied());
+  }
+
+  /** Entries that {@link RaftStorage#prefetch} was asked for can be read now. */
+  public void onEntriesFetched() {
+    if (peer.role instanceof Leader leader) {
+      leader.oweAll(Owed.ENTRIES);
+    }
   }
 
   /** Time passes. A quiesced node does not notice. */
@@ -298,6 +330,11 @@ public final class RaftNode {
 
   public long lastIndex() {
     return peer.log.lastIndex();
+  }
+
+  /** Whether the entry that was proposed at this index in this term is committed. */
+  public boolean isCommitted(long index, long term) {
+    return index <= peer.log.committed() && peer.log.matches(index, term);
   }
 
   /** Last index whose durability has been reported. */

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>then sends {@link #persistedMessages()} and calls {@code RaftNode.onPersisted(number)}. A
  *       Ready without anything to write is durable as soon as all earlier ones are;
  *   <li>applies {@link #committedEntries()} in order and calls {@code RaftNode.advanceApplied}.
- *       They are durable already and need not wait for this Ready's write.
+ *       They need not wait for this Ready's write: they are durable here, or on a majority of the
+ *       others (see {@code RaftNode.setApplyAheadLimit}).
  * </ol>
  *
  * @param number counts from 1, without gaps

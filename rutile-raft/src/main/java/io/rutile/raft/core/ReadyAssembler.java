@@ -45,10 +45,17 @@ final class ReadyAssembler {
     }
     return !peer.outbox.isEmpty()
         || peer.log.hasUnwritten()
-        || peer.log.hasEntriesToApply()
+        || peer.log.hasEntriesToApply(lastApplicable())
         || peer.hasReadStates()
         || hardStateChanged()
         || softStateChanged();
+  }
+
+  private long lastApplicable() {
+    long persisted = peer.log.persisted();
+    return peer.role instanceof Leader leader
+        ? leader.applyAhead.lastApplicable(persisted)
+        : persisted;
   }
 
   private boolean softStateChanged() {
@@ -76,7 +83,8 @@ final class ReadyAssembler {
     Snapshot snapshot = peer.log.snapshotToWrite();
     List<Entry> entries = peer.log.entriesToWrite();
     peer.log.handedOver(number);
-    List<Entry> committed = peer.log.entriesToApply(peer.config.maxCommittedSizePerReady());
+    List<Entry> committed =
+        peer.log.entriesToApply(lastApplicable(), peer.config.maxCommittedSizePerReady());
     replication.entriesCommitted(committed);
     List<Message> messages = peer.outbox.take();
     return new Ready(

@@ -69,6 +69,9 @@ final class Replication {
   long append(Leader leader, Entry.Builder entry) {
     long index = peer.log.lastIndex() + 1;
     peer.log.append(entry.setTerm(peer.term()).setIndex(index).build());
+    if (entry.getEntryType() != EntryType.EntryNormal) {
+      leader.applyAhead.addBarrier(index, peer.log.persisted());
+    }
     leader.oweAll(Owed.ENTRIES);
     return index;
   }
@@ -236,6 +239,9 @@ final class Replication {
     }
     boolean full = to.isPaused();
     if (!evenEmpty && to.next() > peer.log.lastIndex()) {
+      return false;
+    }
+    if (!full && !peer.log.prefetch(to.next(), peer.config.maxSizePerMessage())) {
       return false;
     }
     long prevTerm = peer.log.termAt(to.next() - 1);

@@ -9,9 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The log as the core sees it: durable entries in storage, followed by a tail in memory.
  *
  * <p>Positions, in order: {@code applied <= handedToApply <= committed <= lastIndex}, and {@code
- * persisted}, which is the last durable index and the border between storage and tail. Entries go
- * to the state machine only when they are both committed and durable here, so that a restart never
- * finds the state machine ahead of the log.
+ * persisted}, which is the last durable index and the border between storage and tail. A leader may
+ * apply beyond it.
  *
  * <p>Writes in flight are remembered by the number of the Ready that carries them. When the tail is
  * cut, or replaced by a snapshot, they are cut too: a late report of durability can then never
@@ -134,6 +133,11 @@ public final class RaftLogView {
    */
   public List<Entry> entries(long low, long maxBytes) {
     return slice(low, lastIndex() + 1, maxBytes);
+  }
+
+  /** Whether {@link #entries} can answer without waiting for the disk; if not, they are fetched. */
+  public boolean prefetch(long low, long maxBytes) {
+    return low >= tail.firstIndex() || low < firstIndex() || storage.prefetch(low, maxBytes);
   }
 
   private List<Entry> slice(long low, long high, long maxBytes) {
@@ -316,10 +320,8 @@ public final class RaftLogView {
     }
   }
 
-  private long readyToApply() {
-    return pendingSnapshot != null || applyPaused
-        ? handedToApply
-        : Math.min(committed, persisted());
+  private long readyToApply(long last) {
+    return pendingSnapshot != null || applyPaused ? handedToApply : Math.min(committed, last);
   }
 
   /** While paused, no committed entries are handed over. */
@@ -327,13 +329,16 @@ public final class RaftLogView {
     applyPaused = paused;
   }
 
-  public boolean hasEntriesToApply() {
-    return readyToApply() > handedToApply;
+  public boolean hasEntriesToApply(long last) {
+    return readyToApply(last) > handedToApply;
   }
 
-  /** The next committed entries, at least one if there is one; counts them as handed over. */
-  public List<Entry> entriesToApply(long maxBytes) {
-    List<Entry> entries = slice(handedToApply + 1, readyToApply() + 1, maxBytes);
+  /**
+   * The next committed entries up to {@code last}, at least one if there is one; counts them as
+   * handed over.
+   */
+  public List<Entry> entriesToApply(long last, long maxBytes) {
+    List<Entry> entries = slice(handedToApply + 1, readyToApply(last) + 1, maxBytes);
     handedToApply += entries.size();
     return entries;
   }

@@ -29,6 +29,15 @@ public interface RaftStorage {
   List<Entry> entries(long low, long high, long maxBytes);
 
   /**
+   * Whether entries from {@code low} can be read without waiting for the disk; asked before they
+   * are sent to a follower. A storage that answers false fetches them in the background, with the
+   * term of the preceding entry, and the driver then calls {@code RaftNode.onEntriesFetched}.
+   */
+  default boolean prefetch(long low, long maxBytes) {
+    return true;
+  }
+
+  /**
    * Term of the entry, for indexes from {@code firstIndex() - 1} to {@code lastIndex()}.
    *
    * @throws CompactedException below that range

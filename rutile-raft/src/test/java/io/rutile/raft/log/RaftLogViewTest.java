@@ -105,7 +105,7 @@ class RaftLogViewTest {
     log.restore(snapshot(1, 5));
     log.tryAppend(5, 1, List.of(entry(1, 6)));
     log.commitTo(6);
-    assertThat(log.hasEntriesToApply()).isFalse();
+    assertThat(log.hasEntriesToApply(log.persisted())).isFalse();
     assertThat(log.persisted()).isZero();
   }
 
@@ -162,7 +162,7 @@ class RaftLogViewTest {
           committed += random.nextInt(model.size() - (int) committed + 1);
           log.commitTo(committed);
         }
-        default -> log.entriesToApply(20);
+        default -> log.entriesToApply(log.persisted(), 20);
       }
       check(log, model, disk, seed);
     }
@@ -186,9 +186,9 @@ class RaftLogViewTest {
     storage.append(List.of(entry(1, 1), entry(1, 2)));
     RaftLogView log = new RaftLogView(storage, 2, 0);
     log.pauseApply(true);
-    assertThat(log.hasEntriesToApply()).isFalse();
-    assertThat(log.entriesToApply(Long.MAX_VALUE)).isEmpty();
+    assertThat(log.hasEntriesToApply(log.persisted())).isFalse();
+    assertThat(log.entriesToApply(log.persisted(), Long.MAX_VALUE)).isEmpty();
     log.pauseApply(false);
-    assertThat(log.entriesToApply(Long.MAX_VALUE)).hasSize(2);
+    assertThat(log.entriesToApply(log.persisted(), Long.MAX_VALUE)).hasSize(2);
   }
 }

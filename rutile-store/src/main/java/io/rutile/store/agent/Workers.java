@@ -16,6 +16,7 @@ public final class Workers {
   private static final int INSTALLERS = 1;
 
   private static final int SCANNERS = 1;
+  private static final int FETCHERS = 1;
   private static final int BACKGROUND = 2;
 
   /** Threads for one kind of work, of which each task takes the next. */
@@ -38,6 +39,7 @@ public final class Workers {
   private final Pool background = new Pool("background", BACKGROUND);
   private final Pool builds;
   private final Pool installs = new Pool("snap-install", INSTALLERS);
+  private final Pool fetches = new Pool("log-fetch", FETCHERS);
   private final Pool scans = new Pool("scan", SCANNERS);
 
   /**
@@ -62,6 +64,11 @@ public final class Workers {
     installs.run(task);
   }
 
+  /** Runs a read of the Raft log. */
+  public void fetch(Runnable task) {
+    fetches.run(task);
+  }
+
   /** Runs a look at all the data of a region. */
   public void scan(Runnable task) {
     scans.run(task);
@@ -72,6 +79,7 @@ public final class Workers {
     List<Worker> all = new ArrayList<>(background.workers);
     all.addAll(builds.workers);
     all.addAll(installs.workers);
+    all.addAll(fetches.workers);
     all.addAll(scans.workers);
     return all;
   }

@@ -26,6 +26,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.ValueBefore;
 import io.rutile.region.observe.AppliedBatch;
+import io.rutile.store.region.ApplyStates;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.LocalKeys;
@@ -68,6 +69,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   private long appliedIndex;
   private long appliedTerm;
   private long toldTerm;
+  private long durableIndex;
   private boolean touched;
   private AdminOutcome.@Nullable HashAsked hashAsked;
   private long writes;
@@ -91,6 +93,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     this.appliedIndex = start.appliedIndex();
     this.appliedTerm = start.appliedTerm();
     this.toldTerm = appliedTerm;
+    this.durableIndex = appliedIndex;
   }
 
   RegionImage image() {
@@ -114,6 +117,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   void apply(ApplyCommand.Commit commit) {
+    durableIndex = commit.durableIndex();
     if (!commit.writes().isEmpty()) {
       long now = context.services().clock().monotonicNanos();
       for (PendingWrite write : commit.writes()) {
@@ -277,13 +281,7 @@ final class AppliedRegion implements EntryReader.Visitor {
 
   /** Puts the applied state into the batch that holds the changes it covers. */
   void putApplyState(WriteBatch batch) {
-    RaftApplyState state =
-        RaftApplyState.newBuilder()
-            .setAppliedIndex(appliedIndex)
-            .setCommitIndex(appliedIndex)
-            .setCommitTerm(appliedTerm)
-            .setTruncatedState(truncated)
-            .build();
+    RaftApplyState state = ApplyStates.of(appliedIndex, appliedTerm, truncated, durableIndex);
     batch.put(Cf.RAFT, LocalKeys.applyState(image.id()), state.toByteArray());
   }
 

@@ -30,8 +30,14 @@ public sealed interface ApplyCommand {
    * Applies committed entries that follow the last ones.
    *
    * @param committedNanos when the store loop found them committed
+   * @param durableIndex the last entry that the local log holds durably; a leader applies beyond it
    */
-  record Commit(long regionId, List<Entry> entries, List<PendingWrite> writes, long committedNanos)
+  record Commit(
+      long regionId,
+      List<Entry> entries,
+      List<PendingWrite> writes,
+      long committedNanos,
+      long durableIndex)
       implements ApplyCommand {}
 
   /**

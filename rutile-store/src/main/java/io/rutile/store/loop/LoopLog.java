@@ -25,6 +25,7 @@ final class LoopLog {
   private List<LogAppend> gathered = new ArrayList<>();
   private List<LogAppend> written = List.of();
   private int handedOver;
+  private long unpersistedBytes;
   private final Clock clock;
 
   LoopLog(StoreLoop loop, StoreContext store, LoopLinks links) {
@@ -51,6 +52,7 @@ final class LoopLog {
     List<LogAppend> made = gathered;
     if (own == null || handedOver > 0 || !writeByItself(own, made)) {
       handedOver++;
+      unpersistedBytes += bytesOf(made);
       links.logWriter().passOn(new LogCommand.Append(loop, made, clock.monotonicNanos()));
     } else {
       written = made;
@@ -85,8 +87,21 @@ final class LoopLog {
   }
 
   /** The log writer has done what it was handed. */
-  void onPersisted() {
+  void onPersisted(List<LogAppend> appends) {
     handedOver--;
+    unpersistedBytes -= bytesOf(appends);
+  }
+
+  long unpersistedBytes() {
+    return unpersistedBytes;
+  }
+
+  private static long bytesOf(List<LogAppend> appends) {
+    long bytes = 0;
+    for (LogAppend append : appends) {
+      bytes += append.bytes();
+    }
+    return bytes;
   }
 
   /**

@@ -187,7 +187,7 @@ public final class StoreLoop implements Agent, PeerHost {
       }
       case StoreCommand.Messages frame -> frame.messages().forEach(this::onMessage);
       case StoreCommand.Persisted persisted -> {
-        log.onPersisted();
+        log.onPersisted(persisted.appends());
         onPersisted(persisted.appends());
       }
       case StoreCommand.Applied applied -> onApplied(applied.results());
@@ -459,6 +459,11 @@ public final class StoreLoop implements Agent, PeerHost {
   @Override
   public void append(LogAppend append) {
     log.add(append);
+  }
+
+  @Override
+  public long unpersistedBytes() {
+    return log.unpersistedBytes();
   }
 
   @Override

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Proposes admin commands, if nothing that is under way forbids it. Owned by: store loop. Changes
  * of members take another way into the log, see {@link Membership#propose}.
+ *
+ * <p>A leader never applies a command ahead of its own log, except a log truncation, which is
+ * frequent and only covers durable entries.
  */
 final class AdminProposer {
   private final Replica replica;
@@ -54,6 +57,9 @@ final class AdminProposer {
     try {
       ByteString data = AdminQueue.encode(replica.image(), node.term(), command, 0);
       long index = node.propose(ByteString.EMPTY, data);
+      if (command.getCmdType() != AdminCmdType.CompactLog) {
+        node.markBarrier();
+      }
       admin.onProposed(index, node.term(), rule, done);
       replica.store().metrics().adminCommand(command.getCmdType());
       if (rule.changesVersion()) {

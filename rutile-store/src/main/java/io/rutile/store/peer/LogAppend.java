@@ -22,6 +22,7 @@ public final class LogAppend {
   private final List<Entry> entries;
   private final @Nullable RaftLocalState state;
   private final @Nullable Snapshot snapshot;
+  private final long bytes;
   private long readyNumber;
   private long restartAt;
   private List<RaftMessage> promises;
@@ -49,6 +50,11 @@ public final class LogAppend {
     this.state = state;
     this.snapshot = snapshot;
     this.promises = promises;
+    long size = 0;
+    for (Entry entry : entries) {
+      size += entry.getSerializedSize();
+    }
+    this.bytes = size;
     this.awaited = state != null || snapshot != null;
   }
 
@@ -60,6 +66,11 @@ public final class LogAppend {
 
   public List<Entry> entries() {
     return entries;
+  }
+
+  /** Size of the entries. */
+  public long bytes() {
+    return bytes;
   }
 
   public @Nullable RaftLocalState state() {

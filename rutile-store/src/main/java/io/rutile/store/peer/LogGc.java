@@ -49,7 +49,7 @@ final class LogGc {
             replica.store().config().log(),
             status,
             replica.storage().firstIndex(),
-            replica.appliedIndex(),
+            Math.min(replica.appliedIndex(), status.persisted()),
             readies.appendedBytes(),
             force);
     if (cut == 0 || admin.epochChanging()) {

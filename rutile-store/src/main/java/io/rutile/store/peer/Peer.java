@@ -60,6 +60,7 @@ public final class Peer {
   private final PeerLinks links;
   private final PeerDisks disks;
   private final PeerSnapshots snapshots;
+  private final EntryFetcher fetcher;
   private final ReadyHandler readies;
   private final PeerMessages messages;
   private final GroupCommit groupCommit;
@@ -94,7 +95,7 @@ public final class Peer {
     this.store = store;
     this.host = host;
     this.followed = store.config();
-    PeerStorage storage = start.openStorage(store, this::provideSnapshot);
+    PeerStorage storage = start.openStorage(store, new BackgroundReads());
     this.replica = new Replica(store, host, this, start, storage);
     this.node = replica.node();
     this.leadership = new Leadership(store);
@@ -120,6 +121,7 @@ public final class Peer {
     this.offers = new LeaderOffers(replica, links);
     this.groupCommit = new GroupCommit(replica, reporter, reports);
     this.snapshots = new PeerSnapshots(replica, links, this::restart);
+    this.fetcher = new EntryFetcher(replica);
     this.readies =
         new ReadyHandler(
             this, replica, leadership, links, snapshots, reads, writes, roleChange::onRole);
@@ -162,8 +164,16 @@ public final class Peer {
 
   // What earlier parts are given of later ones.
 
-  private Snapshot provideSnapshot(long requestIndex, long truncatedIndex, long to) {
-    return snapshots.provide(requestIndex, truncatedIndex, to);
+  private final class BackgroundReads implements PeerStorage.Background {
+    @Override
+    public Snapshot snapshot(long requestIndex, long truncatedIndex, long to) {
+      return snapshots.provide(requestIndex, truncatedIndex, to);
+    }
+
+    @Override
+    public void fetch(long low, long high, long maxBytes) {
+      fetcher.fetch(low, high, maxBytes);
+    }
   }
 
   private void handOver(TransferLeader order) {
@@ -262,6 +272,7 @@ public final class Peer {
       case PeerCommand.Flashback flashback -> flashbacks.on(flashback);
       case PeerCommand.SplitIds ids -> splits.onSplitIds(ids);
       case PeerCommand.SizeChecked checked -> splits.onSizeChecked(checked);
+      case PeerCommand.EntriesFetched fetched -> fetcher.onFetched(fetched, this::drive);
       case PeerCommand.SnapshotBuilt built -> snapshots.onBuilt(built.snapshot());
       case PeerCommand.SnapshotSent sent -> snapshots.onSent(sent);
       case PeerCommand.SnapshotInstalled installed -> snapshots.onInstalled(installed);

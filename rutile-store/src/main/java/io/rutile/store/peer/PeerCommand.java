@@ -1,5 +1,7 @@
 package io.rutile.store.peer;
 
+import io.rutile.base.error.RutileException;
+import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Snapshot;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
@@ -114,6 +116,20 @@ public sealed interface PeerCommand extends StoreCommand {
    * @param found its size, where it should be split, and where its buckets begin
    */
   record SizeChecked(long regionId, RegionEpoch epoch, SplitScan.Result found)
+      implements PeerCommand {}
+
+  /**
+   * A page of the log was read for a follower that needs entries from {@code low}. Never lost.
+   *
+   * @param firstRead where the page starts: at the preceding entry, if the log had it
+   */
+  record EntriesFetched(
+      long regionId,
+      long term,
+      long low,
+      long firstRead,
+      List<Entry> entries,
+      @Nullable RutileException failure)
       implements PeerCommand {}
 
   /** A snapshot was built; null when the region could not be copied. Never lost. */

@@ -17,6 +17,9 @@ public interface PeerHost {
 
   void append(LogAppend append);
 
+  /** Bytes of this loop's entries that wait for the log writer. */
+  long unpersistedBytes();
+
   void apply(ApplyCommand command);
 
   /** Forgets the log below an index once the engine has made the changes durable. */

@@ -31,12 +31,12 @@ public record PeerStart(
   /** Entries of the largest size that may wait to be committed; then writes are refused. */
   private static final long UNCOMMITTED_ENTRIES = 8;
 
-  PeerStorage openStorage(StoreContext store, PeerStorage.SnapshotProvider snapshots) {
+  PeerStorage openStorage(StoreContext store, PeerStorage.Background background) {
     requireLog(store);
     return new PeerStorage(
         image.id(),
         store.raftLog(),
-        snapshots,
+        background,
         store.cachedLogBytes(),
         raftState.getHardState(),
         applyState,
@@ -44,8 +44,9 @@ public record PeerStart(
   }
 
   /**
-   * Only what is durable in the log is ever applied. So a log that ends before the applied index
-   * has lost entries, perhaps votes with them, and this peer must not take part any more.
+   * Recovery has restarted a log that its leader was ahead of. Any other that ends before the
+   * applied index has lost entries, perhaps votes with them, and this peer must not take part any
+   * more.
    */
   private void requireLog(StoreContext store) {
     long applied = applyState.getAppliedIndex();

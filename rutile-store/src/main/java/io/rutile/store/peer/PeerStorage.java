@@ -28,15 +28,18 @@ import java.util.concurrent.atomic.AtomicLong;
  * the truncation point at once, while the disk forgets them later.
  */
 final class PeerStorage implements RaftStorage {
-  /** Has a snapshot for a peer, or says that there will be one later. */
-  @FunctionalInterface
-  interface SnapshotProvider {
-    Snapshot provide(long requestIndex, long truncatedIndex, long to);
+  /** Provides what takes too long for the store loop. */
+  interface Background {
+    /** A snapshot for a peer; throws while it is being built. */
+    Snapshot snapshot(long requestIndex, long truncatedIndex, long to);
+
+    /** Starts to read entries from disk, for {@link PeerStorage#withPage}. */
+    void fetch(long low, long high, long maxBytes);
   }
 
   private final long regionId;
   private final RaftLog log;
-  private final SnapshotProvider snapshots;
+  private final Background background;
   private final EntryCache cache;
   private HardState hardState;
   private long term;
@@ -51,6 +54,7 @@ final class PeerStorage implements RaftStorage {
   private long truncatedTerm;
   private long lastIndex;
   private long lastTerm;
+  private List<Entry> page = List.of();
 
   /**
    * @param stored as the log has it
@@ -59,14 +63,14 @@ final class PeerStorage implements RaftStorage {
   PeerStorage(
       long regionId,
       RaftLog log,
-      SnapshotProvider snapshots,
+      Background background,
       AtomicLong cachedBytes,
       HardState stored,
       RaftApplyState applied,
       Region region) {
     this.regionId = regionId;
     this.log = log;
-    this.snapshots = snapshots;
+    this.background = background;
     this.cache = new EntryCache(cachedBytes);
     this.hardState = stored;
     if (stored.getCommit() < applied.getAppliedIndex()) {
@@ -185,6 +189,39 @@ final class PeerStorage implements RaftStorage {
   }
 
   @Override
+  public boolean prefetch(long low, long maxBytes) {
+    if (cache.holds(low) || positionInPage(low) >= 0) {
+      return true;
+    }
+    background.fetch(low, cache.isEmpty() ? lastIndex + 1 : cache.firstIndex(), maxBytes);
+    return false;
+  }
+
+  /** Runs {@code reader} with entries that were fetched from disk at hand. */
+  void withPage(List<Entry> fetched, Runnable reader) {
+    page = fetched;
+    reader.run();
+    page = List.of();
+  }
+
+  /** Negative if the page does not hold the entry. */
+  private int positionInPage(long index) {
+    long position = page.isEmpty() ? -1 : index - page.getFirst().getIndex();
+    return position < 0 || position >= page.size() ? -1 : (int) position;
+  }
+
+  /** Reads entries [low, high) from disk, up to {@code maxBytes}. Any thread. */
+  List<Entry> read(long low, long high, long maxBytes) {
+    List<Entry> entries = new ArrayList<>();
+    if (low < high) {
+      for (byte[] raw : log.entries(regionId, low, high, maxBytes)) {
+        entries.add(parse(raw, low + entries.size()));
+      }
+    }
+    return entries;
+  }
+
+  @Override
   public List<Entry> entries(long low, long high, long maxBytes) {
     if (low <= truncatedIndex) {
       throw new CompactedException("entry " + low + " of region " + regionId + " is compacted");
@@ -192,13 +229,16 @@ final class PeerStorage implements RaftStorage {
     if (high > lastIndex + 1) {
       throw new UnavailableException("entry " + (high - 1) + " of region " + regionId);
     }
+    int inPage = positionInPage(low);
+    if (inPage >= 0) {
+      return page.subList(inPage, (int) Math.min(page.size(), inPage + high - low));
+    }
     List<Entry> entries = new ArrayList<>((int) Math.min(high - low, 1024));
     long bytes = 0;
     long next = low;
     if (!cache.holds(low)) {
       long diskEnd = cache.isEmpty() ? high : Math.min(high, cache.firstIndex());
-      for (byte[] raw : log.entries(regionId, low, diskEnd, maxBytes)) {
-        Entry entry = parse(raw, next);
+      for (Entry entry : read(low, diskEnd, maxBytes)) {
         bytes += entry.getSerializedSize();
         entries.add(entry);
         next++;
@@ -235,6 +275,10 @@ final class PeerStorage implements RaftStorage {
     if (cache.holds(index)) {
       return cache.get(index).getTerm();
     }
+    int inPage = positionInPage(index);
+    if (inPage >= 0) {
+      return page.get(inPage).getTerm();
+    }
     byte[] raw = log.entry(regionId, index);
     if (raw == null) {
       throw new CorruptionException(
@@ -256,7 +300,7 @@ final class PeerStorage implements RaftStorage {
 
   @Override
   public Snapshot snapshot(long requestIndex, long to) {
-    return snapshots.provide(requestIndex, truncatedIndex, to);
+    return background.snapshot(requestIndex, truncatedIndex, to);
   }
 
   void close() {

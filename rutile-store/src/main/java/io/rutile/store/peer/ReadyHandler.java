@@ -14,6 +14,7 @@ import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.PendingWrite;
 import io.rutile.store.region.RegionHandle;
+import io.rutile.store.settings.RaftstoreConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -133,9 +134,12 @@ final class ReadyHandler {
   }
 
   private void write(LogAppend append) {
-    for (Entry entry : append.entries()) {
-      appendedBytes += entry.getSerializedSize();
-    }
+    appendedBytes += append.bytes();
+    // Entries stay in memory until they are durable, so a hung disk must stop the writes in the
+    // end.
+    RaftstoreConfig.Log config = replica.store().config().log();
+    boolean backlogged = replica.host().unpersistedBytes() > config.entryCacheBytes();
+    replica.node().setApplyAheadLimit(backlogged ? 0 : config.maxApplyUnpersistedLogLimit());
     if (replica.node().isLeader() && replica.node().decidesAlone()) {
       append.await();
     }
@@ -222,7 +226,11 @@ final class ReadyHandler {
         .host()
         .apply(
             new ApplyCommand.Commit(
-                replica.regionId(), committed, settled, replica.host().turnNanos()));
+                replica.regionId(),
+                committed,
+                settled,
+                replica.host().turnNanos(),
+                replica.node().persistedIndex()));
   }
 
   /** The apply worker tells of a step. The node is to hear of it after the outcomes. */

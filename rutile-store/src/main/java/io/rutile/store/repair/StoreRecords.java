@@ -15,6 +15,7 @@ import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RaftLocalState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.proto.raftserverpb.StoreIdent;
+import io.rutile.store.region.ApplyStates;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
@@ -146,7 +147,7 @@ public final class StoreRecords {
       }
       long truncated = apply.getTruncatedState().getIndex();
       long last = Math.max(log.lastIndex(id), truncated);
-      if (last < apply.getAppliedIndex()) {
+      if (last < ApplyStates.durableIndex(apply)) {
         return "its Raft log ends at entry "
             + last
             + ", before applied index "

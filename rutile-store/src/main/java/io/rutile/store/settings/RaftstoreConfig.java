@@ -202,6 +202,15 @@ public record RaftstoreConfig(
               min = "0")
           int reserveMaxTicks,
       @Setting(
+              about =
+                  "Maximum number of committed entries that a leader applies before its own Raft"
+                      + " log has synced them; 0 makes it wait for its disk.",
+              byDefault = "1024",
+              min = "0",
+              max = "1000000000",
+              online = true)
+          long maxApplyUnpersistedLogLimit,
+      @Setting(
               about = "Size of the Raft entry cache, shared by all regions.",
               byDefault = "64MB",
               bytes = true,

@@ -80,7 +80,11 @@ class ApplyWorkerTest {
 
   private static ApplyCommand.Commit commit(long regionId, long index) {
     return new ApplyCommand.Commit(
-        regionId, List.of(Entry.newBuilder().setIndex(index).setTerm(1).build()), List.of(), 0);
+        regionId,
+        List.of(Entry.newBuilder().setIndex(index).setTerm(1).build()),
+        List.of(),
+        0,
+        index);
   }
 
   @Test
@@ -114,7 +118,8 @@ class ApplyWorkerTest {
                 OTHER,
                 List.of(Entry.newBuilder().setIndex(6).setTerm(1).setData(command).build()),
                 List.of(),
-                0));
+                0,
+                6));
     worker.turn();
     assertThat(events).containsExactly("region 2 applied 6");
     assertThat(engine.get(Cf.DEFAULT, key("za"))).containsExactly(1);

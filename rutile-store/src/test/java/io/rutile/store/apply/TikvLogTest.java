@@ -124,7 +124,9 @@ class TikvLogTest {
   }
 
   private void apply(long regionId, List<Entry> entries) {
-    worker.mailbox().offer(new ApplyCommand.Commit(regionId, entries, List.of(), 0));
+    worker
+        .mailbox()
+        .offer(new ApplyCommand.Commit(regionId, entries, List.of(), 0, Long.MAX_VALUE));
     worker.turn();
   }
 

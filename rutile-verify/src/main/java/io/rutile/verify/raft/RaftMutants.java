@@ -111,6 +111,18 @@ public final class RaftMutants {
             "matches",
             returnBoolean(true)),
         new Mutant(
+            "follower applies ahead of its log",
+            CORE + "ReadyAssembler",
+            "lastApplicable",
+            replaceBody(code -> code.ldc(Long.MAX_VALUE).lreturn())),
+        new Mutant(
+            "conf change applied ahead of the log", CORE + "ApplyAhead", "addBarrier", doNothing()),
+        new Mutant(
+            "log left behind the state machine after a crash",
+            "io.rutile.verify.raft.SimDisk",
+            "recover",
+            doNothing()),
+        new Mutant(
             "disk that loses what it had synced",
             "io.rutile.verify.raft.SimDisk",
             "write",

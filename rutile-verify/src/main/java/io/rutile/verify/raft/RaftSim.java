@@ -271,7 +271,19 @@ public final class RaftSim {
       if (node.disk.takeSnapshotWanted()) {
         node.disk.flush(node.machine());
       }
+      if (node.disk.isFetching()) {
+        int life = node.life;
+        clock.after(1 + random.nextInt(300), () -> onNode(node, life, () -> fetch(node)));
+      }
       checker.onStep(node);
+    }
+  }
+
+  private void fetch(SimNode node) {
+    if (node.disk.isFetching()) {
+      node.disk.finishFetches();
+      node.raft().onEntriesFetched();
+      pump(node);
     }
   }
 
@@ -279,7 +291,8 @@ public final class RaftSim {
     int life = node.life;
     boolean slow = node.nextWrite().hasWrites();
     int max = calm ? Math.min(options.diskDelayMax(), SimOptions.TICK / 4) : options.diskDelayMax();
-    clock.after(slow ? 1 + random.nextInt(max) : 0, () -> onNode(node, life, () -> write(node)));
+    long delay = slow ? Math.max(1 + random.nextInt(max), node.diskHangsUntil - clock.now()) : 0;
+    clock.after(delay, () -> onNode(node, life, () -> write(node)));
   }
 
   private void write(SimNode node) {

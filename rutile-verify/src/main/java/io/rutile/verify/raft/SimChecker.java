@@ -3,6 +3,7 @@ package io.rutile.verify.raft;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.SnapshotMetadata;
 import io.rutile.raft.core.RaftNode;
@@ -199,10 +200,21 @@ final class SimChecker {
           "two entries committed at one index",
           entry.getIndex(),
           node.id);
+      checkApplicable(node, entry);
     }
     for (ReadState read : ready.readStates()) {
       checkRead(node, read);
     }
+  }
+
+  /** Only a leader applies what its disk lacks, and never a conf change. */
+  private static void checkApplicable(SimNode node, Entry entry) {
+    require(
+        node.disk.holds(entry.getIndex(), entry.getTerm())
+            || (node.raft().isLeader() && entry.getEntryType() == EntryType.EntryNormal),
+        "applied before it was durable",
+        node.id,
+        entry.getIndex());
   }
 
   /** Entries of one term and index are equal and follow equal entries, hence logs match below. */

@@ -14,7 +14,9 @@ import io.rutile.raft.log.SnapshotTemporarilyUnavailableException;
 import io.rutile.raft.log.UnavailableException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A node's disk: the log and hard state as written, and the state machine as last flushed. What was
@@ -26,7 +28,7 @@ final class SimDisk implements RaftStorage {
    *
    * @param hash over all applied entries
    */
-  record Machine(long index, long hash, ConfState confState) {}
+  record Machine(long index, long term, long hash, ConfState confState) {}
 
   static final long FOUNDING_INDEX = 5;
   private static final long FOUNDING_TERM = 5;
@@ -39,10 +41,13 @@ final class SimDisk implements RaftStorage {
   private Machine machine;
   private boolean snapshotReady = true;
   private boolean snapshotWanted;
+  private boolean cold;
+  private final Set<Long> fetching = new HashSet<>();
+  private final Set<Long> fetched = new HashSet<>();
 
   /** An empty disk: whoever starts on it needs a snapshot. */
   SimDisk() {
-    this.machine = new Machine(0, 0, ConfState.getDefaultInstance());
+    this.machine = new Machine(0, 0, 0, ConfState.getDefaultInstance());
   }
 
   /**
@@ -53,7 +58,7 @@ final class SimDisk implements RaftStorage {
     SimDisk disk = new SimDisk();
     disk.truncatedIndex = FOUNDING_INDEX;
     disk.truncatedTerm = FOUNDING_TERM;
-    disk.machine = new Machine(FOUNDING_INDEX, FOUNDING_INDEX, members);
+    disk.machine = new Machine(FOUNDING_INDEX, FOUNDING_TERM, FOUNDING_INDEX, members);
     disk.hardState =
         HardState.newBuilder().setTerm(FOUNDING_TERM).setCommit(FOUNDING_INDEX).build();
     disk.syncedHardState = disk.hardState;
@@ -64,10 +69,8 @@ final class SimDisk implements RaftStorage {
   void write(Ready ready) {
     Snapshot snapshot = ready.snapshot();
     if (snapshot != null) {
-      entries.clear();
-      truncatedIndex = snapshot.getMetadata().getIndex();
-      truncatedTerm = snapshot.getMetadata().getTerm();
       machine = machineIn(snapshot);
+      restartLog();
     }
     if (!ready.entries().isEmpty()) {
       append(ready.entries());
@@ -79,6 +82,21 @@ final class SimDisk implements RaftStorage {
     if (ready.mustSync()) {
       syncedHardState = hardState;
     }
+  }
+
+  private void restartLog() {
+    entries.clear();
+    truncatedIndex = machine.index();
+    truncatedTerm = machine.term();
+  }
+
+  /** At a start: a log that ends before the state machine resumes behind it. */
+  void recover() {
+    if (machine.index() > lastIndex()) {
+      restartLog();
+    }
+    fetched.clear();
+    fetching.clear();
   }
 
   private void append(List<Entry> added) {
@@ -93,6 +111,7 @@ final class SimDisk implements RaftStorage {
   static Machine machineIn(Snapshot snapshot) {
     return new Machine(
         snapshot.getMetadata().getIndex(),
+        snapshot.getMetadata().getTerm(),
         snapshot.getData().asReadOnlyByteBuffer().getLong(),
         snapshot.getMetadata().getConfState());
   }
@@ -137,6 +156,30 @@ final class SimDisk implements RaftStorage {
 
   void setSnapshotReady(boolean ready) {
     snapshotReady = ready;
+  }
+
+  /** While the cache is cold, entries for followers have to be fetched first. */
+  void setCold(boolean on) {
+    cold = on;
+    fetched.clear();
+  }
+
+  void finishFetches() {
+    fetched.addAll(fetching);
+    fetching.clear();
+  }
+
+  boolean isFetching() {
+    return !fetching.isEmpty();
+  }
+
+  @Override
+  public boolean prefetch(long low, long maxBytes) {
+    if (!cold || fetched.contains(low)) {
+      return true;
+    }
+    fetching.add(low);
+    return false;
   }
 
   /** Whether the entry is safe here: in the log, or in the state machine already. */
@@ -206,7 +249,7 @@ final class SimDisk implements RaftStorage {
         .setMetadata(
             SnapshotMetadata.newBuilder()
                 .setIndex(machine.index())
-                .setTerm(term(machine.index()))
+                .setTerm(machine.term())
                 .setConfState(machine.confState()))
         .build();
   }

@@ -28,6 +28,7 @@ final class SimNode {
   int life;
 
   long pausedUntil;
+  long diskHangsUntil;
   int missedTicks;
   private @Nullable RaftNode raft;
   private final ArrayDeque<Ready> writing = new ArrayDeque<>();
@@ -67,6 +68,7 @@ final class SimNode {
   }
 
   void start(boolean ranBefore) {
+    disk.recover();
     machine = disk.machine();
     RaftConfig.Builder config =
         RaftConfig.builder(id, random)
@@ -104,6 +106,7 @@ final class SimNode {
   }
 
   Ready takeReady(long now) {
+    raft().setApplyAheadLimit(options.applyAhead());
     Ready ready = raft().ready();
     if (ready.heartbeatRound() != 0) {
       lease.onRoundSent(ready.heartbeatRound(), localTime(now));
@@ -185,7 +188,9 @@ final class SimNode {
       if (entry.getEntryType() != EntryType.EntryNormal) {
         members = raft().applyConfChange(changeIn(entry));
       }
-      machine = new SimDisk.Machine(entry.getIndex(), hashAfter(machine.hash(), entry), members);
+      machine =
+          new SimDisk.Machine(
+              entry.getIndex(), entry.getTerm(), hashAfter(machine.hash(), entry), members);
       raft().advanceApplied(entry.getIndex());
       applied.add(entry);
     }

@@ -12,6 +12,7 @@ import java.util.random.RandomGenerator;
  * @param duplicatePercent of messages that arrive twice
  * @param networkDelayMax in microseconds of virtual time; a tick is {@link #TICK}
  * @param diskDelayMax of one write
+ * @param applyAhead entries that a leader may apply beyond its durable log
  * @param crashes whether nodes crash and lose what is not synced
  * @param partitions whether links are cut
  * @param pauses whether nodes stand still
@@ -27,6 +28,7 @@ record SimOptions(
     int duplicatePercent,
     int networkDelayMax,
     int diskDelayMax,
+    int applyAhead,
     boolean crashes,
     boolean partitions,
     boolean pauses,
@@ -53,6 +55,7 @@ record SimOptions(
         new int[] {0, 2, 10}[random.nextInt(3)],
         new int[] {300, 1_500, 6_000}[random.nextInt(3)],
         new int[] {50, 800, 4_000}[random.nextInt(3)],
+        new int[] {0, 3, 1_024}[random.nextInt(3)],
         random.nextInt(4) > 0,
         random.nextInt(4) > 0,
         random.nextInt(3) == 0,

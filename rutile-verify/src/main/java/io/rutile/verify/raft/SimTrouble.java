@@ -17,6 +17,7 @@ final class SimTrouble {
   private static final int SOON_BACK_TICKS = 2;
   private static final int CUT_TICKS_MAX = 60;
   private static final int PAUSE_TICKS_MAX = 30;
+  private static final int HANG_TICKS_MAX = 20;
 
   private final RaftSim sim;
   private final SimOptions options;
@@ -55,6 +56,8 @@ final class SimTrouble {
     add(kinds, options.transfers(), this::transfer);
     add(kinds, options.compaction(), this::compact);
     add(kinds, options.compaction(), this::delaySnapshots);
+    kinds.add(this::hangDisk);
+    kinds.add(this::coolCache);
     kinds.add(this::campaign);
     schedule(kinds);
   }
@@ -151,6 +154,28 @@ final class SimTrouble {
     sim.trace(12, node.id);
   }
 
+  /** The log of a node, mostly the leader, takes no writes for a while, and the node may crash. */
+  private void hangDisk() {
+    SimNode leader = sim.leader();
+    SimNode node = leader == null || random.nextInt(4) == 0 ? anyNode() : leader;
+    int length = 1 + random.nextInt(HANG_TICKS_MAX * SimOptions.TICK);
+    node.diskHangsUntil = sim.clock.now() + length;
+    sim.trace(14, node.id);
+    if (options.crashes() && random.nextBoolean()) {
+      sim.clock.after(
+          random.nextInt(length),
+          () -> {
+            if (!over) {
+              crash(node, SOON_BACK_TICKS);
+            }
+          });
+    }
+  }
+
+  private void coolCache() {
+    anyNode().disk.setCold(random.nextBoolean());
+  }
+
   private void changeMembers() {
     SimNode node = anyNode();
     if (!works(node) || !node.raft().isLeader()) {
@@ -200,7 +225,8 @@ final class SimTrouble {
     for (SimNode node : sim.nodes) {
       if (works(node)) {
         node.disk.flush(node.machine());
-        node.disk.compactTo(node.machine().index() - random.nextInt(5));
+        long last = Math.min(node.machine().index(), node.raft().persistedIndex());
+        node.disk.compactTo(last - random.nextInt(5));
       }
     }
   }

@@ -1,0 +1,34 @@
+package io.rutile.store.region;
+
+import io.rutile.proto.raftserverpb.RaftApplyState;
+import io.rutile.proto.raftserverpb.RaftTruncatedState;
+
+/**
+ * The apply state of a peer, and what it implies for its Raft log. Stateless.
+ *
+ * <p>A leader applies entries before its own log holds them, so a crash can leave the log shorter
+ * than the applied index. To tell that from a log that lost synced entries, such a state records in
+ * {@code last_commit_index}, a field that TiKV has retired, how far the log was durable.
+ */
+public final class ApplyStates {
+  private ApplyStates() {}
+
+  /**
+   * @param durableIndex the last entry that the peer's log is known to hold durably
+   */
+  public static RaftApplyState of(
+      long index, long term, RaftTruncatedState truncated, long durableIndex) {
+    return RaftApplyState.newBuilder()
+        .setAppliedIndex(index)
+        .setCommitIndex(index)
+        .setCommitTerm(term)
+        .setTruncatedState(truncated)
+        .setLastCommitIndex(durableIndex < index ? durableIndex : 0)
+        .build();
+  }
+
+  /** The index that the log must reach, unless it is corrupt. */
+  public static long durableIndex(RaftApplyState state) {
+    return state.getLastCommitIndex() == 0 ? state.getAppliedIndex() : state.getLastCommitIndex();
+  }
+}
