@@ -1,6 +1,7 @@
 package io.rutile.cli;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.log.Logging;
 import io.rutile.base.thread.ProcessEnd;
 import io.rutile.base.thread.Signals;
 import java.time.Duration;
@@ -102,5 +103,6 @@ final class ForegroundProcess {
         System.err.println("rutile: error during shutdown: " + e.getMessage());
       }
     }
+    Logging.flush();
   }
 }

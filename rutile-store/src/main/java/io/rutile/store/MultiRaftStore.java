@@ -507,7 +507,12 @@ final class MultiRaftStore implements Store {
 
   @Override
   public int slowScore() {
-    return (int) store.slowScore().value(store.clock().monotonicNanos());
+    return store.health().slowScore();
+  }
+
+  @Override
+  public long diskStallNanos() {
+    return store.health().disk().pendingWriteNanos();
   }
 
   @Override

@@ -129,6 +129,9 @@ public interface Store extends RegionGate, AutoCloseable {
   /** How slow this store's disk is, from 1 (well) to 100. */
   int slowScore();
 
+  /** Age of the oldest write in flight on the log or data disk, 0 for none. Never blocks. */
+  long diskStallNanos();
+
   /** Whether the first failure has stopped the store; its text, or empty while it is healthy. */
   Optional<String> failure();
 

@@ -2,10 +2,11 @@ package io.rutile.store;
 
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.agent.Workers;
+import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.PatientEngine;
-import io.rutile.store.disk.SlowScore;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
+import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.loop.PeerStarts;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.pd.PdAnswers;
@@ -28,7 +29,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * Puts a store together without starting threads: a simulator turns the agents itself, {@link
  * Store#open} gives each a thread.
  */
-public record StoreAssembly(Store store, StoreAgents agents, RegionDirectory directory) {
+public record StoreAssembly(
+    Store store, StoreAgents agents, RegionDirectory directory, StoreHealth health) {
 
   /** Reads the data, makes the store known to the placement driver and loads its peers. */
   public static StoreAssembly of(StoreOptions options) {
@@ -41,11 +43,13 @@ public record StoreAssembly(Store store, StoreAgents agents, RegionDirectory dir
     RegionDirectory directory = new RegionDirectory();
     Workers workers = new Workers(options.config().pools().snapshotBuilders());
     StoreDisk disk = new StoreDisk(options.disk());
+    DiskActivity activity =
+        new DiskActivity(options.clock(), options.config().heartbeat().inspect());
     StoreContext context =
         new StoreContext(
             storeId,
             new AtomicReference<>(options.config()),
-            new PatientEngine(options.engine(), disk),
+            new PatientEngine(options.engine(), disk, activity),
             options.raftLog(),
             directory,
             new SharedSnapshots(options.engine()),
@@ -63,8 +67,7 @@ public record StoreAssembly(Store store, StoreAgents agents, RegionDirectory dir
             List.copyOf(options.observers()),
             options.clock(),
             new StoreMetrics(options.metrics()),
-            new SlowScore(
-                options.config().heartbeat().inspect().toNanos(), options.clock().monotonicNanos()),
+            new StoreHealth(activity),
             new AtomicLong(),
             options.seed(),
             workers,
@@ -82,6 +85,9 @@ public record StoreAssembly(Store store, StoreAgents agents, RegionDirectory dir
     options.pd().onRegionOrders(agents::onOrder);
     RowCache rows = options.engine() instanceof RowCachingEngine caching ? caching.rows() : null;
     return new StoreAssembly(
-        new MultiRaftStore(context, agents, options.pd().clusterId(), rows), agents, directory);
+        new MultiRaftStore(context, agents, options.pd().clusterId(), rows),
+        agents,
+        directory,
+        context.health());
   }
 }

@@ -38,18 +38,23 @@ public final class Logging {
   private Logging() {}
 
   /**
-   * Sends all events where the configuration says.
+   * Sends all events where the configuration says. They are written in the background.
    *
    * @throws ConfigException when the file cannot be written
    */
   public static void start(LogConfig config) {
     LoggerContext context = context();
     context.reset();
-    configure(context, config);
+    configure(context, config, inBackground(appender(config, context), context));
   }
 
+  /** For tools, which write their few events at once. */
   static void configure(LoggerContext context, LogConfig config) {
-    OutputStreamAppender<ILoggingEvent> appender = appender(config, context);
+    configure(context, config, appender(config, context));
+  }
+
+  private static void configure(
+      LoggerContext context, LogConfig config, Appender<ILoggingEvent> appender) {
     ErrorCounter errors = new ErrorCounter();
     errors.setContext(context);
     errors.start();
@@ -67,7 +72,30 @@ public final class Logging {
   public static void separate(String logger, String filename, LogConfig config) {
     LoggerContext context = context();
     context.getLogger(logger).setAdditive(false);
-    context.getLogger(logger).addAppender(appender(config.withFile(filename), context));
+    context
+        .getLogger(logger)
+        .addAppender(inBackground(appender(config.withFile(filename), context), context));
+  }
+
+  private static BackgroundAppender inBackground(
+      Appender<ILoggingEvent> target, LoggerContext context) {
+    BackgroundAppender appender = new BackgroundAppender(target);
+    appender.setContext(context);
+    appender.start();
+    return appender;
+  }
+
+  /** Waits until the events so far are written, unless the disk hangs. */
+  public static void flush() {
+    for (ch.qos.logback.classic.Logger logger : context().getLoggerList()) {
+      logger
+          .iteratorForAppenders()
+          .forEachRemaining(appender -> {
+            if (appender instanceof BackgroundAppender background) {
+              background.flush();
+            }
+          });
+    }
   }
 
   private static OutputStreamAppender<ILoggingEvent> appender(
@@ -105,7 +133,8 @@ public final class Logging {
     Iterator<Appender<ILoggingEvent>> appenders =
         context().getLogger(Logger.ROOT_LOGGER_NAME).iteratorForAppenders();
     while (appenders.hasNext()) {
-      if (appenders.next() instanceof FileAppender<ILoggingEvent> file) {
+      if (appenders.next() instanceof BackgroundAppender background
+          && background.target() instanceof FileAppender<ILoggingEvent> file) {
         return Optional.of(Path.of(file.getFile()));
       }
     }

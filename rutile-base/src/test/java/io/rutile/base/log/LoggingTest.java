@@ -41,6 +41,7 @@ class LoggingTest {
     log.atWarn().addKeyValue("region_id", 2).addKeyValue("a key", "x=[y]").log("to \"the\" store");
     log.debug("unseen");
 
+    Logging.flush();
     List<String> lines = Files.readAllLines(file);
     assertThat(lines).hasSize(2);
     assertThat(lines.get(0))
@@ -55,6 +56,7 @@ class LoggingTest {
     Path file = start("info", "text");
     log.error(Fatal.FATAL, "line\nbreak", new IllegalStateException("broken\r\n\u0001"));
 
+    Logging.flush();
     List<String> lines = Files.readAllLines(file);
     assertThat(lines).hasSize(1);
     assertThat(lines.getFirst())
@@ -72,6 +74,7 @@ class LoggingTest {
     Logging.separate("slow", own.toString(), LogConfig.defaults());
     LoggerFactory.getLogger("slow").warn("took long");
     log.info("welcome");
+    Logging.flush();
     assertThat(file).content().contains("welcome").doesNotContain("took long");
     assertThat(own).content().contains("took long").doesNotContain("welcome");
   }
@@ -94,6 +97,7 @@ class LoggingTest {
     Path file = start("info", "json");
     log.atInfo().addKeyValue("region_id", 2).log("a \"message\"");
 
+    Logging.flush();
     JsonNode event = JsonMapper.shared().readTree(Files.readString(file));
     assertThat(event.propertyNames())
         .containsExactly("time", "level", "caller", "message", "region_id", "thread");
@@ -115,6 +119,7 @@ class LoggingTest {
     log.info("unseen");
     grpc.warn("heard");
 
+    Logging.flush();
     assertThat(Files.readString(file))
         .contains("[DEBUG]", "[seen]", "[FATAL]", "[last]", "[heard]")
         .doesNotContain("unseen", "a-library-is-quiet");
@@ -134,6 +139,7 @@ class LoggingTest {
       log.info(filler);
     }
 
+    Logging.flush();
     try (Stream<Path> files = Files.list(dir)) {
       assertThat(files.map(path -> path.getFileName().toString()))
           .contains("tikv.log", "tikv-notes.log")

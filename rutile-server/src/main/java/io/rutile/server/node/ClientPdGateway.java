@@ -20,6 +20,7 @@ import io.rutile.proto.pdpb.StoreHeartbeatResponse;
 import io.rutile.proto.replicationmodepb.ReplicationStatus;
 import io.rutile.server.metrics.PdMetrics;
 import io.rutile.store.pd.PdGateway;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +42,10 @@ import org.jspecify.annotations.Nullable;
  * first report. Closing it ends the heartbeat stream; the client belongs to the caller.
  */
 final class ClientPdGateway implements PdGateway, AutoCloseable {
+  private static final Duration LOOKUP_PATIENCE = Duration.ofMillis(100);
+
   private final PdClient client;
+  private final LastKnownStores stores;
   private final PdMetrics metrics;
   private final Map<Long, RegionHeartbeatRequest> unsent = new ConcurrentHashMap<>();
   private final AtomicInteger connections = new AtomicInteger();
@@ -51,6 +55,10 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
   ClientPdGateway(PdClient client, PdMetrics metrics) {
     this.client = client;
     this.metrics = metrics;
+    this.stores =
+        new LastKnownStores(
+            id -> metrics.call("get_store", () -> client.getStore(id)).toCompletableFuture(),
+            LOOKUP_PATIENCE);
     metrics.unsent(unsent::size);
   }
 
@@ -95,12 +103,17 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
 
   @Override
   public CompletionStage<Store> store(long storeId) {
-    return metrics.call("get_store", () -> client.getStore(storeId));
+    return stores.lookUp(storeId);
   }
 
   @Override
   public CompletionStage<List<Store>> allStores() {
-    return metrics.call("get_all_stores", () -> client.getAllStores(false));
+    return metrics
+        .call("get_all_stores", () -> client.getAllStores(false))
+        .thenApply(all -> {
+          all.forEach(stores::remember);
+          return all;
+        });
   }
 
   CompletionStage<List<Member>> members() {

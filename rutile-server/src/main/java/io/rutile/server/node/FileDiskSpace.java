@@ -1,6 +1,7 @@
 package io.rutile.server.node;
 
-import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Timers;
+import io.rutile.engine.api.EngineException;
 import io.rutile.store.disk.DiskSpace;
 import java.io.File;
 import java.io.IOException;
@@ -11,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How full the disk below the data directory is. The file system is asked at most once a second; in
- * between the last answer stands, so that callers on hot paths cost nothing.
+ * How full the disk below the data directory is. Callers get the answer of the last refresh, so
+ * they never wait for the disk.
  *
  * <p>Safe for use by any thread. A file system that cannot be asked keeps its last answer.
  */
@@ -30,7 +31,7 @@ final class FileDiskSpace implements DiskSpace {
   record Use(long usedBytes, long promisedBytes) {}
 
   /** One answer of the file system. */
-  private record Reading(long capacity, long available, long used, Usage usage, long takenNanos) {}
+  private record Reading(long capacity, long available, long used, Usage usage) {}
 
   /** A {@code FileStore} would have to find the mount point, of which a chroot hides the name. */
   private final File directory;
@@ -38,7 +39,6 @@ final class FileDiskSpace implements DiskSpace {
   private final long configuredCapacity;
   private final long reservedBytes;
   private final Supplier<Use> use;
-  private final Clock clock;
   private volatile Reading reading;
 
   /**
@@ -46,53 +46,50 @@ final class FileDiskSpace implements DiskSpace {
    * @param reservedBytes space kept free: below it the disk counts as almost full, below half of it
    *     as full
    */
-  FileDiskSpace(
-      Path dataDirectory,
-      long configuredCapacity,
-      long reservedBytes,
-      Supplier<Use> use,
-      Clock clock)
+  FileDiskSpace(Path dataDirectory, long configuredCapacity, long reservedBytes, Supplier<Use> use)
       throws IOException {
     this.directory = dataDirectory.toFile();
     this.configuredCapacity = configuredCapacity;
     this.reservedBytes = reservedBytes;
     this.use = use;
-    this.clock = clock;
     this.reading = take();
   }
 
   @Override
   public long capacityBytes() {
-    return current().capacity;
+    return reading.capacity;
   }
 
   @Override
   public long availableBytes() {
-    return current().available;
+    return reading.available;
   }
 
   @Override
   public long usedBytes() {
-    return current().used;
+    return reading.used;
   }
 
   @Override
   public Usage usage() {
-    return current().usage;
+    return reading.usage;
   }
 
-  private Reading current() {
-    Reading last = reading;
-    if (clock.monotonicNanos() - last.takenNanos < REFRESH_NANOS) {
-      return last;
-    }
+  /**
+   * Asks the file system again every second.
+   *
+   * @param timers whose thread may wait for the disk
+   */
+  void keepFresh(Timers timers) {
+    timers.after(REFRESH_NANOS, () -> refresh(timers));
+  }
+
+  private void refresh(Timers timers) {
+    keepFresh(timers);
     try {
-      Reading fresh = take();
-      reading = fresh;
-      return fresh;
-    } catch (IOException e) {
+      reading = take();
+    } catch (IOException | EngineException e) {
       LOG.warn("failed to get disk usage", e);
-      return last;
     }
   }
 
@@ -106,7 +103,7 @@ final class FileDiskSpace implements DiskSpace {
     long used = taken.usedBytes;
     long capacity = configuredCapacity == 0 ? total : Math.min(configuredCapacity, total);
     long available = Math.max(0, Math.min(free - taken.promisedBytes, capacity - used));
-    return new Reading(capacity, available, used, usageAt(available), clock.monotonicNanos());
+    return new Reading(capacity, available, used, usageAt(available));
   }
 
   private Usage usageAt(long available) {

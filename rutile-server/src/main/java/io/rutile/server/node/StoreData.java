@@ -1,6 +1,7 @@
 package io.rutile.server.node;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.DiskUse;
 import io.rutile.engine.api.KvEngine;
@@ -62,7 +63,7 @@ record StoreData(
     SegmentRaftLog log = StoreDirectories.openRaftLog(config, engine, keys);
     owner.accept(log);
     SpaceReserve.hold(directory, config.storage().reservedBytes());
-    DiskSpace space =
+    FileDiskSpace space =
         new FileDiskSpace(
             directory,
             config.storage().capacityBytes(),
@@ -71,8 +72,10 @@ record StoreData(
               DiskUse data = engine.diskUse();
               return new FileDiskSpace.Use(
                   data.usedBytes() + log.usedBytes(), FLUSH_NEEDS * data.unflushedBytes());
-            },
-            clock);
+            });
+    ThreadTimers timers = new ThreadTimers("disk-space");
+    owner.accept(timers);
+    space.keepFresh(timers);
     return new StoreData(engine, filter, log, space, new StoredFiles(config.importDir()));
   }
 }

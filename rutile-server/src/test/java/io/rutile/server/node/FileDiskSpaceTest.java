@@ -2,7 +2,6 @@ package io.rutile.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.clock.Clock;
 import io.rutile.store.disk.DiskSpace.Usage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,11 +29,7 @@ class FileDiskSpaceTest {
 
   private Usage usage(long capacity, long used, long promised) throws IOException {
     return new FileDiskSpace(
-            directory,
-            capacity,
-            4 << 20,
-            () -> new FileDiskSpace.Use(used, promised),
-            Clock.system())
+            directory, capacity, 4 << 20, () -> new FileDiskSpace.Use(used, promised))
         .usage();
   }
 }

@@ -40,6 +40,9 @@ public sealed interface ApplyCommand {
       long durableIndex)
       implements ApplyCommand {}
 
+  /** Runs {@code done} on the worker after everything before it and a write to the engine. */
+  record Probe(long regionId, Runnable done) implements ApplyCommand {}
+
   /**
    * Forgets the region after everything before was applied; then {@code done} runs on the worker.
    */

@@ -70,7 +70,7 @@ final class ApplyContext {
     completions.add(new Completion(write, error));
   }
 
-  /** Runs once the current batch is readable, on the worker. */
+  /** Runs on the worker once the current batch is written, even if that is empty. */
   void afterWrite(Runnable task) {
     afterWrite.add(task);
   }
@@ -88,7 +88,7 @@ final class ApplyContext {
 
   /** Writes and publishes everything gathered; the results go to the peers' loops. */
   void flush() {
-    if (touched.isEmpty() && batch.count() == 0) {
+    if (touched.isEmpty() && batch.count() == 0 && afterWrite.isEmpty()) {
       publish(0);
       return;
     }

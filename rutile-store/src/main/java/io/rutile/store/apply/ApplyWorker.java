@@ -94,6 +94,7 @@ public final class ApplyWorker implements Agent {
         }
         region.apply(commit);
       }
+      case ApplyCommand.Probe probe -> context.afterWrite(probe.done());
       case ApplyCommand.SourceReady ready -> absorb(ready);
       case ApplyCommand.Remove remove -> {
         context.flush();

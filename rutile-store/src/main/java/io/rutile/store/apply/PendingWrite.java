@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * on to the apply worker with the committed entry, completed there.
  *
  * @param requests of clients that the writes carry out
+ * @param unconditional whether the entry takes effect for certain once it is committed
  * @param before what keys had that the writes begin to change
  */
 public record PendingWrite(
@@ -19,6 +20,7 @@ public record PendingWrite(
     long index,
     WriteTimeline timeline,
     int requests,
+    boolean unconditional,
     List<ValueBefore> before,
     List<CompletableFuture<Applied>> waiters) {
 
@@ -27,7 +29,7 @@ public record PendingWrite(
     return timeline.proposedNanos();
   }
 
-  void succeed(long engineWriteNanos) {
+  public void succeed(long engineWriteNanos) {
     timeline.onWritten(engineWriteNanos);
     Applied applied = new Applied(term, index, timeline);
     for (CompletableFuture<Applied> waiter : waiters) {

@@ -4,6 +4,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.store.disk.DiskActivity.Io;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -11,27 +12,29 @@ import java.util.List;
  * The data engine as the store's own threads use it: a change that finds no room on the disk waits
  * for it, see {@link StoreDisk}. Every change of the store may be made again after it has failed,
  * since a crash in its midst has to be survived as well. Reads, and files that are built beside the
- * engine, are as they are.
+ * engine, are as they are. Writes and syncs are tracked in {@link DiskActivity}.
  */
 public final class PatientEngine extends ForwardingEngine {
   private final StoreDisk disk;
+  private final DiskActivity activity;
 
   /**
    * @param engine belongs to the caller, who closes it
    */
-  public PatientEngine(KvEngine engine, StoreDisk disk) {
+  public PatientEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);
     this.disk = disk;
+    this.activity = activity;
   }
 
   @Override
   public void write(WriteBatch batch, boolean sync) {
-    disk.persist(() -> super.write(batch, sync));
+    disk.persist(() -> activity.run(sync ? Io.DATA_SYNC : Io.DATA, () -> super.write(batch, sync)));
   }
 
   @Override
   public void syncWal() {
-    disk.persist(super::syncWal);
+    disk.persist(() -> activity.run(Io.DATA_SYNC, super::syncWal));
   }
 
   @Override

@@ -1,17 +1,15 @@
 package io.rutile.store.disk;
 
-import java.util.ArrayDeque;
-
 /**
  * How slow the store's disk is, from 1 (well) to 100, as the placement driver judges stores by it.
- * Safe for use by any thread.
+ * Guarded by {@link DiskActivity}.
  *
  * <p>Every write of the Raft log that takes longer than {@code raftstore.inspect-interval} counts
- * as slow, and so does one that is under way for so long. At each look the score is multiplied by
- * up to two, in full from one slow write in ten on; without any it falls, from the worst to the
- * best within five minutes.
+ * as slow, and so does a write to either disk that has been in flight that long. At each look the
+ * score is multiplied by up to two, in full from one slow write in ten on; without any it falls,
+ * from the worst to the best within five minutes.
  */
-public final class SlowScore {
+final class SlowScore {
   private static final double WORST = 100;
   private static final double SLOW_SHARE_MAX = 0.1;
   private static final long RECOVERY_NANOS = 300_000_000_000L;
@@ -23,37 +21,31 @@ public final class SlowScore {
   private long slow;
   private long lookedNanos;
 
-  /** When the writes began that are under way, the first one first. */
-  private final ArrayDeque<Long> begun = new ArrayDeque<>();
-
   /**
    * @param slowNanos how long a write may take
    * @param nowNanos monotonic time
    */
-  public SlowScore(long slowNanos, long nowNanos) {
+  SlowScore(long slowNanos, long nowNanos) {
     this.slowNanos = slowNanos;
     this.lookedNanos = nowNanos;
   }
 
-  /** A write of the log begins. */
-  public synchronized void onBegin(long nowNanos) {
-    begun.add(nowNanos);
-  }
-
-  /** A write that began at {@code begunNanos} is done. */
-  public synchronized void onEnd(long begunNanos, long nowNanos) {
-    begun.removeFirstOccurrence(begunNanos);
+  /** A write of the log took this long. */
+  void onWrite(long nanos) {
     writes++;
-    slow += nowNanos - begunNanos >= slowNanos ? 1 : 0;
+    slow += nanos >= slowNanos ? 1 : 0;
   }
 
-  /** The score now; looks again when the last look was long enough ago. */
-  public synchronized long value(long nowNanos) {
+  /**
+   * The score now; it is updated if the last update was long enough ago.
+   *
+   * @param pendingNanos age of the oldest write in flight
+   */
+  int value(long nowNanos, long pendingNanos) {
     long elapsed = nowNanos - lookedNanos;
     if (elapsed >= LOOK_NANOS) {
       lookedNanos = nowNanos;
-      Long first = begun.peek();
-      boolean stuck = first != null && nowNanos - first >= slowNanos;
+      boolean stuck = pendingNanos >= slowNanos;
       double share = stuck ? 1 : writes == 0 ? 0 : slow / (double) writes;
       if (share == 0) {
         score -= WORST * elapsed / RECOVERY_NANOS;
@@ -64,6 +56,6 @@ public final class SlowScore {
       writes = 0;
       slow = 0;
     }
-    return (long) score;
+    return (int) score;
   }
 }

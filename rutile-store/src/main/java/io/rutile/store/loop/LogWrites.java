@@ -6,7 +6,7 @@ import io.rutile.base.flight.FlightEvents;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.api.RaftLogBatch;
 import io.rutile.proto.eraftpb.Entry;
-import io.rutile.store.disk.SlowScore;
+import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.peer.LogAppend;
 import io.rutile.store.peer.StoreContext;
@@ -47,7 +47,7 @@ final class LogWrites {
   private final StoreDisk disk;
   private final Clock clock;
   private final StoreMetrics metrics;
-  private final SlowScore slowScore;
+  private final DiskActivity activity;
   private final List<LogAppend> appends = new ArrayList<>();
 
   LogWrites(StoreContext store) {
@@ -56,7 +56,7 @@ final class LogWrites {
     this.disk = store.disk();
     this.clock = store.clock();
     this.metrics = store.metrics();
-    this.slowScore = store.slowScore();
+    this.activity = store.health().disk();
   }
 
   boolean isFull() {
@@ -102,9 +102,8 @@ final class LogWrites {
    * @throws io.rutile.engine.api.EngineException when it cannot; what was added is still there
    */
   void write(boolean sync) {
-    long started = clock.monotonicNanos();
+    long started = activity.begin(DiskActivity.Io.LOG);
     long bytes = batch.sizeBytes();
-    slowScore.onBegin(started);
     FlightEvents.LogSync event = new FlightEvents.LogSync();
     event.begin();
     long ended;
@@ -112,7 +111,7 @@ final class LogWrites {
       log.write(batch, sync);
     } finally {
       ended = clock.monotonicNanos();
-      slowScore.onEnd(started, ended);
+      activity.end(DiskActivity.Io.LOG, started);
       metrics.appendLog(ended - started, bytes);
       event.bytes = bytes;
       event.commit();

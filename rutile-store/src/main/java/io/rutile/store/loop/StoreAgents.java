@@ -11,6 +11,7 @@ import io.rutile.store.agent.Mailbox;
 import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.ApplyServices;
 import io.rutile.store.apply.ApplyWorker;
+import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +54,7 @@ public final class StoreAgents implements AutoCloseable {
   private final List<Mailbox<StoreCommand>> loopMailboxes = new ArrayList<>();
   private final List<Agent> agents = new ArrayList<>();
   private final List<Agent> writePath = new ArrayList<>();
+  private final List<Agent> standalone = new ArrayList<>();
   private final List<Crew> crews = new ArrayList<>();
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final StoreReporter reporter;
@@ -101,7 +104,9 @@ public final class StoreAgents implements AutoCloseable {
     writePath.add(logWriter);
     writePath.addAll(applyWorkers);
     agents.addAll(writePath);
-    agents.addAll(context.workers().all());
+    standalone.addAll(context.workers().all());
+    standalone.add(new HealthWatch(context, loopMailboxes, blocked -> {}));
+    agents.addAll(standalone);
   }
 
   /** Each worker gathers the results of a flush and sends them to each loop as one command. */
@@ -196,6 +201,9 @@ public final class StoreAgents implements AutoCloseable {
   public void load(RegionLocalState state) {
     int index = loopIndex(state.getRegion().getId());
     storeLoops.get(index).load(starts.restarted(state, index));
+    if (state.getRegion().getPeersCount() > 1) {
+      context.health().set(StoreHealth.Condition.RETURNING);
+    }
   }
 
   private int loopIndex(long regionId) {
@@ -223,26 +231,29 @@ public final class StoreAgents implements AutoCloseable {
   public void start() {
     reporter.tick(); // the placement driver decides nothing before it has heard of the store
     crews.add(new Crew(writePath, context.clock(), this::onFailure));
-    for (Agent worker : context.workers().all()) {
-      crews.add(new Crew(List.of(worker), context.clock(), this::onFailure));
+    for (Agent agent : standalone) {
+      crews.add(new Crew(List.of(agent), context.clock(), this::onFailure));
     }
     crews.forEach(Crew::start);
   }
 
-  /** Turns every agent once, in a fixed order; returns whether any of them did something. */
-  public boolean turnAll() {
+  /**
+   * Turns the agents that may run once, in a fixed order; returns whether any of them did
+   * something.
+   */
+  public boolean turnAll(Predicate<Agent> mayRun) {
     boolean worked = false;
     for (Agent agent : agents) {
-      worked |= agent.turn();
+      worked |= mayRun.test(agent) && agent.turn();
     }
     return worked;
   }
 
   /** The next time at which an agent has something to do although nothing arrives. */
-  public long nextTurnNanos() {
+  public long nextTurnNanos(Predicate<Agent> mayRun) {
     long next = Long.MAX_VALUE;
     for (Agent agent : agents) {
-      next = Math.min(next, agent.nextTurnNanos());
+      next = mayRun.test(agent) ? Math.min(next, agent.nextTurnNanos()) : next;
     }
     return next;
   }

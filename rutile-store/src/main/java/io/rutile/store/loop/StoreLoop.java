@@ -61,6 +61,7 @@ public final class StoreLoop implements Agent, PeerHost {
   private final Outbound outbound;
   private final LoopLog log;
   private final HandOver handOver = new HandOver();
+  private final Evacuation evacuation;
   private @Nullable Peer current;
   private boolean crowded;
   private long turnNanos;
@@ -72,6 +73,7 @@ public final class StoreLoop implements Agent, PeerHost {
     this.filter = new MessageFilter(store);
     this.outbound = new Outbound(links.transport(), store.metrics().messages());
     this.log = new LoopLog(this, store, links);
+    this.evacuation = new Evacuation(store);
     this.ticker = new Ticker(store.clock(), store.config().election().baseTick());
     this.turnNanos = store.clock().monotonicNanos();
   }
@@ -213,6 +215,7 @@ public final class StoreLoop implements Agent, PeerHost {
         EmptyRegions.found(store, order, free, mailbox);
       }
       case StoreCommand.LeaveAll order -> handOver.begin(peers.values(), order.done());
+      case StoreCommand.Sweep sweep -> sweep.done().accept(evacuation.sweep(peers.values()));
       case StoreCommand.Removed removed -> removing.remove(removed.regionId());
       case StoreCommand.Unreachable unreachable ->
           peers.values().forEach(peer -> peer.onUnreachable(unreachable.storeId()));

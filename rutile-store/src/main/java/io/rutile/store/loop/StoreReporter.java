@@ -7,6 +7,7 @@ import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.proto.pdpb.TimeInterval;
 import io.rutile.proto.replicationmodepb.ReplicationStatus;
 import io.rutile.proto.replicationmodepb.StoreDRAutoSyncStatus;
+import io.rutile.store.disk.StoreHealth.Condition;
 import io.rutile.store.pd.LoadReport;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.ReadView;
@@ -35,6 +36,7 @@ public final class StoreReporter {
   private long nextNanos;
   private volatile boolean stopping;
   private boolean stoppingTold;
+  private Condition reportedCondition = Condition.FIT;
 
   /** The placement driver may wait for it with writes at a stand: a new one is reported at once. */
   private @Nullable StoreDRAutoSyncStatus reportedReplication;
@@ -73,11 +75,13 @@ public final class StoreReporter {
     long now = store.clock().monotonicNanos();
     StoreReport step = recovered.getAndSet(null);
     boolean switched = !Objects.equals(store.replication().taken(), reportedReplication);
-    boolean news = switched || (stopping && !stoppingTold);
+    Condition condition = store.health().condition();
+    boolean news = switched || condition != reportedCondition || (stopping && !stoppingTold);
     if (now - nextNanos < 0 && step == null && !news) {
       return;
     }
     stoppingTold = stopping;
+    reportedCondition = condition;
     nextNanos = now + store.config().heartbeat().store().toNanos();
     report(step);
   }
@@ -110,7 +114,7 @@ public final class StoreReporter {
             store.snapshotRegistry().sendingCount(),
             store.snapshotRegistry().receivingCount(),
             store.snapshotRegistry().installingCount());
-    long slowScore = store.slowScore().value(store.clock().monotonicNanos());
+    long slowScore = store.health().slowScore();
     store.metrics().slowScore(slowScore);
     long nowSeconds = store.clock().wallMillis() / MILLIS_PER_SECOND;
     StoreStats.Builder stats =
@@ -121,7 +125,7 @@ public final class StoreReporter {
             .setUsedSize(store.disk().usedBytes())
             .setRegionCount(regions)
             .setStartTime((int) startSeconds)
-            .setIsBusy(false)
+            .setIsBusy(reportedCondition != Condition.FIT)
             .setIsStopping(stoppingTold)
             .setInterval(
                 TimeInterval.newBuilder()

@@ -3,35 +3,76 @@ package io.rutile.store.peer;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
-import io.rutile.proto.metapb.PeerRole;
 import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.disk.DiskSpace;
+import io.rutile.store.disk.StoreHealth.Condition;
+import org.jspecify.annotations.Nullable;
 
-/** Answers a leader that wants to hand over to this peer. Owned by: store loop. */
+/**
+ * Answers a leader that offers its region to this peer; {@link LeaderHandover} is the other side.
+ * Owned by: store loop.
+ *
+ * <p>A store that is not fit to lead does not answer. Any other proves that it could serve: its
+ * acceptance waits for a write to the data engine, behind the entries that it has yet to apply, and
+ * then for a sync of its Raft log.
+ */
 final class LeaderOffers {
+  /** Priority of an offer by a leader whose disk is stalled: any working disk is better. */
+  static final long URGENT = 1;
+
   /** Tells a leader of TiKV that its offer has come by the log. */
   private static final ByteString AFTER_LOCKS = ByteString.copyFrom(new byte[] {1});
 
   private final Replica replica;
   private final PeerLinks links;
+  private final ReadyHandler readies;
 
-  LeaderOffers(Replica replica, PeerLinks links) {
+  /** The latest offer, while the data disk is being probed. */
+  private @Nullable Message pending;
+
+  LeaderOffers(Replica replica, PeerLinks links, ReadyHandler readies) {
     this.replica = replica;
     this.links = links;
+    this.readies = readies;
   }
 
-  /**
-   * A leader of TiKV asks before it hands over, and waits for an answer with how far its successor
-   * is; it names its term where the one of its last entry would be.
-   */
+  /** An offer names the leader's term where that of its last entry would be. */
   void onOffer(Message offer) {
-    if (offer.getFrom() == replica.node().leaderId()
-        && offer.getLogTerm() == replica.node().term()
-        && replica.image().self().getRole() != PeerRole.Learner
-        && !replica.isInstalling()
-        && replica.store().disk().usage() == DiskSpace.Usage.NORMAL) {
-      accept(ByteString.EMPTY);
+    if (!isAcceptable(offer)) {
+      return;
     }
+    if (pending == null) {
+      PeerHost host = replica.host();
+      long regionId = replica.regionId();
+      host.apply(
+          new ApplyCommand.Probe(
+              regionId, () -> host.post(regionId, new PeerCommand.DataProbed(regionId))));
+    }
+    pending = offer;
+  }
+
+  void onDataProbed() {
+    Message offer = pending;
+    pending = null;
+    if (offer != null && isAcceptable(offer)) {
+      readies.sendAfterSync(acceptance(ByteString.EMPTY));
+    }
+  }
+
+  private boolean isAcceptable(Message offer) {
+    Condition condition = replica.store().health().condition();
+    DiskSpace.Usage usage = replica.store().disk().usage();
+    boolean fit =
+        offer.getPriority() == URGENT
+            ? !condition.isDiskStalled() && usage != DiskSpace.Usage.ALREADY_FULL
+            : condition == Condition.FIT && usage == DiskSpace.Usage.NORMAL;
+    return fit
+        && offer.getFrom() == replica.node().leaderId()
+        && offer.getLogTerm() == replica.node().term()
+        && replica.node().promotable()
+        && !replica.isInstalling()
+        && !replica.isFrozen();
   }
 
   /** The locks that the leader had in memory only are here, if it meant this replica. */
@@ -39,19 +80,18 @@ final class LeaderOffers {
     if (offered.peerId() == replica.peerId()
         && offered.term() == replica.node().term()
         && !replica.node().isLeader()) {
-      accept(AFTER_LOCKS);
+      links.send(acceptance(AFTER_LOCKS));
     }
   }
 
-  private void accept(ByteString context) {
-    links.send(
-        Message.newBuilder()
-            .setMsgType(MessageType.MsgTransferLeader)
-            .setFrom(replica.peerId())
-            .setTo(replica.node().leaderId())
-            .setIndex(replica.appliedIndex())
-            .setLogTerm(replica.node().term())
-            .setContext(context)
-            .build());
+  private Message acceptance(ByteString context) {
+    return Message.newBuilder()
+        .setMsgType(MessageType.MsgTransferLeader)
+        .setFrom(replica.peerId())
+        .setTo(replica.node().leaderId())
+        .setIndex(replica.appliedIndex())
+        .setLogTerm(replica.node().term())
+        .setContext(context)
+        .build();
   }
 }

@@ -3,7 +3,7 @@ package io.rutile.store.peer;
 /** What keeps a peer's region sound and well cut beside serving it. Owned by: store loop. */
 final class Maintenance {
   private final Replica replica;
-  private final Membership membership;
+  private final LeaderHandover handover;
   private final Consistency consistency;
   private final ForcedLeadership forced;
   private final LoadSplitter loadSplitter;
@@ -11,13 +11,13 @@ final class Maintenance {
 
   Maintenance(
       Replica replica,
-      Membership membership,
+      LeaderHandover handover,
       Consistency consistency,
       ForcedLeadership forced,
       LoadSplitter loadSplitter,
       Resupply resupply) {
     this.replica = replica;
-    this.membership = membership;
+    this.handover = handover;
     this.consistency = consistency;
     this.forced = forced;
     this.loadSplitter = loadSplitter;
@@ -43,7 +43,7 @@ final class Maintenance {
       case PeerCommand.ForceLeader order -> forced.enter(order.failedStores(), order.done());
       case PeerCommand.DemoteFailed order -> forced.demote(order.failedVoters(), order.done());
       case PeerCommand.HandOver order -> {
-        if (!membership.handOver()) {
+        if (!handover.leave()) {
           order.nobody().run();
         }
       }

@@ -8,7 +8,6 @@ import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.ChangePeer;
-import io.rutile.proto.pdpb.TransferLeader;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.AdminRequest;
 import io.rutile.proto.raftcmdpb.ChangePeerRequest;
@@ -18,13 +17,11 @@ import io.rutile.raft.core.PeerProgress;
 import io.rutile.raft.core.ProposalDroppedException;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.raft.core.RaftStatus;
-import io.rutile.raft.tracker.ProgressState;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.PeerChanges;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.RegionImage;
-import io.rutile.store.settings.RaftstoreConfig;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,33 +29,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes of a region's members and of its leader, as the placement driver orders them. Owned by:
- * store loop. An order that does not fit, or that would leave the region without a healthy
- * majority, is dropped with a word in the log: the driver looks again and orders anew.
+ * Changes of a region's members, as the placement driver orders them. Owned by: store loop. An
+ * order that does not fit, or that would leave the region without a healthy majority, is dropped
+ * with a word in the log: the driver looks again and orders anew.
  */
 final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-  /** Who may take over leadership of {@code term}, if they answer in time. */
-  private record Handover(List<Long> successors, long term, long untilNanos) {}
-
   private final Replica replica;
   private final AdminQueue admin;
-  private final PeerDisks disks;
   private final PeerLinks links;
   private final GroupCommit groupCommit;
   private final RegionReports reports;
-  private @Nullable Handover handover;
 
   Membership(
       Replica replica,
       AdminQueue admin,
-      PeerDisks disks,
       PeerLinks links,
       GroupCommit groupCommit,
       RegionReports reports) {
     this.admin = admin;
-    this.disks = disks;
     this.links = links;
     this.groupCommit = groupCommit;
     this.reports = reports;
@@ -215,102 +205,5 @@ final class Membership {
     if (changed.image().peer(replica.peerId()) == null) {
       replica.destroy();
     }
-  }
-
-  /**
-   * Hands leadership to the first of the named peers that is able to take it and answers. Were a
-   * dead one told to take over, the region would take no writes for an election timeout.
-   */
-  void onTransferLeader(TransferLeader order) {
-    List<io.rutile.proto.metapb.Peer> targets =
-        order.getPeersCount() > 0 ? order.getPeersList() : List.of(order.getPeer());
-    RaftNode node = replica.node();
-    RaftStatus status = node.status();
-    List<Long> able = new ArrayList<>();
-    for (io.rutile.proto.metapb.Peer target : targets) {
-      if (ready(status, target.getId()) && disks.mayLead(target)) {
-        able.add(target.getId());
-      }
-    }
-    if (replica.store().standstill().holds()) {
-      LOG.atInfo()
-          .addKeyValue("region_id", replica.regionId())
-          .log("leader transfer rejected: a volume snapshot backup is in progress");
-      return;
-    }
-    if (able.isEmpty()) {
-      LOG.atInfo()
-          .addKeyValue("region_id", replica.regionId())
-          .log("leader transfer rejected: no target peer is up to date and has enough disk space");
-      return;
-    }
-    RaftstoreConfig.Election election = replica.store().config().election();
-    long patience = election.baseTick().toNanos() * election.electionTicks();
-    handover = new Handover(able, node.term(), replica.host().turnNanos() + patience);
-    replica.listen();
-    node.ping();
-    replica.markDirty();
-  }
-
-  /** Whether answers of the others decide who is to take over. */
-  boolean hasHandover() {
-    return handover != null;
-  }
-
-  /** Another peer has answered this leader. */
-  void onHeard(long peerId) {
-    Handover wanted = handover;
-    if (wanted == null) {
-      return;
-    }
-    RaftNode node = replica.node();
-    if (wanted.term() != node.term() || replica.host().turnNanos() - wanted.untilNanos() >= 0) {
-      handover = null;
-    } else if (wanted.successors().contains(peerId) && ready(node.status(), peerId)) {
-      handover = null;
-      node.transferLeader(peerId);
-      replica.store().metrics().loops().proposed("transfer_leader");
-      replica.markDirty();
-    }
-  }
-
-  /**
-   * Hands leadership to whoever follows closest; false when no other voter does. One that lags is
-   * given time to catch up.
-   */
-  boolean handOver() {
-    PeerProgress best = null;
-    RaftStatus status = replica.node().status();
-    for (PeerProgress progress : status.progress()) {
-      io.rutile.proto.metapb.Peer target = replica.image().peer(progress.id());
-      if (target != null
-          && progress.id() != replica.peerId()
-          && !progress.learner()
-          && progress.state() == ProgressState.REPLICATE
-          && disks.mayLead(target)
-          && (best == null || progress.match() > best.match())) {
-        best = progress;
-      }
-    }
-    if (best != null && ready(status, best.id())) {
-      replica.node().transferLeader(best.id());
-      replica.store().metrics().loops().proposed("transfer_leader");
-      replica.markDirty();
-    }
-    return best != null;
-  }
-
-  private boolean ready(RaftStatus status, long target) {
-    long maxLag = replica.store().config().peers().leaderTransferMaxLogLag();
-    for (PeerProgress progress : status.progress()) {
-      if (progress.id() == target) {
-        return !progress.learner()
-            && progress.state() != ProgressState.SNAPSHOT
-            && status.lastIndex() - progress.match() <= maxLag
-            && replica.state() != PeerState.Merging
-            && !admin.epochChanging();
-      }
-    }
-    return false;
   }
 }

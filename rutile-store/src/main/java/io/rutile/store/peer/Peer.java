@@ -50,6 +50,7 @@ public final class Peer {
   private final RoleChange roleChange;
   private final MaxTsSync maxTs;
   private final LeaderOffers offers;
+  private final LeaderHandover handover;
 
   // What clients want.
   private final WriteQueue writes;
@@ -118,7 +119,6 @@ public final class Peer {
             store.clock().wallMillis() << 20,
             store.hooks()::blocked);
     this.links = new PeerLinks(replica);
-    this.offers = new LeaderOffers(replica, links);
     this.groupCommit = new GroupCommit(replica, reporter, reports);
     this.snapshots = new PeerSnapshots(replica, links, this::restart);
     this.fetcher = new EntryFetcher(replica);
@@ -126,7 +126,9 @@ public final class Peer {
         new ReadyHandler(
             this, replica, leadership, links, snapshots, reads, writes, roleChange::onRole);
     this.disks = new PeerDisks(replica, this::handOver);
-    this.membership = new Membership(replica, admin, disks, links, groupCommit, reports);
+    this.offers = new LeaderOffers(replica, links, readies);
+    this.handover = new LeaderHandover(replica, admin, disks, links);
+    this.membership = new Membership(replica, admin, links, groupCommit, reports);
     this.appliedWaits = new AppliedWaits(replica, writes);
     AdminProposer proposer = new AdminProposer(replica, admin, writes, view);
     BucketKeeper buckets = new BucketKeeper(replica, leadership);
@@ -135,7 +137,7 @@ public final class Peer {
         new PeerMerge(replica, start.state(), admin, proposer, links, reports, this::askWhatBecame);
     this.mergeTarget = new MergeTarget(replica, proposer, maxTs, splits, reports);
     this.flashbacks = new Flashbacks(replica, proposer);
-    this.orders = new PeerOrders(replica, membership, merge, splits);
+    this.orders = new PeerOrders(replica, membership, handover, merge, splits);
     this.logGc = new LogGc(replica, admin, proposer, readies);
     this.periodic = new PeriodicWork(replica, reports, logGc, snapshots, buckets, splits);
     this.leaderWatch = new LeaderWatch(replica, links, merge);
@@ -146,11 +148,11 @@ public final class Peer {
             replica, leadership, admin, writes, reads, disks, hibernation::onTakenForLeader);
     this.consistency = new Consistency(replica, proposer);
     this.forced = new ForcedLeadership(replica, admin, membership);
-    this.resupply = new Resupply(replica, membership);
+    this.resupply = new Resupply(replica, handover);
     this.maintenance =
         new Maintenance(
             replica,
-            membership,
+            handover,
             consistency,
             forced,
             new LoadSplitter(replica, leadership, splits),
@@ -177,7 +179,7 @@ public final class Peer {
   }
 
   private void handOver(TransferLeader order) {
-    membership.onTransferLeader(order);
+    handover.onTransferLeader(order);
   }
 
   private void askWhatBecame() {
@@ -219,6 +221,14 @@ public final class Peer {
 
   public boolean isLeader() {
     return leadership.leading();
+  }
+
+  public boolean isHibernating() {
+    return node.isQuiesced();
+  }
+
+  public long applyLag() {
+    return replica.applyLag();
   }
 
   /** A frozen peer does nothing and hears nothing, so that it can be handed over as it is. */
@@ -281,7 +291,17 @@ public final class Peer {
       case PeerCommand.GiveWay request -> merge.onGiveWay(request);
       case PeerCommand.Located located -> leaderWatch.onLocated(located.regions());
       case PeerCommand.Absorbed absorbed -> host.retire(this);
+      case PeerCommand.DataProbed _ -> offers.onDataProbed();
+      case PeerCommand.Evacuate _ -> evacuate();
       case PeerCommand.Maintenance task -> maintenance.on(task);
+    }
+  }
+
+  private void evacuate() {
+    if (node.isLeader()) {
+      handover.evacuate();
+    } else {
+      requests.releaseStalled();
     }
   }
 
@@ -304,8 +324,12 @@ public final class Peer {
         return;
       }
     }
-    if (inner.getMsgType() == MessageType.MsgTransferLeader && !isLeader()) {
-      offers.onOffer(inner);
+    if (inner.getMsgType() == MessageType.MsgTransferLeader) {
+      if (isLeader()) {
+        handover.onAccepted(inner);
+      } else {
+        offers.onOffer(inner);
+      }
       return;
     }
     node.step(inner);
@@ -313,9 +337,9 @@ public final class Peer {
     MessageType type = inner.getMsgType();
     if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
       leaderWatch.onHeard(inner.getFrom());
+      replica.onLeaderCommit(inner.getCommit());
     } else if (replica.isListening()) {
-      membership.onHeard(inner.getFrom());
-      replica.setListening(reports.onHeard(inner.getFrom()) || membership.hasHandover());
+      replica.setListening(reports.onHeard(inner.getFrom()));
     }
     if (type != MessageType.MsgAppendResponse || node.hasReady()) {
       host.markDirty(this);

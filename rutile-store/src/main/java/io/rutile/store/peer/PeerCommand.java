@@ -257,6 +257,12 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
+  /** The store is not fit to lead. May be lost: the next sweep repeats it. */
+  record Evacuate(long regionId) implements PeerCommand {}
+
+  /** The data disk has taken the write that an offer of leadership asked for. Never lost. */
+  record DataProbed(long regionId) implements PeerCommand {}
+
   /** The region was taken in by another one, which has its data now. Never lost. */
   record Absorbed(long regionId) implements PeerCommand {}
 }

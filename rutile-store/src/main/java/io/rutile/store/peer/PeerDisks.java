@@ -1,7 +1,6 @@
 package io.rutile.store.peer;
 
 import io.rutile.proto.metapb.Peer;
-import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.pdpb.TransferLeader;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.region.RegionErrorException;
@@ -72,7 +71,7 @@ final class PeerDisks {
           List.of(store.storeId()),
           own == Usage.ALMOST_FULL ? "disk is almost full" : "disk is already full");
     }
-    if (filled.isEmpty() || majorityTakes(allowed)) {
+    if (filled.isEmpty() || replica.image().isMajority(member -> takes(usageOf(member), allowed))) {
       return null;
     }
     replica.wake(); // in its sleep it would never hear that there is room again
@@ -100,24 +99,6 @@ final class PeerDisks {
       case ALMOST_FULL -> allowed != DiskFull.NOT_ALLOWED;
       case ALREADY_FULL -> allowed == DiskFull.ALREADY_FULL;
     };
-  }
-
-  /** While members change, a majority both of those before and of those after has to take it. */
-  private boolean majorityTakes(DiskFull allowed) {
-    return majorityTakes(allowed, PeerRole.IncomingVoter)
-        && majorityTakes(allowed, PeerRole.DemotingVoter);
-  }
-
-  private boolean majorityTakes(DiskFull allowed, PeerRole changing) {
-    int voters = 0;
-    int taking = 0;
-    for (Peer member : replica.image().region().getPeersList()) {
-      if (member.getRole() == PeerRole.Voter || member.getRole() == changing) {
-        voters++;
-        taking += takes(usageOf(member), allowed) ? 1 : 0;
-      }
-    }
-    return taking > voters / 2;
   }
 
   private void leave() {

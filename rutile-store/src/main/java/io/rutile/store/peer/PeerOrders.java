@@ -7,12 +7,19 @@ import java.util.List;
 final class PeerOrders {
   private final Replica replica;
   private final Membership membership;
+  private final LeaderHandover handover;
   private final PeerMerge merge;
   private final Splits splits;
 
-  PeerOrders(Replica replica, Membership membership, PeerMerge merge, Splits splits) {
+  PeerOrders(
+      Replica replica,
+      Membership membership,
+      LeaderHandover handover,
+      PeerMerge merge,
+      Splits splits) {
     this.replica = replica;
     this.membership = membership;
+    this.handover = handover;
     this.merge = merge;
     this.splits = splits;
   }
@@ -26,7 +33,7 @@ final class PeerOrders {
     } else if (order.hasChangePeerV2()) {
       membership.onChangePeers(order.getChangePeerV2().getChangesList());
     } else if (order.hasTransferLeader()) {
-      membership.onTransferLeader(order.getTransferLeader());
+      handover.onTransferLeader(order.getTransferLeader());
     } else if (order.hasMerge()) {
       merge.onOrder(order.getMerge().getTarget());
     } else if (order.hasSplitRegion()) {

@@ -182,6 +182,15 @@ final class PeerRequests {
                 image.id(), stale.readTs(), new ReadGuard.KeyRange(image.start(), image.end()));
   }
 
+  /** Frees the clients that wait for the stalled disk of a peer that does not lead. */
+  void releaseStalled() {
+    RaftNode node = replica.node();
+    if (node.leaderId() != 0) {
+      writes.acknowledgeCommitted(node);
+      reads.failAll(RequestChecks.notLeader(replica.image(), node.leaderId()));
+    }
+  }
+
   private RegionErrorException notLeader() {
     takenForLeader.run();
     return RequestChecks.notLeader(replica.image(), replica.node().leaderId());

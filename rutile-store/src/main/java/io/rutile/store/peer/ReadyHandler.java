@@ -120,10 +120,7 @@ final class ReadyHandler {
     }
     List<RaftMessage> promises = links.address(ready.persistedMessages());
     if (ready.mustSync() || !ready.entries().isEmpty() || snapshot != null) {
-      RaftLocalState state =
-          storeState
-              ? RaftLocalState.newBuilder().setHardState(replica.storage().hardState()).build()
-              : null;
+      RaftLocalState state = storeState ? raftState() : null;
       write(new LogAppend(peer, ready.number(), ready.entries(), state, snapshot, promises));
     } else if (newest == null) {
       replica.node().onPersisted(ready.number());
@@ -131,6 +128,16 @@ final class ReadyHandler {
     } else {
       newest.join(ready.number(), promises);
     }
+  }
+
+  private RaftLocalState raftState() {
+    return RaftLocalState.newBuilder().setHardState(replica.storage().hardState()).build();
+  }
+
+  /** Sends a message once the log has synced a write, which shows that its disk responds. */
+  void sendAfterSync(Message message) {
+    List<RaftMessage> promise = links.address(List.of(message));
+    write(new LogAppend(peer, 0, List.of(), raftState(), null, promise)); // belongs to no Ready
   }
 
   private void write(LogAppend append) {
@@ -252,6 +259,7 @@ final class ReadyHandler {
     RaftNode node = replica.node();
     node.advanceApplied(index);
     window.settle();
+    writes.onApplied(index);
     replica
         .storage()
         .evictCacheBelow(isCacheFull() ? index + 1 : Math.min(index, node.replicatedIndex()));

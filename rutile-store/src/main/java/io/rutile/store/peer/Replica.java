@@ -27,6 +27,7 @@ final class Replica {
   private long appliedIndex;
   private long appliedTerm;
   private long applyingIndex;
+  private long leaderCommit;
   private boolean installing;
   private boolean frozen;
   private boolean recovering;
@@ -125,6 +126,16 @@ final class Replica {
 
   void setApplying(long index) {
     applyingIndex = index;
+  }
+
+  /** The leader has committed this far, which may be beyond this peer's log. */
+  void onLeaderCommit(long index) {
+    leaderCommit = Math.max(leaderCommit, index);
+  }
+
+  /** Committed entries that this peer knows of and has not applied. */
+  long applyLag() {
+    return Math.max(leaderCommit, node.commitIndex()) - handle.appliedIndex();
   }
 
   // What holds up everything else.

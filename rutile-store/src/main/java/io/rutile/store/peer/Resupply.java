@@ -13,11 +13,11 @@ final class Resupply {
   private static final Logger LOG = LoggerFactory.getLogger(Resupply.class);
 
   private final Replica replica;
-  private final Membership membership;
+  private final LeaderHandover handover;
   private boolean wanted;
 
-  Resupply(Replica replica, Membership membership) {
-    this.membership = membership;
+  Resupply(Replica replica, LeaderHandover handover) {
+    this.handover = handover;
     this.replica = replica;
   }
 
@@ -37,7 +37,7 @@ final class Resupply {
       return;
     }
     if (replica.node().isLeader()) {
-      membership.handOver();
+      handover.leave();
       return;
     }
     try {

@@ -27,6 +27,7 @@ public sealed interface StoreCommand
         StoreCommand.ReportPeers,
         StoreCommand.FoundEmpty,
         StoreCommand.LeaveAll,
+        StoreCommand.Sweep,
         StoreCommand.Unreachable {
 
   /** What one frame brought for the regions of this loop. May be lost: Raft sends again. */
@@ -107,6 +108,23 @@ public sealed interface StoreCommand
    * @param done runs when they do, or nobody can
    */
   record LeaveAll(Runnable done) implements StoreCommand {}
+
+  /** The store is not fit to lead: its peers are to act on that. Never lost. */
+  record Sweep(Consumer<Backlog> done) implements StoreCommand {}
+
+  /**
+   * How far the followers of a returning store have come.
+   *
+   * @param appliedSum of their applied indexes, which changes as long as any of them is active
+   */
+  record Backlog(int followers, int lagging, long appliedSum) {
+    public static final Backlog NONE = new Backlog(0, 0, 0);
+
+    public Backlog plus(Backlog other) {
+      return new Backlog(
+          followers + other.followers, lagging + other.lagging, appliedSum + other.appliedSum);
+    }
+  }
 
   /** A store could not be reached. May be lost. */
   record Unreachable(long storeId) implements StoreCommand {}

@@ -7,9 +7,9 @@ import io.rutile.region.observe.ImportedFiles;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.region.observe.TxnHooks;
 import io.rutile.store.agent.Workers;
-import io.rutile.store.disk.SlowScore;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
+import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.RegionDirectory;
@@ -46,7 +46,7 @@ public record StoreContext(
     List<RegionObserver> observers,
     Clock clock,
     StoreMetrics metrics,
-    SlowScore slowScore,
+    StoreHealth health,
     AtomicLong cachedLogBytes,
     long seed,
     Workers workers,

@@ -35,6 +35,9 @@ final class WriteQueue {
   private final List<WriteRequest> waiting = new ArrayList<>();
   private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
 
+  /** Committed writes that the apply worker has yet to complete. */
+  private final ArrayDeque<PendingWrite> applying = new ArrayDeque<>();
+
   WriteQueue(StoreContext store) {
     this.store = store;
   }
@@ -128,9 +131,19 @@ final class WriteQueue {
     }
     try {
       long index = node.propose(ByteString.EMPTY, data);
+      if (batch.getFirst().alone()) {
+        node.markBarrier(); // an ingest, which may be refused when it is applied
+      }
+      boolean unconditional = !node.hasPendingBarrier() && !image.region().getIsInFlashback();
       inFlight.add(
           new PendingWrite(
-              node.term(), index, new WriteTimeline(nowNanos), requests, before(batch), waiters));
+              node.term(),
+              index,
+              new WriteTimeline(nowNanos),
+              requests,
+              unconditional,
+              before(batch),
+              waiters));
       store.metrics().proposed();
       store.metrics().loops().proposed(data.size());
       store.metrics().requestWait(nowNanos - batch.getFirst().arrivedNanos());
@@ -196,6 +209,7 @@ final class WriteQueue {
     while (!inFlight.isEmpty() && inFlight.getFirst().index() <= index) {
       taken.add(inFlight.removeFirst());
     }
+    applying.addAll(taken);
     return taken;
   }
 
@@ -213,6 +227,7 @@ final class WriteQueue {
       return settled;
     });
     taken.sort(Comparator.comparingLong(PendingWrite::index));
+    applying.addAll(taken);
     return taken;
   }
 
@@ -224,6 +239,27 @@ final class WriteQueue {
   void failOvertaken(long term) {
     while (!inFlight.isEmpty() && inFlight.getFirst().term() < term) {
       inFlight.removeFirst().fail(RegionErrors.staleCommand());
+    }
+  }
+
+  void onApplied(long index) {
+    while (!applying.isEmpty() && applying.getFirst().index() <= index) {
+      applying.removeFirst();
+    }
+  }
+
+  /**
+   * Acknowledges committed writes that a stalled disk keeps from being applied here. Only for a
+   * peer that follows a new leader: it serves no read before it has applied them, and the new
+   * leader has them.
+   */
+  void acknowledgeCommitted(RaftNode node) {
+    for (ArrayDeque<PendingWrite> writes : List.of(applying, inFlight)) {
+      for (PendingWrite write : writes) {
+        if (write.unconditional() && node.isCommitted(write.index(), write.term())) {
+          write.succeed(0);
+        }
+      }
     }
   }
 
@@ -240,5 +276,6 @@ final class WriteQueue {
             "the peer of region " + regionId + " cannot determine the outcome of the write");
     inFlight.forEach(write -> write.fail(error));
     inFlight.clear();
+    applying.clear();
   }
 }

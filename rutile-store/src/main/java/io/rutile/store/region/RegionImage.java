@@ -6,6 +6,7 @@ import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,5 +158,23 @@ public final class RegionImage {
         + confVer()
         + " peer "
         + self.getId();
+  }
+
+  /** Whether a majority of the voters matches; in a joint state, of both the old and the new. */
+  public boolean isMajority(Predicate<Peer> matches) {
+    return isMajority(matches, PeerRole.IncomingVoter)
+        && isMajority(matches, PeerRole.DemotingVoter);
+  }
+
+  private boolean isMajority(Predicate<Peer> matches, PeerRole changing) {
+    int voters = 0;
+    int matching = 0;
+    for (Peer member : region().getPeersList()) {
+      if (member.getRole() == PeerRole.Voter || member.getRole() == changing) {
+        voters++;
+        matching += matches.test(member) ? 1 : 0;
+      }
+    }
+    return matching > voters / 2;
   }
 }

@@ -390,7 +390,23 @@ public record RaftstoreConfig(
               about = "Raft log write latency above which the store's slow score rises.",
               byDefault = "100ms",
               min = "1ms")
-          Duration inspect) {}
+          Duration inspect,
+      @Setting(
+              key = "disk-stall-timeout",
+              about =
+                  "Time after which a pending write to the Raft log or the data disk makes the"
+                      + " store transfer its leaders to stores whose disks respond; 0 disables this.",
+              byDefault = "1s",
+              online = true)
+          Duration diskStall,
+      @Setting(
+              key = "warm-up-duration",
+              about =
+                  "Time that a returning store spends as a follower of active regions before it"
+                      + " accepts leader transfers.",
+              byDefault = "10s",
+              online = true)
+          Duration warmUp) {}
 
   /** Peers that come and go. */
   @Section("raftstore")

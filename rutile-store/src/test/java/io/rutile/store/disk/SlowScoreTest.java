@@ -9,17 +9,17 @@ class SlowScoreTest {
   private static final long SECOND = 1_000 * MILLI;
   private final SlowScore score = new SlowScore(100 * MILLI, 0);
   private long now;
+  private long pending;
 
   private void writes(int count, long nanos) {
     for (int i = 0; i < count; i++) {
-      score.onBegin(now);
-      score.onEnd(now, now + nanos);
+      score.onWrite(nanos);
     }
   }
 
   private long lookAfter(long nanos) {
     now += nanos;
-    return score.value(now);
+    return score.value(now, pending);
   }
 
   @Test
@@ -49,27 +49,27 @@ class SlowScoreTest {
 
   @Test
   void aWriteThatDoesNotEndCountsAsSlow() {
-    score.onBegin(now);
+    pending = SECOND;
     for (int look = 0; look < 7; look++) {
       lookAfter(15 * SECOND);
     }
-    assertThat(score.value(now)).isEqualTo(100);
+    assertThat(score.value(now, pending)).isEqualTo(100);
   }
 
   @Test
   void itRecoversWithinFiveMinutes() {
-    long begun = now;
-    score.onBegin(begun);
+    pending = SECOND;
     for (int look = 0; look < 7; look++) {
       lookAfter(15 * SECOND);
     }
-    score.onEnd(begun, now);
+    pending = 0;
+    score.onWrite(now);
     lookAfter(15 * SECOND);
     for (int look = 0; look < 10; look++) {
       lookAfter(15 * SECOND);
     }
-    assertThat(score.value(now)).isBetween(45L, 55L);
+    assertThat(score.value(now, pending)).isBetween(45, 55);
     lookAfter(150 * SECOND);
-    assertThat(score.value(now)).isEqualTo(1);
+    assertThat(score.value(now, pending)).isEqualTo(1);
   }
 }

@@ -26,9 +26,10 @@ import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.SplitPlan;
-import io.rutile.store.disk.SlowScore;
+import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
+import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
@@ -93,7 +94,7 @@ class StoreLoopTest {
             List.of(),
             clock,
             new StoreMetrics(new MetricRegistry()),
-            new SlowScore(1, 0),
+            new StoreHealth(new DiskActivity(clock, config.heartbeat().inspect())),
             new AtomicLong(),
             1,
             workers,

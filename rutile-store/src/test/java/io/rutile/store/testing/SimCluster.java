@@ -86,6 +86,8 @@ public final class SimCluster implements AutoCloseable {
     long storeId;
     int starts;
     boolean paused;
+    boolean cutFromPd;
+    SimLatency latency;
 
     Node(DriftingClock clock, RaftstoreConfig config) {
       this.clock = clock;
@@ -97,7 +99,7 @@ public final class SimCluster implements AutoCloseable {
       if (assembly == null || paused) {
         return false;
       }
-      return assembly.agents().turnAll() | upper.turn();
+      return assembly.agents().turnAll(latency::admit) | upper.turn();
     }
 
     /** In true time. */
@@ -106,7 +108,9 @@ public final class SimCluster implements AutoCloseable {
       if (assembly == null || paused) {
         return Long.MAX_VALUE;
       }
-      return clock.toTrueNanos(Math.min(assembly.agents().nextTurnNanos(), upper.nextTurnNanos()));
+      long agents =
+          Math.min(assembly.agents().nextTurnNanos(latency::isRunning), latency.nextEndNanos());
+      return clock.toTrueNanos(Math.min(agents, upper.nextTurnNanos()));
     }
   }
 
@@ -205,6 +209,24 @@ public final class SimCluster implements AutoCloseable {
     return nodes.get(index).disk;
   }
 
+  /** How long the store's disks take, until its next start. */
+  public SimLatency latency(int index) {
+    return nodes.get(index).latency;
+  }
+
+  /** The store reaches no member of PD, until its next start or {@link #reconnectToPd}. */
+  public void cutFromPd(int index) {
+    nodes.get(index).cutFromPd = true;
+  }
+
+  public void reconnectToPd(int index) {
+    Node node = nodes.get(index);
+    if (node.cutFromPd && node.running != null) {
+      node.running.agents().reportAgain();
+    }
+    node.cutFromPd = false;
+  }
+
   /** The store stands still, as a stopped process does: time passes, messages gather. */
   public void pause(int index) {
     nodes.get(index).paused = true;
@@ -254,13 +276,14 @@ public final class SimCluster implements AutoCloseable {
 
   public void start(int index) {
     Node node = nodes.get(index);
+    node.cutFromPd = false;
     Upper upper = uppers.create(index, node.clock);
     StoreOptions options =
         new StoreOptions(
             node.config,
             node.engine,
             node.log,
-            driver.gateway(),
+            SimPdLink.over(driver.gateway(), () -> node.cutFromPd),
             network.transport(this),
             node.clock,
             io.rutile.proto.metapb.Store.newBuilder()
@@ -280,6 +303,8 @@ public final class SimCluster implements AutoCloseable {
             upper.imports());
     StoreAssembly assembly = StoreAssembly.of(options);
     node.running = assembly;
+    node.latency =
+        new SimLatency(node.clock, assembly.health().disk(), node.config.pools().logWriters() == 0);
     node.storeId = assembly.store().storeId();
     node.upper = upper;
     node.starts++;

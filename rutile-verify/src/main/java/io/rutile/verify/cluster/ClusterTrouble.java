@@ -6,8 +6,10 @@ import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.AdminOperators;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
+import io.rutile.store.disk.DiskActivity.Io;
 import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.testing.SimCluster;
+import io.rutile.store.testing.SimLatency;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -17,9 +19,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What befalls the cluster: stores crash, stand still and fill up, links break, the placement
- * driver loses its leader, and somebody asks it to split and merge regions, move replicas and hand
- * leadership over, beside what it does by itself.
+ * What befalls the cluster: stores crash, stand still and fill up, disks slow down and hang, links
+ * break, the placement driver loses its leader, and somebody asks it to split and merge regions,
+ * move replicas and hand leadership over, beside what it does by itself.
  */
 final class ClusterTrouble {
   private static final int REPLICAS = 3;
@@ -36,6 +38,11 @@ final class ClusterTrouble {
 
   /** Until the placement driver has another leader. */
   private static final long LEADERLESS_NANOS_MAX = 8 * SimWorld.SECOND;
+
+  private static final long SLOW_DISK_NANOS_MAX = 300 * SimWorld.MILLI;
+
+  /** Beyond the time in which the leaders of a hung store move. */
+  private static final long HANG_NANOS_MAX = 3 * SimWorld.SECOND;
 
   private final SimWorld world;
   private final SimCluster cluster;
@@ -62,7 +69,7 @@ final class ClusterTrouble {
       if (random.nextInt(3) == 0) {
         mendSome();
       } else {
-        play(random.nextInt(19));
+        play(random.nextInt(23));
       }
       noteRegions();
     }
@@ -110,6 +117,13 @@ final class ClusterTrouble {
       }
       case 8, 9 -> split();
       case 10 -> placement.loseLeader(random.nextLong(LEADERLESS_NANOS_MAX));
+      case 19 -> slowDisk(store);
+      case 20 -> {
+        if (cluster.isUp(store)) {
+          world.probes.hit("store cut from PD");
+          cluster.cutFromPd(store);
+        }
+      }
       default -> {
         RegionInfo region = anyRegion();
         if (region != null) {
@@ -125,8 +139,41 @@ final class ClusterTrouble {
       case 12 -> isolateLeader(region);
       case 13, 14 -> isolateWhoHandsOver(region);
       case 15, 16 -> merge(region);
+      case 21, 22 -> hangDisk(cluster.indexOf(region.leaderStoreId()));
       default -> move(region);
     }
+  }
+
+  private void slowDisk(int store) {
+    world.probes.hit("disk slowed");
+    Io io = Io.values()[random.nextInt(Io.values().length)];
+    cluster.latency(store).set(io, random.nextLong(SLOW_DISK_NANOS_MAX));
+  }
+
+  /**
+   * The log disk hangs, or the data disk, or both. A crash meanwhile leaves a leader's data ahead
+   * of its log, or behind writes that it has acknowledged.
+   */
+  private void hangDisk(int store) {
+    world.probes.hit("disk hung");
+    switch (random.nextInt(4)) {
+      case 0 -> cluster.latency(store).freeze();
+      case 1 -> cluster.latency(store).set(Io.DATA, SimLatency.HUNG);
+      default -> cluster.latency(store).set(Io.LOG, SimLatency.HUNG);
+    }
+    world.run(world.now() + random.nextLong(HANG_NANOS_MAX));
+    if (cluster.isUp(store) && random.nextBoolean()) {
+      if (isAheadOfLog(store)) {
+        world.probes.hit("crash with data ahead of the log");
+      }
+      crash(store);
+    }
+  }
+
+  private boolean isAheadOfLog(int store) {
+    return cluster.store(store).regions().stream()
+        .anyMatch(region ->
+            region.appliedIndex() > cluster.log(store).lastIndex(region.region().getId()));
   }
 
   /**
@@ -212,6 +259,8 @@ final class ClusterTrouble {
 
   private void mend(int store) {
     cluster.resume(store);
+    cluster.latency(store).heal();
+    cluster.reconnectToPd(store);
     cluster.disk(store).fill(DiskSpace.Usage.NORMAL);
     if (!cluster.isUp(store)) {
       cluster.start(store);

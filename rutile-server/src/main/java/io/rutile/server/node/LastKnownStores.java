@@ -1,0 +1,66 @@
+package io.rutile.server.node;
+
+import io.rutile.client.pd.PdException;
+import io.rutile.proto.metapb.Store;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+
+/**
+ * Looks up stores in PD, and falls back on its last answer when it fails or is slow, so that stores
+ * can reconnect to each other without PD. A late answer still counts for the next lookup, which
+ * finds a store that has moved. Safe for use by any thread.
+ */
+final class LastKnownStores {
+  private final LongFunction<CompletableFuture<Store>> pd;
+  private final Duration patience;
+  private final Map<Long, Store> known = new ConcurrentHashMap<>();
+
+  /** At most one request for each store, however often a broken link retries. */
+  private final Map<Long, CompletableFuture<Store>> inFlight = new ConcurrentHashMap<>();
+
+  /**
+   * @param patience how long a lookup of a known store waits for PD
+   */
+  LastKnownStores(LongFunction<CompletableFuture<Store>> pd, Duration patience) {
+    this.pd = pd;
+    this.patience = patience;
+  }
+
+  void remember(Store store) {
+    known.put(store.getId(), store);
+  }
+
+  CompletableFuture<Store> lookUp(long storeId) {
+    CompletableFuture<Store> fresh =
+        inFlight
+            .compute(
+                storeId, (id, request) -> request == null || request.isDone() ? ask(id) : request)
+            .copy();
+    Store last = known.get(storeId);
+    return last == null
+        ? fresh
+        : fresh
+            .completeOnTimeout(last, patience.toNanos(), TimeUnit.NANOSECONDS)
+            .exceptionallyCompose(failure ->
+                isRemoval(failure)
+                    ? CompletableFuture.failedFuture(failure)
+                    : CompletableFuture.completedFuture(last));
+  }
+
+  private static boolean isRemoval(Throwable failure) {
+    return failure.getCause() instanceof PdException refusal
+        && refusal.kind() == PdException.Kind.STORE_TOMBSTONE;
+  }
+
+  private CompletableFuture<Store> ask(long storeId) {
+    return pd.apply(storeId)
+        .thenApply(store -> {
+          remember(store);
+          return store;
+        });
+  }
+}

@@ -1,0 +1,79 @@
+package io.rutile.store.disk;
+
+import io.rutile.base.clock.Clock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The disk operations that a store has in flight. A hung disk reports no error, so only the age of
+ * its oldest operation shows it. Safe for use by any thread; never waits for the disk.
+ */
+public final class DiskActivity {
+  /** What an operation waits for. */
+  public enum Io {
+    /** A write and sync of the Raft log. */
+    LOG,
+    /** A write to the data engine. */
+    DATA,
+    /** A sync of the data engine, which no client waits for and which compactions can delay. */
+    DATA_SYNC
+  }
+
+  private final Clock clock;
+  private final SlowScore slowScore;
+
+  /** When the operations in flight began, oldest first, for each kind. */
+  private final List<ArrayDeque<Long>> inFlight = new ArrayList<>();
+
+  /**
+   * @param slow log writes that take this long raise the slow score
+   */
+  public DiskActivity(Clock clock, Duration slow) {
+    this.clock = clock;
+    this.slowScore = new SlowScore(slow.toNanos(), clock.monotonicNanos());
+    for (Io _ : Io.values()) {
+      inFlight.add(new ArrayDeque<>());
+    }
+  }
+
+  public void run(Io io, Runnable operation) {
+    long began = begin(io);
+    try {
+      operation.run();
+    } finally {
+      end(io, began);
+    }
+  }
+
+  /** Returns the time to pass to {@link #end}. */
+  public synchronized long begin(Io io) {
+    long now = clock.monotonicNanos();
+    inFlight.get(io.ordinal()).add(now);
+    return now;
+  }
+
+  public synchronized void end(Io io, long beganNanos) {
+    inFlight.get(io.ordinal()).removeFirstOccurrence(beganNanos);
+    if (io == Io.LOG) {
+      slowScore.onWrite(clock.monotonicNanos() - beganNanos);
+    }
+  }
+
+  /** Age of the oldest operation of this kind in flight, 0 if there is none. */
+  public synchronized long pendingNanos(Io io) {
+    Long oldest = inFlight.get(io.ordinal()).peek();
+    return oldest == null ? 0 : clock.monotonicNanos() - oldest;
+  }
+
+  /** Age of the oldest write in flight on either disk, 0 if there is none. */
+  public long pendingWriteNanos() {
+    return Math.max(pendingNanos(Io.LOG), pendingNanos(Io.DATA));
+  }
+
+  /** From 1 (healthy) to 100. */
+  public synchronized int slowScore() {
+    return slowScore.value(clock.monotonicNanos(), pendingWriteNanos());
+  }
+}

@@ -1,0 +1,58 @@
+package io.rutile.store.disk;
+
+/**
+ * Whether the store is fit to lead regions, as its health watch last found. Safe for use by any
+ * thread.
+ */
+public final class StoreHealth {
+  /** PD and clients avoid a store from this slow score on. */
+  private static final int SLOW = 80;
+
+  /** PD evicts the leaders of a store with this slow score. */
+  private static final int WORST = 100;
+
+  /** From best to worst. Any but the first declines leader transfers. */
+  public enum Condition {
+    FIT,
+    /** Catching up and warming up, after a restart or one of the conditions below. */
+    RETURNING,
+    /** PD does not answer: leaders move to stores that reach it. */
+    WITHOUT_PD,
+    /** A write has exceeded the stall timeout: the leaders of active regions move. */
+    STALLED,
+    /** The disk has not responded for much longer: all leaders move. */
+    HUNG;
+
+    public boolean isDiskStalled() {
+      return this == STALLED || this == HUNG;
+    }
+  }
+
+  private final DiskActivity disk;
+  private volatile Condition condition = Condition.FIT;
+
+  public StoreHealth(DiskActivity disk) {
+    this.disk = disk;
+  }
+
+  public DiskActivity disk() {
+    return disk;
+  }
+
+  public Condition condition() {
+    return condition;
+  }
+
+  public void set(Condition changed) {
+    condition = changed;
+  }
+
+  /** From 1 (healthy) to 100. A stall shows at once. */
+  public int slowScore() {
+    return switch (condition) {
+      case FIT, RETURNING, WITHOUT_PD -> disk.slowScore();
+      case STALLED -> Math.max(SLOW, disk.slowScore());
+      case HUNG -> WORST;
+    };
+  }
+}

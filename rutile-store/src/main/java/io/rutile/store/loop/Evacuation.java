@@ -1,0 +1,81 @@
+package io.rutile.store.loop;
+
+import io.rutile.store.disk.StoreHealth.Condition;
+import io.rutile.store.peer.Peer;
+import io.rutile.store.peer.PeerCommand;
+import io.rutile.store.peer.StoreCommand.Backlog;
+import io.rutile.store.peer.StoreContext;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * What one loop does, a few times a second, while its store is not fit to lead. Owned by: the store
+ * loop.
+ *
+ * <p>When a disk stalls, active regions leave at once. Hibernating regions, and all regions of a
+ * store without PD, leave in batches that grow only while transfers succeed: a short stall wakes
+ * nothing, and an outage of PD itself costs a few messages.
+ */
+final class Evacuation {
+  private static final int BATCH_MIN = 32;
+  private static final int BATCH_MAX = 1_024;
+
+  private final StoreContext store;
+  private final ArrayDeque<Peer> waiting = new ArrayDeque<>();
+  private final List<Peer> batch = new ArrayList<>();
+
+  Evacuation(StoreContext store) {
+    this.store = store;
+  }
+
+  Backlog sweep(Collection<Peer> peers) {
+    Condition condition = store.health().condition();
+    if (condition.isDiskStalled()) {
+      peers.stream().filter(peer -> !peer.isHibernating()).forEach(Evacuation::evacuate);
+    }
+    if (condition == Condition.HUNG || condition == Condition.WITHOUT_PD) {
+      nextBatch(peers);
+    } else {
+      waiting.clear();
+      batch.clear();
+    }
+    return condition == Condition.RETURNING ? backlog(peers) : Backlog.NONE;
+  }
+
+  private void nextBatch(Collection<Peer> peers) {
+    long left = batch.stream().filter(peer -> !peer.isLeader()).count();
+    long size = Math.min(BATCH_MIN + 2 * left, BATCH_MAX);
+    batch.clear();
+    if (waiting.isEmpty()) {
+      peers.stream().filter(Peer::isLeader).forEach(waiting::add);
+    }
+    while (batch.size() < size && !waiting.isEmpty()) {
+      Peer peer = waiting.remove();
+      if (peer.isLeader()) {
+        batch.add(peer);
+        evacuate(peer);
+      }
+    }
+  }
+
+  private static void evacuate(Peer peer) {
+    peer.on(new PeerCommand.Evacuate(peer.regionId()));
+  }
+
+  private Backlog backlog(Collection<Peer> peers) {
+    long maxLag = store.config().peers().leaderTransferMaxLogLag();
+    int followers = 0;
+    int lagging = 0;
+    long appliedSum = 0;
+    for (Peer peer : peers) {
+      if (!peer.isLeader()) {
+        followers++;
+        lagging += peer.applyLag() > maxLag ? 1 : 0;
+        appliedSum += peer.handle().appliedIndex();
+      }
+    }
+    return new Backlog(followers, lagging, appliedSum);
+  }
+}

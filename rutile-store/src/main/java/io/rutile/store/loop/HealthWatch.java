@@ -1,0 +1,207 @@
+package io.rutile.store.loop;
+
+import io.rutile.store.agent.Agent;
+import io.rutile.store.agent.Mailbox;
+import io.rutile.store.disk.DiskActivity;
+import io.rutile.store.disk.DiskActivity.Io;
+import io.rutile.store.disk.StoreHealth.Condition;
+import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.peer.StoreCommand.Backlog;
+import io.rutile.store.peer.StoreContext;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether the store is fit to lead: it watches both disks and the contact with PD, and
+ * while something is wrong has the store loops {@linkplain Evacuation evacuate} their leaders.
+ * Whether a move helps is decided for each region, by the peers that would take over.
+ *
+ * <p>Time in which this process did not run counts against neither the disk nor PD.
+ *
+ * <p>Owned by: its own thread, which never waits for a disk or a store loop.
+ */
+final class HealthWatch implements Agent {
+  private static final Logger LOG = LoggerFactory.getLogger(HealthWatch.class);
+  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** A check that is this late follows a pause of the process. */
+  private static final long PAUSE_NANOS = 3 * CHECK_NANOS;
+
+  /** A loop that has not answered for this long during a stall is waiting for the disk itself. */
+  private static final long LOOP_BLOCKED_NANOS = CHECK_NANOS;
+
+  /** Stall timeouts after which a disk counts as hung. */
+  private static final int HUNG_TIMEOUTS = 5;
+
+  private static final long DATA_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long PD_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Longer than PD takes to elect another leader. */
+  private static final long PD_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final StoreContext store;
+  private final List<Mailbox<StoreCommand>> loops;
+  private final Consumer<Boolean> blocked;
+  private final Mailbox<Backlog> mailbox = new Mailbox<>();
+  private final AtomicBoolean probingData = new AtomicBoolean();
+  private final WarmUp warmUp = new WarmUp();
+  private long nextCheckNanos;
+  private long runningSinceNanos;
+  private long dataProbedNanos;
+  private long pdProbedNanos;
+  private volatile long pdAnsweredNanos;
+
+  // The sweep that the loops are working on.
+  private int unanswered;
+  private long sweptNanos;
+  private Backlog backlog = Backlog.NONE;
+
+  /**
+   * @param blocked told at each check whether a stalled disk also blocks a store loop, which then
+   *     cannot transfer its leaders
+   */
+  HealthWatch(StoreContext store, List<Mailbox<StoreCommand>> loops, Consumer<Boolean> blocked) {
+    this.store = store;
+    this.loops = loops;
+    this.blocked = blocked;
+    long now = store.clock().monotonicNanos();
+    this.nextCheckNanos = now;
+    this.runningSinceNanos = now;
+    this.dataProbedNanos = now;
+    this.pdProbedNanos = now;
+    this.pdAnsweredNanos = now;
+  }
+
+  @Override
+  public String name() {
+    return "health-watch";
+  }
+
+  @Override
+  public Mailbox<Backlog> mailbox() {
+    return mailbox;
+  }
+
+  @Override
+  public long nextTurnNanos() {
+    return nextCheckNanos;
+  }
+
+  @Override
+  public boolean turn() {
+    long now = store.clock().monotonicNanos();
+    boolean answered = takeAnswers(now);
+    if (now - nextCheckNanos < 0) {
+      return answered;
+    }
+    if (now - nextCheckNanos >= PAUSE_NANOS) {
+      runningSinceNanos = now;
+    }
+    nextCheckNanos = now + CHECK_NANOS;
+    probe(now);
+    Condition condition = assess(now);
+    publish(condition);
+    blocked.accept(
+        condition.isDiskStalled() && unanswered > 0 && now - sweptNanos >= LOOP_BLOCKED_NANOS);
+    if (condition != Condition.FIT && unanswered == 0) {
+      sweep(now);
+    }
+    return true;
+  }
+
+  /** Reads and buffered writes do not show that the data disk hangs, so it is synced at times. */
+  private void probe(long now) {
+    if (now - dataProbedNanos >= DATA_PROBE_NANOS && probingData.compareAndSet(false, true)) {
+      dataProbedNanos = now;
+      store
+          .workers()
+          .background(() -> {
+            store.engine().syncWal();
+            probingData.set(false);
+          });
+    }
+    if (now - pdProbedNanos >= PD_PROBE_NANOS) {
+      pdProbedNanos = now;
+      store.pd().tso().thenRun(() -> pdAnsweredNanos = store.clock().monotonicNanos());
+    }
+  }
+
+  private Condition assess(long now) {
+    Condition previous = store.health().condition();
+    // A pause is no excuse for what was wrong before it.
+    long running = now - runningSinceNanos;
+    Condition disk = assessDisk(previous.isDiskStalled() ? Long.MAX_VALUE : running);
+    long silent = now - pdAnsweredNanos;
+    boolean withoutPd =
+        silent >= PD_SILENCE_NANOS
+            && (previous == Condition.WITHOUT_PD || running >= PD_SILENCE_NANOS);
+    if (disk != Condition.FIT || withoutPd) {
+      warmUp.restart();
+      return disk != Condition.FIT ? disk : Condition.WITHOUT_PD;
+    }
+    return previous == Condition.FIT || warmUp.isOver(store.config().heartbeat().warmUp())
+        ? Condition.FIT
+        : Condition.RETURNING;
+  }
+
+  private Condition assessDisk(long maxAgeNanos) {
+    long timeout = store.config().heartbeat().diskStall().toNanos();
+    if (timeout == 0) {
+      return Condition.FIT;
+    }
+    DiskActivity disk = store.health().disk();
+    long write = Math.min(disk.pendingWriteNanos(), maxAgeNanos);
+    long sync = Math.min(disk.pendingNanos(Io.DATA_SYNC), maxAgeNanos);
+    if (Math.max(write, sync) / HUNG_TIMEOUTS >= timeout) {
+      return Condition.HUNG;
+    }
+    return write >= timeout ? Condition.STALLED : Condition.FIT;
+  }
+
+  private void publish(Condition condition) {
+    if (condition == store.health().condition()) {
+      return;
+    }
+    store.health().set(condition);
+    DiskActivity disk = store.health().disk();
+    switch (condition) {
+      case FIT -> LOG.info("store has caught up and accepts leaders");
+      case RETURNING -> LOG.info("store has recovered and is catching up");
+      case WITHOUT_PD ->
+          LOG.warn("PD is unreachable, transferring leaders to stores that reach it");
+      case STALLED, HUNG ->
+          LOG.atWarn()
+              .addKeyValue("log_write_ms", millis(disk.pendingNanos(Io.LOG)))
+              .addKeyValue("data_write_ms", millis(disk.pendingNanos(Io.DATA)))
+              .addKeyValue("data_sync_ms", millis(disk.pendingNanos(Io.DATA_SYNC)))
+              .log("disk is not responding, transferring leaders to stores whose disks are");
+    }
+  }
+
+  private static long millis(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(nanos);
+  }
+
+  private void sweep(long now) {
+    sweptNanos = now;
+    unanswered = loops.size();
+    backlog = Backlog.NONE;
+    loops.forEach(loop -> loop.offer(new StoreCommand.Sweep(mailbox::offer)));
+  }
+
+  private boolean takeAnswers(long now) {
+    boolean any = false;
+    for (Backlog answer = mailbox.poll(); answer != null; answer = mailbox.poll()) {
+      any = true;
+      backlog = backlog.plus(answer);
+      if (--unanswered == 0) {
+        warmUp.observe(backlog, now);
+      }
+    }
+    return any;
+  }
+}

@@ -1,0 +1,53 @@
+package io.rutile.store.loop;
+
+import io.rutile.store.peer.StoreCommand.Backlog;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides when a returning store may lead again: its followers have caught up, and it has applied
+ * their writes for long enough to compile its code and fill its caches. An idle store has nothing
+ * to warm up on and does not wait. Owned by: the health watch.
+ */
+final class WarmUp {
+  /** Without an applied entry for this long the store is idle; leaders find it sooner. */
+  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** Regions that never catch up must not keep the store busy forever. */
+  private static final long CATCH_UP_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+
+  /** One follower in this many may still lag. */
+  private static final int LAGGING_ONE_IN = 100;
+
+  private boolean observed;
+  private Backlog last = Backlog.NONE;
+  private long firstNanos;
+  private long activeNanos;
+  private long lastNanos;
+
+  void restart() {
+    observed = false;
+  }
+
+  void observe(Backlog backlog, long nowNanos) {
+    if (!observed) {
+      firstNanos = nowNanos;
+    }
+    if (!observed || backlog.appliedSum() != last.appliedSum()) {
+      activeNanos = nowNanos;
+    }
+    observed = true;
+    last = backlog;
+    lastNanos = nowNanos;
+  }
+
+  boolean isOver(Duration length) {
+    if (!observed) {
+      return false;
+    }
+    long elapsed = lastNanos - firstNanos;
+    boolean caughtUp =
+        last.lagging() <= last.followers() / LAGGING_ONE_IN || elapsed >= CATCH_UP_NANOS_MAX;
+    return caughtUp && (elapsed >= length.toNanos() || lastNanos - activeNanos >= IDLE_NANOS);
+  }
+}

@@ -1,0 +1,359 @@
+package io.rutile.store;
+
+import static io.rutile.store.ReplicationTest.where;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.base.error.CorruptionException;
+import io.rutile.engine.api.RaftLogBatch;
+import io.rutile.proto.pdpb.StoreStats;
+import io.rutile.region.Applied;
+import io.rutile.store.disk.DiskActivity.Io;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import io.rutile.store.testing.SimLatency;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Stores whose disks are slow or hung, that cannot reach PD, or that have just restarted. */
+class StoreHealthTest {
+  private static final long SECOND = SimClient.SECOND;
+  private static final long MILLI = SECOND / 1_000;
+  private static final String KEY = "a";
+
+  @TempDir Path directory;
+  private SimCluster cluster;
+  private SimClient client;
+  private long regionId;
+  private int leader;
+
+  private void start(int stores) {
+    start(stores, RaftstoreConfig.defaults());
+  }
+
+  private void start(int stores, RaftstoreConfig config) {
+    cluster = new SimCluster(41, stores, config, directory);
+    client = new SimClient(cluster);
+    client.put(KEY, "0");
+    ReplicationTest.replicate(cluster, KEY);
+    client.put(KEY, "0");
+    cluster.runNanos(3 * SECOND);
+    regionId = where(cluster, KEY).getRegion().getId();
+    leader = leaderNow();
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private RegionStatus status(int store) {
+    return cluster.store(store).region(regionId).orElseThrow();
+  }
+
+  /** The store that leads, whether or not PD has heard of it; -1 for none. */
+  private int leaderNow() {
+    return IntStream.range(0, cluster.size())
+        .filter(store -> cluster.isUp(store) && status(store).isLeader())
+        .findFirst()
+        .orElse(-1);
+  }
+
+  private boolean hasMoved() {
+    return leaderNow() != leader && leaderNow() >= 0;
+  }
+
+  private int follower(int nth) {
+    return (leader + nth) % cluster.size();
+  }
+
+  private StoreStats stats(int store) {
+    return cluster.pd().storeStats(cluster.storeId(store));
+  }
+
+  private void orderTransferTo(int store) {
+    ReplicationTest.transferLeader(cluster, regionId, status(store).peer());
+  }
+
+  private long nanosToPut(String value) {
+    long began = cluster.clock().monotonicNanos();
+    client.put(KEY, value);
+    return cluster.clock().monotonicNanos() - began;
+  }
+
+  private void writeFor(long nanos) {
+    long end = cluster.clock().monotonicNanos() + nanos;
+    while (cluster.clock().monotonicNanos() < end) {
+      client.put(KEY, "busy");
+      cluster.runNanos(100 * MILLI);
+    }
+  }
+
+  @Test
+  void aSlowLogOnTheLeaderDelaysNoWriteAndMovesNothing() {
+    start(3);
+    long term = status(leader).term();
+    cluster.latency(leader).set(Io.LOG, 400 * MILLI);
+    for (int i = 0; i < 400; i++) { // across several log truncations
+      assertThat(nanosToPut("v" + i)).isLessThan(20 * MILLI);
+      cluster.runNanos(25 * MILLI);
+    }
+    assertThat(status(leader).term()).isEqualTo(term);
+  }
+
+  @Test
+  void aLimitOfZeroMakesTheLeaderWaitForItsLog() {
+    start(3, RaftstoreConfig.defaults().with("raftstore.max-apply-unpersisted-log-limit", 0));
+    cluster.latency(leader).set(Io.LOG, 400 * MILLI);
+    assertThat(nanosToPut("1")).isGreaterThanOrEqualTo(400 * MILLI);
+  }
+
+  @Test
+  void aSplitWaitsForTheLeadersLog() {
+    start(3);
+    cluster.latency(leader).set(Io.LOG, 400 * MILLI);
+    CompletableFuture<?> split = split();
+    assertThat(cluster.runUntil(split::isDone, 300 * MILLI)).isFalse();
+    assertThat(cluster.runUntil(split::isDone, SECOND)).isTrue();
+    assertThat(split).isCompleted();
+  }
+
+  private CompletableFuture<?> split() {
+    return cluster
+        .store(leader)
+        .splitRegion(
+            regionId, status(leader).region().getRegionEpoch(), List.of(SimClient.bytes("m")))
+        .toCompletableFuture();
+  }
+
+  private void stopWithDataAheadOfLog() {
+    cluster.latency(leader).set(Io.LOG, SimLatency.HUNG);
+    client.put(KEY, "ahead");
+    assertThat(status(leader).appliedIndex())
+        .isGreaterThan(cluster.log(leader).lastIndex(regionId));
+    cluster.engine(leader).syncWal();
+    cluster.crash(leader);
+  }
+
+  @Test
+  void aStoreRestartsWithItsDataAheadOfItsLog() {
+    start(3);
+    stopWithDataAheadOfLog();
+    cluster.start(leader);
+    cluster.crash(leader);
+    cluster.start(leader);
+    assertThat(client.get(KEY)).isEqualTo("ahead");
+    cluster.stop(follower(1));
+    client.put(KEY, "needs the restarted store");
+  }
+
+  @Test
+  void aLogThatAlsoLostSyncedEntriesIsStillCorrupt() {
+    start(3);
+    stopWithDataAheadOfLog();
+    RaftLogBatch lost = cluster.log(leader).newBatch();
+    lost.reset(regionId, cluster.log(leader).lastIndex(regionId));
+    cluster.log(leader).write(lost, true);
+    assertThatThrownBy(() -> cluster.start(leader)).isInstanceOf(CorruptionException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"LOG", "DATA", "both"})
+  void aHungDiskMovesTheLeaderAndStrandsNoWrite(String disk) {
+    start(3);
+    if (disk.equals("both")) {
+      cluster.latency(leader).freeze();
+    } else {
+      cluster.latency(leader).set(Io.valueOf(disk), SimLatency.HUNG);
+    }
+    CompletableFuture<Applied> caught = client.tryPut(KEY, "caught");
+
+    assertThat(cluster.runUntil(() -> hasMoved() && caught.isDone(), 1_500 * MILLI)).isTrue();
+    assertThat(caught).isCompleted();
+    assertThat(client.get(KEY)).isEqualTo("caught");
+    cluster.runNanos(SECOND);
+    assertThat(stats(leader).getIsBusy()).isTrue();
+    assertThat(stats(leader).getSlowScore()).isEqualTo(80);
+    cluster.runNanos(5 * SECOND);
+    assertThat(stats(leader).getSlowScore()).isEqualTo(100);
+
+    cluster.latency(leader).heal();
+    assertThat(cluster.runUntil(() -> !stats(leader).getIsBusy(), 5 * SECOND)).isTrue();
+  }
+
+  @Test
+  void aPendingSplitDoesNotKeepTheLeaderOnAHungDisk() {
+    start(3);
+    cluster.latency(leader).freeze();
+    split();
+    assertThat(cluster.runUntil(this::hasMoved, 1_500 * MILLI)).isTrue();
+  }
+
+  @Test
+  void theProbeFindsAHungDataDiskOnAnIdleStore() {
+    start(3);
+    assertThat(cluster.runUntil(() -> status(leader).hibernating(), 60 * SECOND)).isTrue();
+    cluster.latency(leader).set(Io.DATA_SYNC, SimLatency.HUNG);
+    assertThat(cluster.runUntil(this::hasMoved, 16 * SECOND)).isTrue();
+  }
+
+  @Test
+  void syncsThatCompactionDelaysMoveNothing() {
+    start(3);
+    cluster.latency(leader).set(Io.DATA_SYNC, 3 * SECOND);
+    assertStays(() -> writeFor(30 * SECOND));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void theLeaderStaysWhenNoMajorityHasAWorkingLog(int stores) {
+    start(stores);
+    cluster.latency(leader).set(Io.LOG, SimLatency.HUNG);
+    cluster.latency(follower(1)).set(Io.LOG, SimLatency.HUNG);
+    assertStaysThroughHang();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Io.class)
+  void theLeaderStaysWhenAllDisksHang(Io io) {
+    start(3);
+    for (int store = 0; store < cluster.size(); store++) {
+      cluster.latency(store).set(io, SimLatency.HUNG);
+    }
+    assertStaysThroughHang();
+  }
+
+  private void assertStaysThroughHang() {
+    assertStays(() -> {
+      CompletableFuture<Applied> caught = client.tryPut(KEY, "caught");
+      cluster.runNanos(20 * SECOND);
+      IntStream.range(0, cluster.size()).forEach(store -> cluster.latency(store).heal());
+      cluster.runNanos(5 * SECOND);
+      assertThat(caught).isCompleted();
+    });
+  }
+
+  private void assertStays(Runnable trouble) {
+    long term = status(leader).term();
+    trouble.run();
+    assertThat(leaderNow()).isEqualTo(leader);
+    assertThat(status(leader).term()).isEqualTo(term);
+  }
+
+  @Test
+  void aStallTimeoutOfZeroMovesNothing() {
+    start(3, RaftstoreConfig.defaults().with("raftstore.disk-stall-timeout", "0s"));
+    cluster.latency(leader).freeze();
+    assertStaysThroughHang();
+  }
+
+  @Test
+  void aFollowerWhoseDiskHangsUnnoticedIsNotMadeLeader() {
+    start(3);
+    cluster.latency(follower(1)).set(Io.LOG, SimLatency.HUNG);
+    assertStays(() -> {
+      orderTransferTo(follower(1));
+      cluster.runNanos(100 * MILLI);
+      assertThat(nanosToPut("1")).isLessThan(20 * MILLI);
+    });
+  }
+
+  @Test
+  void aStoreWithoutPdGivesUpItsLeadersAndTakesNone() {
+    start(3);
+    cluster.cutFromPd(leader);
+    assertThat(cluster.runUntil(this::hasMoved, 6 * SECOND)).isTrue();
+
+    int cut = leader;
+    leader = leaderNow();
+    assertStays(() -> {
+      orderTransferTo(cut);
+      cluster.runNanos(SECOND);
+    });
+
+    cluster.reconnectToPd(cut);
+    cluster.runNanos(5 * SECOND);
+    orderTransferTo(cut);
+    assertThat(cluster.runUntil(() -> leaderNow() == cut, SECOND)).isTrue();
+  }
+
+  @Test
+  void anOutageOfPdItselfMovesNothing() {
+    start(3);
+    assertStays(() -> {
+      IntStream.range(0, cluster.size()).forEach(cluster::cutFromPd);
+      writeFor(20 * SECOND);
+      for (int nth : new int[] {1, 2, 0}) {
+        cluster.reconnectToPd(follower(nth));
+        writeFor(2 * SECOND);
+      }
+    });
+  }
+
+  @Test
+  void aHungDiskOutweighsMissingPd() {
+    start(3);
+    IntStream.range(0, cluster.size()).forEach(cluster::cutFromPd);
+    cluster.runNanos(10 * SECOND);
+    cluster.latency(leader).freeze();
+    client.tryPut(KEY, "caught");
+    assertThat(cluster.runUntil(this::hasMoved, 1_500 * MILLI)).isTrue();
+  }
+
+  @Test
+  void aRestartedStoreIsBusyAndTakesNoLeadersUntilItIsWarm() {
+    start(3);
+    int back = follower(1);
+    cluster.stop(back);
+    writeFor(2 * SECOND);
+    cluster.start(back);
+    assertStays(() -> {
+      writeFor(8 * SECOND);
+      orderTransferTo(back);
+      writeFor(SECOND);
+    });
+    assertThat(stats(back).getIsBusy()).isTrue();
+
+    writeFor(3 * SECOND);
+    assertThat(stats(back).getIsBusy()).isFalse();
+    orderTransferTo(back);
+    assertThat(cluster.runUntil(() -> leaderNow() == back, SECOND)).isTrue();
+  }
+
+  @Test
+  void aRestartedStoreIsBusyUntilItHasCaughtUp() {
+    start(3, RaftstoreConfig.defaults().with("raftstore.disk-stall-timeout", "0s"));
+    int back = follower(1);
+    cluster.stop(back);
+    for (int i = 0; i < 300; i++) {
+      client.put(KEY, "v" + i);
+    }
+    cluster.start(back);
+    cluster.latency(back).set(Io.DATA, SimLatency.HUNG);
+    writeFor(15 * SECOND);
+    assertThat(stats(back).getIsBusy()).isTrue();
+
+    cluster.latency(back).heal();
+    assertThat(cluster.runUntil(() -> !stats(back).getIsBusy(), 2 * SECOND)).isTrue();
+    assertThat(status(back).appliedIndex()).isGreaterThan(300);
+  }
+
+  @Test
+  void aStoppingStorePrefersAWarmSuccessor() {
+    start(3);
+    cluster.stop(follower(1));
+    cluster.start(follower(1));
+    writeFor(3 * SECOND);
+    cluster.store(leader).leaveLeadership();
+    assertThat(cluster.runUntil(this::hasMoved, SECOND)).isTrue();
+    assertThat(leaderNow()).isEqualTo(follower(2));
+  }
+}

@@ -1,0 +1,100 @@
+package io.rutile.store.testing;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.store.agent.Agent;
+import io.rutile.store.apply.ApplyWorker;
+import io.rutile.store.disk.DiskActivity;
+import io.rutile.store.disk.DiskActivity.Io;
+import io.rutile.store.loop.LogWriter;
+import io.rutile.store.loop.StoreLoop;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Slow and hung disks for one life of a simulated store. Nothing may block the simulation's thread,
+ * so an agent that would wait for its disk misses its turns instead, with an operation in flight.
+ */
+public final class SimLatency {
+  /** The latency of a disk that hangs. */
+  public static final long HUNG = Long.MAX_VALUE / 4;
+
+  private record Waiting(Io io, long beganNanos) {}
+
+  private final Clock clock;
+  private final DiskActivity activity;
+  private final boolean loopsWriteLog;
+  private final Map<Io, Long> latencies = new EnumMap<>(Io.class);
+  private final Map<Agent, Waiting> waiting = new LinkedHashMap<>();
+
+  SimLatency(Clock clock, DiskActivity activity, boolean loopsWriteLog) {
+    this.clock = clock;
+    this.activity = activity;
+    this.loopsWriteLog = loopsWriteLog;
+  }
+
+  /** Also applies to operations in flight. */
+  public void set(Io io, long nanos) {
+    latencies.put(io, nanos);
+  }
+
+  /** Both disks hang, as in a frozen file system. */
+  public void freeze() {
+    for (Io io : Io.values()) {
+      set(io, HUNG);
+    }
+  }
+
+  public void heal() {
+    latencies.clear();
+  }
+
+  /** Begins or ends the operation of an agent that has work, and says whether it may run. */
+  boolean admit(Agent agent) {
+    Io io = latencies.isEmpty() && waiting.isEmpty() ? null : ioOf(agent);
+    if (io != null && latency(io) > 0 && agent.mailbox().size() > 0) {
+      waiting.computeIfAbsent(agent, _ -> new Waiting(io, activity.begin(io)));
+    }
+    Waiting operation = waiting.get(agent);
+    if (operation == null) {
+      return true;
+    }
+    if (clock.monotonicNanos() < endOf(operation)) {
+      return false;
+    }
+    waiting.remove(agent);
+    activity.end(operation.io(), operation.beganNanos());
+    return true;
+  }
+
+  boolean isRunning(Agent agent) {
+    return !waiting.containsKey(agent);
+  }
+
+  /** When the next operation ends, by the store's clock. */
+  long nextEndNanos() {
+    long next = Long.MAX_VALUE;
+    for (Waiting operation : waiting.values()) {
+      next = latency(operation.io()) == HUNG ? next : Math.min(next, endOf(operation));
+    }
+    return next;
+  }
+
+  private long endOf(Waiting operation) {
+    return operation.beganNanos() + latency(operation.io());
+  }
+
+  private long latency(Io io) {
+    return latencies.getOrDefault(io, 0L);
+  }
+
+  private @Nullable Io ioOf(Agent agent) {
+    return switch (agent) {
+      case LogWriter _ -> Io.LOG;
+      case StoreLoop _ -> loopsWriteLog ? Io.LOG : null;
+      case ApplyWorker _ -> Io.DATA;
+      default -> agent.name().startsWith("background") ? Io.DATA_SYNC : null;
+    };
+  }
+}
