@@ -15,16 +15,16 @@
   </properties>
 
   <dependencies>
-    <!-- Packed into this module's jar as files, so applications do not inherit it. -->
-    <dependency>
-      <groupId>io.rutile</groupId>
-      <artifactId>rutile-cli</artifactId>
-      <scope>provided</scope>
-    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
       <scope>provided</scope>
+    </dependency>
+    <!-- Also orders the build: its distribution is packed into this module's jar. -->
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-cli</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>
@@ -35,25 +35,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>server-class-path</id>
-            <goals>
-              <goal>build-classpath</goal>
-            </goals>
-            <phase>${libraries.phase}</phase>
-            <configuration>
-              <includeScope>compile</includeScope>
-              <!-- JUnit, and what only the command line tools use. -->
-              <excludeGroupIds>org.junit,org.opentest4j,org.apiguardian,org.jline,org.jruby,net.thisptr,me.tongfei</excludeGroupIds>
-              <outputProperty>server.classpath</outputProperty>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -70,9 +51,8 @@
                 <argument>${project.basedir}/src/packaging/BundleServer.java</argument>
                 <argument>${project.build.directory}/${project.build.finalName}.jar</argument>
                 <argument>${project.build.directory}/server</argument>
-                <argument>${server.classpath}</argument>
+                <argument>${project.basedir}/../rutile-cli/target/rutile</argument>
                 <argument>${project.basedir}/src/packaging/jvm.options</argument>
-                <argument>${project.basedir}/../bin/find-jdk</argument>
               </arguments>
             </configuration>
           </execution>

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /**
  * Packs the server into rutile-test's jar, where {@code ServerBundle} finds it.
  *
- * <pre>java BundleServer.java JAR WORK_DIR SERVER_CLASS_PATH JVM_OPTIONS_FILE OTHER_FILE...</pre>
+ * <pre>java BundleServer.java JAR WORK_DIR DISTRIBUTION JVM_OPTIONS_FILE</pre>
  */
 public final class BundleServer {
   private static final String RESOURCES = "io/rutile/testing/server";
@@ -35,20 +35,18 @@ public final class BundleServer {
 
   public static void main(String[] arguments) throws IOException, InterruptedException {
     Path work = Path.of(arguments[1]);
+    Path distribution = Path.of(arguments[2]);
+    Path options = Path.of(arguments[3]);
     delete(work);
     Files.createDirectories(work);
     List<Path> jars = new ArrayList<>();
-    for (String jar : arguments[2].split(File.pathSeparator)) {
-      jars.add(copyTrimmed(Path.of(jar), work));
+    try (Stream<Path> libraries = Files.list(distribution.resolve("lib"))) {
+      for (Path jar : libraries.filter(file -> file.toString().endsWith(".jar")).sorted().toList()) {
+        jars.add(copyTrimmed(jar, work));
+      }
     }
     List<Path> files = new ArrayList<>(jars);
-    Stream.of(arguments).skip(3).map(Path::of).forEach(files::add);
-    if (train(work, jars, Path.of(arguments[3]))) {
-      files.add(work.resolve(CACHE));
-    } else {
-      System.err.println(
-          "Failed to build the AOT cache, so test clusters will start more slowly; see " + work);
-    }
+    files.addAll(List.of(train(work, jars, options), options, distribution.resolve("bin/find-jdk")));
     pack(files, Path.of(arguments[0]));
   }
 
@@ -65,8 +63,10 @@ public final class BundleServer {
     return Files.setLastModifiedTime(copy, JAR_TIME);
   }
 
-  private static boolean train(Path work, List<Path> jars, Path options)
+  /** Starts a cluster once, which also proves that the files work. Returns the AOT cache. */
+  private static Path train(Path work, List<Path> jars, Path options)
       throws IOException, InterruptedException {
+    Path log = work.resolve("training.log");
     Process training =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -79,12 +79,15 @@ public final class BundleServer {
                 work.resolve("cluster").toString(),
                 "store")
             .redirectErrorStream(true)
-            .redirectOutput(work.resolve("training.log").toFile())
+            .redirectOutput(log.toFile())
             .start();
     boolean finished = training.waitFor(10, TimeUnit.MINUTES);
     training.destroyForcibly().waitFor();
     delete(work.resolve("cluster"));
-    return finished && training.exitValue() == 0 && Files.exists(work.resolve(CACHE));
+    if (!finished || training.exitValue() != 0 || !Files.exists(work.resolve(CACHE))) {
+      throw new IOException("failed to build the AOT cache:\n" + Files.readString(log));
+    }
+    return work.resolve(CACHE);
   }
 
   /** Stores the files uncompressed, since every cluster unpacks them while a test waits. */

@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
  * waits for every millisecond of this start.
  *
  * <pre>
- * pd DIR NAME STORES           reports its endpoint, then again once that many stores hold replicas
+ * pd DIR NAME                  reports its endpoint; after a line on stdin, reports full replication
  * store DIR NAME KEY=VALUE...  reads PD's endpoint from stdin; reports its ID and addresses
  * train DIR NAME               starts both and exits, so that the JVM can write an AOT cache
  * </pre>
@@ -49,12 +49,12 @@ public final class TestClusterServer {
 
   public static void main(String[] arguments) throws InterruptedException {
     TestClusterServer server = new TestClusterServer(Path.of(arguments[1]), arguments[2]);
-    List<String> rest = List.of(arguments).subList(3, arguments.length);
+    List<String> settings = List.of(arguments).subList(3, arguments.length);
     try {
       ForegroundProcess.run(process -> {
         switch (arguments[0]) {
-          case "pd" -> server.runPd(process, Integer.parseInt(rest.getFirst()));
-          case "store" -> server.runStore(process, rest);
+          case "pd" -> server.runPd(process);
+          case "store" -> server.runStore(process, settings);
           case "train" -> server.train(process);
           default -> throw new IllegalArgumentException("unknown role " + arguments[0]);
         }
@@ -68,17 +68,17 @@ public final class TestClusterServer {
     }
   }
 
-  private void runPd(ForegroundProcess process, int stores) {
+  private void runPd(ForegroundProcess process) {
     process.opened(() -> Directories.delete(directory));
-    watchInput(() -> System.exit(0));
+    CompletableFuture<String> storesServe = watchInput(() -> System.exit(0));
     prepare();
     String endpoint = startPd(process);
     report(endpoint);
-    if (stores >= PlaygroundReplicas.REPLICAS
-        && !PlaygroundReplicas.await(List.of(endpoint), Clock.system())) {
+    storesServe.join();
+    if (!PlaygroundReplicas.await(List.of(endpoint), Clock.system())) {
       throw new PlaygroundException("timed out waiting for all regions to have three replicas");
     }
-    report(endpoint);
+    report("replicated");
   }
 
   private void runStore(ForegroundProcess process, List<String> settings) {

@@ -22,7 +22,6 @@ final class ServerBundle {
   static final String MAIN_CLASS = "io.rutile.cli.TestClusterServer";
 
   private static final String RESOURCES = "server/";
-  private static final String CACHE = "start.aot";
 
   /** The JVM rejects a cache unless the jars have the times that they had in training. */
   private static final FileTime JAR_TIME = FileTime.fromMillis(1_000_000_000_000L);
@@ -44,9 +43,7 @@ final class ServerBundle {
     List<String> command = new ArrayList<>();
     command.add(ServerJava.find(directory.resolve("find-jdk")).toString());
     command.addAll(Files.readAllLines(directory.resolve("jvm.options")));
-    if (names.contains(CACHE)) {
-      command.add("-XX:AOTCache=" + directory.resolve(CACHE));
-    }
+    command.add("-XX:AOTCache=" + directory.resolve("start.aot"));
     // A killed server cannot delete the native libraries that it has unpacked.
     command.add("-Djava.io.tmpdir=" + directory);
     String extra = System.getenv().getOrDefault("RUTILE_JAVA_OPTS", "").strip();

@@ -5,8 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class ServerProcess {
   private static final String READY = "ready ";
   private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
-  private static final int OUTPUT_LINES_MAX = 50;
+  private static final int OUTPUT_LINES_MAX = 100;
 
   /** These are meant for the test's JVM, and often name an agent or a debugger's port. */
   private static final List<String> JVM_VARIABLES =
@@ -43,7 +42,7 @@ final class ServerProcess {
   /** The server's reports, followed by an empty one when its output ends. */
   private final BlockingQueue<Optional<String>> reports = new LinkedBlockingQueue<>();
 
-  private final Deque<String> output = new ArrayDeque<>();
+  private final List<String> output = new ArrayList<>();
   private @Nullable Process pause;
 
   ServerProcess(String name, List<String> command) {
@@ -77,10 +76,9 @@ final class ServerProcess {
 
   private void remember(String line) {
     synchronized (output) {
-      if (output.size() == OUTPUT_LINES_MAX) {
-        output.removeFirst();
+      if (output.size() < OUTPUT_LINES_MAX) {
+        output.add(line);
       }
-      output.add(line);
     }
   }
 
@@ -95,12 +93,23 @@ final class ServerProcess {
 
   /** Returns the server's next report. Kills the server if there is none. */
   String awaitReport() {
+    return awaitReport(this);
+  }
+
+  /** Like {@link #awaitReport()}, but gives up as soon as a server that this one needs exits. */
+  String awaitReport(ServerProcess needed) {
     try {
-      Optional<String> report = reports.poll(START_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-      if (report == null) {
-        throw failure("was not ready after " + START_TIMEOUT.toSeconds() + " s");
+      for (long second = 0; second < START_TIMEOUT.toSeconds(); second++) {
+        Optional<String> report = reports.poll(1, TimeUnit.SECONDS);
+        if (report != null) {
+          return report.orElseThrow(() -> failure("failed to start"));
+        }
+        if (!needed.isAlive()) {
+          kill();
+          throw needed.failure("exited");
+        }
       }
-      return report.orElseThrow(() -> failure("failed to start"));
+      throw failure("was not ready after " + START_TIMEOUT.toSeconds() + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw failure("was still starting when the test was interrupted");

@@ -42,6 +42,7 @@ public final class TestCluster implements AutoCloseable {
     }
   }
 
+  private static final int REPLICAS = 3;
   private static final Map<Shape, TestCluster> SHARED = new ConcurrentHashMap<>();
 
   private final Path directory;
@@ -114,16 +115,19 @@ public final class TestCluster implements AutoCloseable {
 
   private synchronized void startServers(Shape shape, List<String> server) {
     List<String> command = new ArrayList<>(server);
-    command.addAll(List.of("pd", directory.toString(), "pd", Integer.toString(shape.stores())));
+    command.addAll(List.of("pd", directory.toString(), "pd"));
     ServerProcess started = new ServerProcess("PD", command);
     pd = started;
     for (int i = 1; i <= shape.stores(); i++) {
-      stores.add(new TestStore("store-" + i, server, directory, shape.settings()));
+      stores.add(new TestStore("store-" + i, server, directory, shape.settings(), started));
     }
     pdEndpoint = started.awaitReport();
     stores.forEach(store -> store.join(pdEndpoint));
     stores.forEach(TestStore::awaitServing);
-    started.awaitReport(); // The regions are replicated.
+    if (shape.stores() >= REPLICAS) {
+      started.send("await replication");
+      started.awaitReport();
+    }
   }
 
   /** Returns PD's host and port, which clients connect to. */

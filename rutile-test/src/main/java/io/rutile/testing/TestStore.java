@@ -11,6 +11,7 @@ import java.util.Map;
  * keeps serving while any one is killed or paused. Thread-safe.
  */
 public final class TestStore {
+  private final ServerProcess pd;
   private final String name;
   private final List<String> server;
   private final Path directory;
@@ -24,7 +25,13 @@ public final class TestStore {
   private boolean closed;
 
   /** Launches the process, which loads its classes and then waits for {@link #join}. */
-  TestStore(String name, List<String> server, Path directory, Map<String, String> settings) {
+  TestStore(
+      String name,
+      List<String> server,
+      Path directory,
+      Map<String, String> settings,
+      ServerProcess pd) {
+    this.pd = pd;
     this.name = name;
     this.server = server;
     this.directory = directory;
@@ -45,7 +52,7 @@ public final class TestStore {
   }
 
   synchronized void awaitServing() {
-    String[] report = process.awaitReport().split(" ", -1);
+    String[] report = process.awaitReport(pd).split(" ", -1);
     id = Long.parseLong(report[0]);
     address = report[1];
     statusAddress = report[2];

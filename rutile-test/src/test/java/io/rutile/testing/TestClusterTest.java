@@ -11,32 +11,32 @@ import org.junit.jupiter.api.Test;
 
 /** Process control, with shell scripts that speak the servers' protocol. */
 class TestClusterTest {
-  private static final String PD =
-      "if [ $1 = pd ]; then echo ready pd:1; echo ready pd:1; exec cat; fi; ";
+  private static final String PD = "echo ready pd:1; read line; echo ready replicated; exec cat";
 
   private final AtomicReference<Path> directory = new AtomicReference<>();
 
-  private TestCluster start(int stores, String storeScript) {
+  private TestCluster start(int stores, String pdScript, String storeScript) {
+    String script = "if [ $1 = pd ]; then " + pdScript + "; else " + storeScript + "; fi";
     return TestCluster.start(
         stores,
         Map.of(),
         files -> {
           directory.set(files.getParent());
-          return List.of("/bin/sh", "-c", PD + storeScript, "server");
+          return List.of("/bin/sh", "-c", script, "server");
         });
   }
 
   @Test
   void healsKilledAndPausedStores() {
     TestStore killed;
-    try (TestCluster cluster = start(2, "read pd; echo ready 7 $3-of-$pd status; exec cat")) {
+    try (TestCluster cluster = start(3, PD, "read pd; echo ready 7 $3-of-$pd status; exec cat")) {
       killed = cluster.stores().get(0);
       TestStore paused = cluster.stores().get(1);
       assertThat(paused.address()).isEqualTo("store-2-of-pd:1");
 
       killed.kill();
       paused.pause();
-      assertThat(cluster.stores()).noneMatch(TestStore::isRunning);
+      assertThat(cluster.stores()).map(TestStore::isRunning).containsExactly(false, false, true);
       assertThatThrownBy(killed::pause).hasMessage("store-1 is dead; restart it first");
 
       cluster.heal();
@@ -49,9 +49,16 @@ class TestClusterTest {
 
   @Test
   void aFailedStartShowsTheServersOutputAndCleansUp() {
-    assertThatThrownBy(() -> start(2, "echo 'unknown key' >&2; exit 1"))
+    assertThatThrownBy(() -> start(2, PD, "echo 'unknown key' >&2; exit 1"))
         .isInstanceOf(TestClusterException.class)
         .hasMessage("store-1 failed to start: unknown key");
+    assertNothingIsLeft();
+  }
+
+  @Test
+  void storesDoNotWaitForAPdThatHasExited() {
+    assertThatThrownBy(() -> start(1, "echo disk full; echo ready pd:1", "read pd; read never"))
+        .hasMessage("PD exited: disk full");
     assertNothingIsLeft();
   }
 
