@@ -8,20 +8,24 @@
   </parent>
 
   <artifactId>rutile-client</artifactId>
-  <name>Rutile: clients of the Placement Driver and of stores</name>
+  <name>Rutile: Java client</name>
+
+  <properties>
+    <maven.compiler.release>17</maven.compiler.release>
+  </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.rutile</groupId>
-      <artifactId>rutile-base</artifactId>
+      <artifactId>rutile-channel</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-proto</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.rutile</groupId>
-      <artifactId>rutile-rpc</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -1,7 +1,7 @@
 package io.rutile.client.kv;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.client.internal.route.Keyspace;
 import io.rutile.proto.kvrpcpb.APIVersion;
 
 /**
@@ -27,39 +27,10 @@ public record KeyMode(APIVersion version, byte[] prefix, boolean encodedInPd) {
   }
 
   public static KeyMode rawV2(int keyspaceId) {
-    return new KeyMode(APIVersion.V2, keyspacePrefix('r', keyspaceId), true);
+    return new KeyMode(APIVersion.V2, Keyspace.rawV2(keyspaceId).prefix(), true);
   }
 
   public static KeyMode txnV2(int keyspaceId) {
-    return new KeyMode(APIVersion.V2, keyspacePrefix('x', keyspaceId), true);
-  }
-
-  /** The key as requests carry it, in a new array: the caller may reuse its own. */
-  byte[] toRequest(byte[] key) {
-    return prefix.length == 0 ? key.clone() : Bytes.concat(prefix, key);
-  }
-
-  /** An upper bound as requests carry it: the end of the keyspace for no bound. */
-  byte[] endToRequest(byte[] end) {
-    return end.length == 0 && prefix.length > 0 ? Bytes.prefixEnd(prefix) : toRequest(end);
-  }
-
-  /** The user's key of one in a response. */
-  byte[] fromResponse(byte[] key) {
-    return prefix.length == 0 ? key : java.util.Arrays.copyOfRange(key, prefix.length, key.length);
-  }
-
-  /** The key of a request as PD and region bounds know it. */
-  byte[] toRegion(byte[] requestKey) {
-    return encodedInPd ? KeyCodec.encode(requestKey) : requestKey;
-  }
-
-  /** A region bound as a request key: the first that lies behind it. */
-  byte[] boundToRequest(byte[] bound) {
-    return encodedInPd ? KeyCodec.decodeBound(bound) : bound;
-  }
-
-  private static byte[] keyspacePrefix(char mode, int id) {
-    return new byte[] {(byte) mode, (byte) (id >>> 16), (byte) (id >>> 8), (byte) id};
+    return new KeyMode(APIVersion.V2, Keyspace.txnV2(keyspaceId).prefix(), true);
   }
 }

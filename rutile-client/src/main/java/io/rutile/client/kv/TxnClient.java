@@ -1,47 +1,50 @@
 package io.rutile.client.kv;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.txn.TxnSettings;
+import io.rutile.client.internal.txn.Txns;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.rpc.channel.ChannelPool;
+import java.time.Duration;
 import java.util.List;
 
-/**
- * Transactions under snapshot isolation. Safe for use by any thread; each {@link Transaction}
- * belongs to one at a time.
- */
+/** Transactions under snapshot isolation. Safe for use by any thread. */
 public final class TxnClient {
-  private static final long CLEAR_LIMIT_MILLIS = 20_000;
-
-  private final PdClient pd;
-  private final RegionRequests requests;
-  private final LockResolver resolver;
+  private final Router router;
+  private final Txns txns;
 
   public TxnClient(ChannelPool channels, PdClient pd, KeyMode mode, Clock clock) {
-    this.pd = pd;
-    this.requests = new RegionRequests(channels, pd, mode, clock);
-    this.resolver = new LockResolver(requests, pd);
+    this.router = Legacy.router(channels, pd, mode, clock);
+    this.txns = new Txns(router, null);
   }
 
-  /** Begins a transaction on the snapshot of now. */
+  /** Begins a transaction on the current snapshot. */
   public Transaction begin(TxnOptions options) {
-    return new Transaction(requests, resolver, pd, options, timestamp());
+    Duration lockTtl = Duration.ofMillis(options.lockTtlMillis());
+    TxnSettings settings =
+        new TxnSettings(
+            false, options.asyncCommit(), options.onePc(), lockTtl, false, Legacy.TIMEOUT);
+    return new Transaction(Legacy.read(txns.begin(settings)));
   }
 
   /** A read-only view of the data as of {@code timestamp}. */
   public Snapshot snapshot(long timestamp) {
-    return new Snapshot(requests, resolver, timestamp);
+    return new Snapshot(txns.snapshot(timestamp, Legacy.TIMEOUT));
   }
 
   /**
-   * Gets locks out of the way of a read that somebody else does at {@code timestamp}, as far as
-   * their transactions have ended; else waits a little.
+   * Gets locks out of the way of a read at {@code timestamp}, as far as their transactions have
+   * ended, and otherwise waits a little.
    *
-   * @param passable takes the transactions that cannot commit at or below the timestamp any more
+   * @param passable receives the transactions that can no longer commit at or below the timestamp
    */
   public void clearLocks(List<KeyError> locks, long timestamp, List<Long> passable) {
-    resolver.clear(locks, timestamp, passable, requests.backoff(CLEAR_LIMIT_MILLIS));
+    passable.addAll(
+        Legacy.read(
+            txns.resolver().clearForRead(locks, timestamp, router.backoff(Legacy.TIMEOUT))));
   }
 
   /**
@@ -51,10 +54,10 @@ public final class TxnClient {
    * @return false when the transaction is still alive; it is not disturbed
    */
   public boolean resolveRegionLocks(LockInfo lock) {
-    return resolver.resolveRegion(lock);
+    return Legacy.read(txns.resolver().resolveRegion(lock, router.backoff(Legacy.TIMEOUT)));
   }
 
   public long timestamp() {
-    return PdClient.await(pd.tso());
+    return Legacy.read(txns.timestamp(Legacy.TIMEOUT));
   }
 }

@@ -1,8 +1,7 @@
 /**
- * Raw and transactional client: a cache of regions, requests that are repeated on region errors,
- * and the client's half of the Percolator protocol. The API is synchronous and meant for virtual
- * threads. Clients are safe for use by any thread; a {@link io.rutile.client.kv.Transaction}
- * belongs to one thread at a time.
+ * The raw and transactional clients of earlier releases, as forwarders to the implementation of
+ * {@code io.rutile.client.Rutile}, which replaces them. Having no {@code close}, they send unary
+ * calls instead of opening streams.
  */
 @NullMarked
 package io.rutile.client.kv;

@@ -3,6 +3,7 @@ package io.rutile.client.pd;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.DaemonThreads;
 import io.rutile.proto.etcdserverpb.KVGrpc;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
@@ -105,9 +106,7 @@ public final class GrpcPdClient implements PdClient {
   private GrpcPdClient(ChannelPool channels, List<String> endpoints, Clock clock) {
     this.channels = channels;
     this.clock = clock;
-    this.timer =
-        Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().daemon().name("pd-client").factory());
+    this.timer = Executors.newSingleThreadScheduledExecutor(new DaemonThreads("pd-client"));
     this.leaders = new LeaderTracker(channels, endpoints);
     this.calls = new UnaryCalls(channels, leaders, timer, clock, REQUEST_MAX.toNanos());
     this.safePoints = new SafePointCalls(calls);

@@ -47,7 +47,9 @@ public final class PdException extends RutileException {
     /** A value that the call does not take. */
     INVALID_ARGUMENT(ErrorCodes.PD_GRPC, ErrorCategory.CALLER),
     /** The client was closed. */
-    CLOSED(ErrorCodes.PD_IO, ErrorCategory.CALLER);
+    CLOSED(ErrorCodes.PD_IO, ErrorCategory.CALLER),
+    /** The access rules do not allow the call. */
+    PERMISSION_DENIED(ErrorCodes.PD_GRPC, ErrorCategory.CALLER);
 
     private final String code;
     private final ErrorCategory category;

@@ -157,6 +157,7 @@ final class UnaryCalls {
             case CANCELLED -> Kind.CLOSED;
             case UNIMPLEMENTED -> Kind.UNIMPLEMENTED;
             case INVALID_ARGUMENT -> Kind.INVALID_ARGUMENT;
+            case PERMISSION_DENIED, UNAUTHENTICATED -> Kind.PERMISSION_DENIED;
             default -> Kind.UNKNOWN;
           };
       return new PdException(kind, text, failure);

@@ -9,7 +9,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.MemComparable;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OnePhaseCommitTest {
   private static final byte[] LEFT = {'a'};
   private static final byte[] RIGHT = {'x'};
-  private static final byte[] MIDDLE = KeyCodec.encode(new byte[] {'m'});
+  private static final byte[] MIDDLE = MemComparable.encode(new byte[] {'m'});
   private static final Peer PEER = Peer.newBuilder().setId(2).setStoreId(1).build();
 
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);

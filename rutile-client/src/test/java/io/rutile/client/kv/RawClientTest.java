@@ -111,9 +111,10 @@ class RawClientTest {
   }
 
   @Test
-  void whatWasCutOffStaysUndeterminedWhenPdIsGoneToo() {
+  void aRetryNeedsNoPd() {
     store.onCut = () -> pdIsGone = true;
-    assertUndetermined(() -> client.delete(KEY, false));
+    client.delete(KEY, false);
+    assertThat(store.deletes).hasValue(2);
   }
 
   @Test
@@ -188,7 +189,7 @@ class RawClientTest {
     RegionInfo region =
         new RegionInfo(
             Region.newBuilder().setId(3).addAllPeers(peers).build(),
-            peers.getFirst(),
+            peers.get(0),
             List.of(),
             List.of(),
             null);

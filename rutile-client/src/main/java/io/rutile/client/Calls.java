@@ -1,0 +1,117 @@
+package io.rutile.client;
+
+import io.rutile.client.internal.route.Entry;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RequestException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The border between the public API and the implementation's futures. It waits for them or moves
+ * their completion off the I/O threads, and translates their results and failures.
+ */
+record Calls(Executor executor) {
+  static <T> T await(CompletableFuture<T> read) {
+    try {
+      return Futures.await(read);
+    } catch (RequestException e) {
+      throw translate(e);
+    }
+  }
+
+  static <T> T awaitWrite(CompletableFuture<T> write) {
+    try {
+      return Futures.awaitWrite(write);
+    } catch (RequestException e) {
+      throw translate(e);
+    }
+  }
+
+  <T> CompletableFuture<T> async(CompletableFuture<T> request) {
+    return async(request, Function.identity());
+  }
+
+  CompletableFuture<Void> asyncVoid(CompletableFuture<?> request) {
+    return async(request.thenAccept(response -> {}));
+  }
+
+  /** {@code then} runs on the executor, so it may be the application's code. */
+  <T, R> CompletableFuture<R> async(CompletableFuture<T> request, Function<T, R> then) {
+    return request.handleAsync(
+        (value, failure) -> {
+          if (failure != null) {
+            throw translate(failure);
+          }
+          return then.apply(value);
+        },
+        executor);
+  }
+
+  static <T> void complete(CompletableFuture<T> result, T value, @Nullable Throwable failure) {
+    if (failure == null) {
+      result.complete(value);
+    } else {
+      result.completeExceptionally(Futures.unwrap(failure));
+    }
+  }
+
+  /** The public exception for a failure. It is created here, so it has the caller's stack trace. */
+  static RuntimeException translate(Throwable failure) {
+    Throwable unwrapped = Futures.unwrap(failure);
+    if (!(unwrapped instanceof RequestException e)) {
+      return unwrapped instanceof RuntimeException other
+          ? other
+          : new CompletionException(unwrapped);
+    }
+    String message = String.valueOf(e.getMessage());
+    RuntimeException translated =
+        switch (e.kind()) {
+          case CONFLICT, DEADLOCK -> new ConflictException(message);
+          case ALREADY_EXISTS -> new KeyExistsException(message);
+          case REJECTED -> new RejectedException(message);
+          case PERMISSION_DENIED -> new PermissionDeniedException(message);
+          case SNAPSHOT_TOO_OLD -> new SnapshotTooOldException(message);
+          case TIMEOUT -> new UnavailableException(message);
+          case UNDETERMINED -> new UndeterminedException(message);
+          case INTERRUPTED -> new RutileClientException(message);
+          case CLOSED -> new IllegalStateException(message);
+        };
+    translated.initCause(e.getCause());
+    return translated;
+  }
+
+  static List<byte[]> arrays(Collection<Bytes> keys) {
+    return keys.stream().map(Bytes::array).toList();
+  }
+
+  static Optional<Bytes> value(Optional<byte[]> found) {
+    return found.map(Bytes::wrap);
+  }
+
+  static Map<Bytes, Bytes> values(List<Entry> found) {
+    Map<Bytes, Bytes> values = new TreeMap<>();
+    found.forEach(entry -> values.put(Bytes.wrap(entry.key()), Bytes.wrap(entry.value())));
+    return Collections.unmodifiableMap(values);
+  }
+
+  /**
+   * Checks a duration that the application has passed, and caps it at what nanoseconds can count.
+   */
+  static Duration positive(String name, Duration duration) {
+    if (duration.isNegative() || duration.isZero()) {
+      throw new IllegalArgumentException(name + " must be positive: " + duration);
+    }
+    Duration century = Duration.ofDays(36_500);
+    return duration.compareTo(century) > 0 ? century : duration;
+  }
+}

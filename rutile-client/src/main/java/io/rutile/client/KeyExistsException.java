@@ -1,0 +1,9 @@
+package io.rutile.client;
+
+/** A key given to {@link Transaction#insert} exists already. Nothing was committed. */
+public final class KeyExistsException extends RutileClientException {
+  /** Creates an exception with a message for a person. */
+  public KeyExistsException(String message) {
+    super(message);
+  }
+}

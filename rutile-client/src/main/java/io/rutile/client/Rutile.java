@@ -1,0 +1,258 @@
+package io.rutile.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.client.internal.raw.RawOps;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Replica;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.txn.SafePoint;
+import io.rutile.client.internal.txn.Txns;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to a Rutile or TiKV cluster.
+ *
+ * <pre>{@code
+ * try (Rutile db = Rutile.connect("127.0.0.1:2379")) {
+ *   Bytes key = Bytes.of("visits");
+ *   long visits = db.run(txn -> {
+ *     long next = txn.get(key).map(Bytes::toLong).orElse(0L) + 1;
+ *     txn.put(key, Bytes.ofLong(next));
+ *     return next;
+ *   });
+ * }
+ * }</pre>
+ *
+ * <p>Create one instance and share it: it is safe for use by any thread, and concurrent requests
+ * are batched on one stream to each store. It follows splits, merges and leader changes by itself.
+ */
+public final class Rutile implements AutoCloseable {
+  private final Connection connection;
+  private final Duration timeout;
+  private final Calls calls;
+  private final Router router;
+  private final SafePoint safePoint;
+  private final Txns txns;
+  private final RawKv raw;
+
+  private Rutile(Connection connection, ClientOptions options, Keyspace txnKeys, Keyspace rawKeys) {
+    this.connection = connection;
+    this.timeout = options.timeout;
+    this.calls = new Calls(options.executor);
+    this.router = new Router(connection.cluster(), txnKeys);
+    this.safePoint = new SafePoint(router);
+    this.txns = new Txns(router, safePoint);
+    RawOps rawOps = new RawOps(new Router(connection.cluster(), rawKeys), timeout, false);
+    this.raw = new RawKv(rawOps, calls, RawOps.NO_TTL);
+  }
+
+  /** Connects with the {@linkplain ClientOptions#DEFAULT default options}. */
+  public static Rutile connect(String pdEndpoints) {
+    return connect(pdEndpoints, ClientOptions.DEFAULT);
+  }
+
+  /**
+   * Connects to a cluster.
+   *
+   * @param pdEndpoints {@code HOST:PORT} of one or more PD members, separated by commas; the others
+   *     are discovered
+   * @throws IllegalArgumentException if an address is malformed or a TLS file is unusable
+   * @throws UnavailableException if no PD leader answers within the connect timeout
+   * @throws RejectedException if the keyspace does not exist or is not enabled
+   */
+  public static Rutile connect(String pdEndpoints, ClientOptions options) {
+    Connection connection = null;
+    try {
+      connection = new Connection(pdEndpoints, options);
+      if (options.keyspace == null) {
+        return new Rutile(connection, options, Keyspace.TXN_V1, Keyspace.RAW_V1);
+      }
+      int id = Futures.await(connection.keyspaceId(options.keyspace, options.connectTimeout));
+      return new Rutile(connection, options, Keyspace.txnV2(id), Keyspace.rawV2(id));
+    } catch (RequestException e) {
+      if (connection != null) {
+        connection.close();
+      }
+      throw Calls.translate(e);
+    }
+  }
+
+  /**
+   * Runs {@code body} in an optimistic transaction; see {@link #run(TransactionOptions, Function)}.
+   */
+  public <T extends @Nullable Object> T run(Function<Transaction, T> body) {
+    return run(TransactionOptions.OPTIMISTIC, body);
+  }
+
+  /**
+   * Runs {@code body} in a transaction and commits it. After a {@link ConflictException} it pauses
+   * briefly and runs {@code body} again in a new transaction, so {@code body} should have no other
+   * side effects. Any other exception rolls the transaction back and is rethrown. If {@code body}
+   * itself commits or rolls back, that stands.
+   *
+   * @return the result of the attempt that committed
+   * @throws ConflictException if conflicts last beyond {@link TransactionOptions#withRetryTimeout}
+   * @throws UndeterminedException if the last attempt may or may not have committed
+   */
+  public <T extends @Nullable Object> T run(
+      TransactionOptions options, Function<Transaction, T> body) {
+    ConflictRetries retries = new ConflictRetries(router.backoff(options.retryTimeout));
+    while (true) {
+      try (Transaction txn = begin(options)) {
+        T result = body.apply(txn);
+        if (txn.isActive()) {
+          txn.commit();
+        }
+        return result;
+      } catch (RuntimeException e) {
+        if (!ConflictRetries.isConflict(e)) {
+          throw e;
+        }
+        Calls.await(retries.after(e));
+      }
+    }
+  }
+
+  /** Like {@link #run(Function)}, for a body without a result. */
+  public void update(Consumer<Transaction> body) {
+    update(TransactionOptions.OPTIMISTIC, body);
+  }
+
+  /** Like {@link #run(TransactionOptions, Function)}, for a body without a result. */
+  public void update(TransactionOptions options, Consumer<Transaction> body) {
+    run(
+        options,
+        txn -> {
+          body.accept(txn);
+          return true;
+        });
+  }
+
+  /** Like {@link #run(Function)}, without blocking. */
+  public <T> CompletableFuture<T> runAsync(
+      Function<Transaction, ? extends CompletionStage<T>> body) {
+    return runAsync(TransactionOptions.OPTIMISTIC, body);
+  }
+
+  /**
+   * Like {@link #run(TransactionOptions, Function)}, without blocking. {@code body} is called on
+   * the client's executor, and the transaction commits when the stage that it returns has
+   * completed.
+   */
+  public <T> CompletableFuture<T> runAsync(
+      TransactionOptions options, Function<Transaction, ? extends CompletionStage<T>> body) {
+    return runAsync(options, body, new ConflictRetries(router.backoff(options.retryTimeout)));
+  }
+
+  private <T> CompletableFuture<T> runAsync(
+      TransactionOptions options,
+      Function<Transaction, ? extends CompletionStage<T>> body,
+      ConflictRetries retries) {
+    return calls
+        .async(
+            txns.begin(options.toSettings(timeout)),
+            txn -> attempt(new Transaction(txn, calls), body))
+        .thenCompose(Function.identity())
+        .exceptionallyCompose(failure ->
+            calls
+                .async(retries.after(failure))
+                .thenCompose(due -> runAsync(options, body, retries)));
+  }
+
+  private static <T> CompletableFuture<T> attempt(
+      Transaction txn, Function<Transaction, ? extends CompletionStage<T>> body) {
+    return completedFuture(txn)
+        .thenCompose(body)
+        .thenCompose(result ->
+            txn.isActive()
+                ? txn.commitAsync().thenApply(commitTs -> result)
+                : completedFuture(result))
+        .whenComplete((result, failure) -> txn.close());
+  }
+
+  /** Begins an optimistic transaction, which the caller must commit or close. */
+  public Transaction begin() {
+    return begin(TransactionOptions.OPTIMISTIC);
+  }
+
+  /** Begins a transaction, which the caller must commit or close. */
+  public Transaction begin(TransactionOptions options) {
+    return new Transaction(Calls.await(txns.begin(options.toSettings(timeout))), calls);
+  }
+
+  /** Like {@link #begin(TransactionOptions)}, without blocking. */
+  public CompletableFuture<Transaction> beginAsync(TransactionOptions options) {
+    return calls.async(txns.begin(options.toSettings(timeout)), txn -> new Transaction(txn, calls));
+  }
+
+  /** Returns a snapshot that has every commit acknowledged so far, by any client. */
+  public Snapshot snapshot() {
+    return latestSnapshot(timestamp());
+  }
+
+  /** Like {@link #snapshot()}, without blocking. */
+  public CompletableFuture<Snapshot> snapshotAsync() {
+    return calls.async(txns.timestamp(timeout), this::latestSnapshot);
+  }
+
+  private Snapshot latestSnapshot(long now) {
+    return new Snapshot(txns.freshSnapshot(now, timeout), calls);
+  }
+
+  /**
+   * Returns the snapshot at an earlier timestamp, such as one from {@link Transaction#commit}.
+   *
+   * @throws IllegalArgumentException if the timestamp is negative or in the future
+   */
+  public Snapshot snapshot(long timestamp) {
+    long now = timestamp();
+    if (timestamp < 0 || timestamp > now) {
+      throw new IllegalArgumentException(
+          "timestamp " + timestamp + " is not between 0 and the cluster's current one, " + now);
+    }
+    return new Snapshot(txns.snapshot(timestamp, timeout), calls);
+  }
+
+  /**
+   * Returns the snapshot of {@code age} ago, for stale reads: any replica serves them without
+   * asking its leader. A replica that has not caught up that far passes the read to the leader, so
+   * choose an age above the stores' {@code resolved-ts.advance-ts-interval}.
+   */
+  public Snapshot staleSnapshot(Duration age) {
+    long ageMillis = Calls.positive("age", age).toMillis();
+    long timestamp =
+        TimeStamp.compose(Math.max(0, TimeStamp.physicalMillis(timestamp()) - ageMillis), 0);
+    return new Snapshot(txns.snapshot(timestamp, timeout).readingFrom(Replica.STALE), calls);
+  }
+
+  /**
+   * Returns a new timestamp from PD, above all earlier ones. {@code timestamp >> 18} is its time in
+   * milliseconds since the epoch.
+   */
+  public long timestamp() {
+    return Calls.await(txns.timestamp(timeout));
+  }
+
+  /** Returns the raw keys of the cluster or keyspace. */
+  public RawKv raw() {
+    return raw;
+  }
+
+  /**
+   * Closes the connection. It first waits up to 5 seconds for the locks of finished transactions to
+   * be removed. Requests in flight fail, and later ones throw {@link IllegalStateException}.
+   */
+  @Override
+  public void close() {
+    connection.close();
+  }
+}

@@ -1,0 +1,9 @@
+package io.rutile.client;
+
+/** The timestamp is below the GC safe point, so the versions that it needs may be gone. */
+public final class SnapshotTooOldException extends RutileClientException {
+  /** Creates an exception with a message for a person. */
+  public SnapshotTooOldException(String message) {
+    super(message);
+  }
+}

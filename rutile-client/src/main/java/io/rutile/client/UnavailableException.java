@@ -1,0 +1,12 @@
+package io.rutile.client;
+
+/**
+ * A request timed out because PD or a region was unavailable, or a key stayed locked. The request
+ * wrote nothing and can be repeated. The message has the reason that the last attempt failed for.
+ */
+public final class UnavailableException extends RutileClientException {
+  /** Creates an exception with a message for a person. */
+  public UnavailableException(String message) {
+    super(message);
+  }
+}

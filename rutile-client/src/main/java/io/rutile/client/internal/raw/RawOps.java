@@ -1,0 +1,316 @@
+package io.rutile.client.internal.raw;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Cursor;
+import io.rutile.client.internal.route.Entry;
+import io.rutile.client.internal.route.Fanout;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.RegionCursor;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.route.ScanSpec;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.KvPair;
+import io.rutile.proto.kvrpcpb.RawBatchDeleteRequest;
+import io.rutile.proto.kvrpcpb.RawBatchDeleteResponse;
+import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
+import io.rutile.proto.kvrpcpb.RawBatchPutRequest;
+import io.rutile.proto.kvrpcpb.RawBatchPutResponse;
+import io.rutile.proto.kvrpcpb.RawCASRequest;
+import io.rutile.proto.kvrpcpb.RawCASResponse;
+import io.rutile.proto.kvrpcpb.RawDeleteRangeRequest;
+import io.rutile.proto.kvrpcpb.RawDeleteRequest;
+import io.rutile.proto.kvrpcpb.RawDeleteResponse;
+import io.rutile.proto.kvrpcpb.RawGetKeyTTLRequest;
+import io.rutile.proto.kvrpcpb.RawGetKeyTTLResponse;
+import io.rutile.proto.kvrpcpb.RawGetRequest;
+import io.rutile.proto.kvrpcpb.RawGetResponse;
+import io.rutile.proto.kvrpcpb.RawPutRequest;
+import io.rutile.proto.kvrpcpb.RawPutResponse;
+import io.rutile.proto.kvrpcpb.RawScanRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/**
+ * RawKV operations on a user's keys. Immutable. Arrays must not change after they are passed in.
+ *
+ * @param atomic whether writes are ordered with compare-and-swap, and never resent
+ */
+public record RawOps(Router router, Duration timeout, boolean atomic) {
+  /** No expiry, in requests and responses. */
+  public static final long NO_TTL = 0;
+
+  /** The result of a compare-and-swap, with the value that it found. */
+  public record Swap(boolean swapped, Optional<byte[]> found) {}
+
+  public CompletableFuture<Optional<byte[]>> get(byte[] key) {
+    return send(
+            key,
+            Rpc.RAW_GET,
+            (context, target) ->
+                RawGetRequest.newBuilder().setContext(context).setKey(target).build(),
+            RawGetResponse::getError)
+        .thenApply(response -> valueOf(response.getValue(), response.getNotFound()));
+  }
+
+  /** The seconds that a key has left, or {@link #NO_TTL}; empty if it does not exist. */
+  public CompletableFuture<Optional<Long>> ttlSeconds(byte[] key) {
+    return send(
+            key,
+            Rpc.RAW_GET_TTL,
+            (context, target) ->
+                RawGetKeyTTLRequest.newBuilder().setContext(context).setKey(target).build(),
+            RawGetKeyTTLResponse::getError)
+        .thenApply(
+            response -> response.getNotFound() ? Optional.empty() : Optional.of(response.getTtl()));
+  }
+
+  public CompletableFuture<?> put(byte[] key, byte[] value, long ttlSeconds) {
+    return send(
+        key,
+        write(Rpc.RAW_PUT),
+        (context, target) ->
+            RawPutRequest.newBuilder()
+                .setContext(context)
+                .setKey(target)
+                .setValue(unsafeWrap(value))
+                .setTtl(ttlSeconds)
+                .setForCas(atomic)
+                .build(),
+        RawPutResponse::getError);
+  }
+
+  public CompletableFuture<?> delete(byte[] key) {
+    return send(
+        key,
+        write(Rpc.RAW_DELETE),
+        (context, target) ->
+            RawDeleteRequest.newBuilder()
+                .setContext(context)
+                .setKey(target)
+                .setForCas(atomic)
+                .build(),
+        RawDeleteResponse::getError);
+  }
+
+  public CompletableFuture<Swap> compareAndSwap(
+      byte[] key, Optional<byte[]> expected, byte[] value, long ttlSeconds) {
+    return send(
+            key,
+            Rpc.RAW_CAS,
+            (context, target) ->
+                RawCASRequest.newBuilder()
+                    .setContext(context)
+                    .setKey(target)
+                    .setValue(unsafeWrap(value))
+                    .setTtl(ttlSeconds)
+                    .setPreviousNotExist(expected.isEmpty())
+                    .setPreviousValue(unsafeWrap(expected.orElse(Bytes.EMPTY)))
+                    .build(),
+            RawCASResponse::getError)
+        .thenApply(response ->
+            new Swap(
+                response.getSucceed(),
+                valueOf(response.getPreviousValue(), response.getPreviousNotExist())));
+  }
+
+  /** The keys that exist, in no particular order. */
+  public CompletableFuture<List<Entry>> getAll(Collection<byte[]> keys) {
+    List<Entry> found = Collections.synchronizedList(new ArrayList<>());
+    return Fanout.ofKeys(router)
+        .send(
+            router.keyspace().toSortedRequests(keys),
+            Rpc.RAW_BATCH_GET,
+            (context, batch) ->
+                RawBatchGetRequest.newBuilder().setContext(context).addAllKeys(batch).build(),
+            (batch, response) ->
+                checked(response.getPairsList())
+                    .forEach(pair -> found.add(Entry.of(pair, router.keyspace()))),
+            router.backoff(timeout))
+        .thenApply(done -> found);
+  }
+
+  /** Of several entries with one key, the last wins. */
+  public CompletableFuture<Void> putAll(List<Entry> entries, long ttlSeconds) {
+    Map<byte[], KvPair> pairs = new TreeMap<>(Bytes.ORDER);
+    for (Entry entry : entries) {
+      byte[] key = router.keyspace().toRequest(entry.key());
+      pairs.put(
+          key,
+          KvPair.newBuilder().setKey(unsafeWrap(key)).setValue(unsafeWrap(entry.value())).build());
+    }
+    return writeAll(
+        Fanout.of(router, pair -> pair.getKey().toByteArray(), KvPair::getSerializedSize),
+        List.copyOf(pairs.values()),
+        Rpc.RAW_BATCH_PUT,
+        (context, batch) ->
+            RawBatchPutRequest.newBuilder()
+                .setContext(context)
+                .addAllPairs(batch)
+                .addAllTtls(
+                    Collections.nCopies(ttlSeconds == NO_TTL ? 0 : batch.size(), ttlSeconds))
+                .setForCas(atomic)
+                .build(),
+        RawBatchPutResponse::getError);
+  }
+
+  public CompletableFuture<Void> deleteAll(Collection<byte[]> keys) {
+    return writeAll(
+        Fanout.ofKeys(router),
+        router.keyspace().toSortedRequests(keys),
+        Rpc.RAW_BATCH_DELETE,
+        (context, batch) ->
+            RawBatchDeleteRequest.newBuilder()
+                .setContext(context)
+                .addAllKeys(batch)
+                .setForCas(atomic)
+                .build(),
+        RawBatchDeleteResponse::getError);
+  }
+
+  /** Deletes [start, end) region by region; an empty end is no bound. */
+  public CompletableFuture<Void> deleteRange(byte[] start, byte[] end) {
+    if (end.length > 0 && Bytes.compare(start, end) >= 0) {
+      return completedFuture(null);
+    }
+    Keyspace keyspace = router.keyspace();
+    Backoff whole = router.backoff(timeout);
+    return deleteFrom(keyspace.toRequest(start), keyspace.endToRequest(end), whole, whole.fork())
+        .exceptionallyCompose(failure -> partlyWritten(failure, whole));
+  }
+
+  private CompletableFuture<Void> deleteFrom(
+      byte[] start, byte[] end, Backoff whole, Backoff backoff) {
+    return router
+        .regions()
+        .locate(start, backoff)
+        .thenCompose(route -> {
+          RawDeleteRangeRequest.Builder request =
+              RawDeleteRangeRequest.newBuilder()
+                  .setStartKey(unsafeWrap(start))
+                  .setEndKey(unsafeWrap(Bytes.smallerEnd(route.end(), end)));
+          return router
+              .attempt(
+                  route, write(Rpc.RAW_DELETE_RANGE), c -> request.setContext(c).build(), backoff)
+              .thenCompose(response -> {
+                if (response.isEmpty()) {
+                  return deleteFrom(start, end, whole, backoff);
+                }
+                check(response.get().getError(), backoff);
+                whole.becomeUndetermined();
+                return route.reaches(end)
+                    ? completedFuture(null)
+                    : deleteFrom(route.end(), end, whole, whole.fork());
+              });
+        });
+  }
+
+  public Cursor scan(ScanSpec spec) {
+    return new RegionCursor(
+        router,
+        spec,
+        timeout,
+        (route, page, backoff) ->
+            router
+                .attempt(route, Rpc.RAW_SCAN, context -> scanRequest(context, spec, page), backoff)
+                .thenApply(response -> response.map(found -> checked(found.getKvsList()))));
+  }
+
+  private static RawScanRequest scanRequest(
+      Context context, ScanSpec spec, RegionCursor.Page page) {
+    return RawScanRequest.newBuilder()
+        .setContext(context)
+        .setStartKey(page.from())
+        .setEndKey(page.to())
+        .setLimit(page.limit())
+        .setReverse(spec.reverse())
+        .setKeyOnly(spec.keysOnly())
+        .build();
+  }
+
+  private <Q extends MessageLite, A> CompletableFuture<A> send(
+      byte[] key,
+      Rpc<Q, A> rpc,
+      BiFunction<Context, ByteString, Q> request,
+      Function<A, String> errorOf) {
+    byte[] target = router.keyspace().toRequest(key);
+    Backoff backoff = router.backoff(timeout);
+    return router
+        .send(target, rpc, context -> request.apply(context, unsafeWrap(target)), backoff)
+        .thenApply(response -> {
+          check(errorOf.apply(response), backoff);
+          return response;
+        });
+  }
+
+  private <T, Q extends MessageLite, A> CompletableFuture<Void> writeAll(
+      Fanout<T> fanout,
+      List<T> items,
+      Rpc<Q, A> rpc,
+      BiFunction<Context, List<T>, Q> request,
+      Function<A, String> errorOf) {
+    Backoff whole = router.backoff(timeout);
+    BiConsumer<List<T>, A> onResponse =
+        (batch, response) -> {
+          check(errorOf.apply(response), whole);
+          whole.becomeUndetermined();
+        };
+    return fanout
+        .send(items, write(rpc), request, onResponse, whole)
+        .exceptionallyCompose(failure -> partlyWritten(failure, whole));
+  }
+
+  /** An operation of several requests that fails after one has succeeded is undetermined. */
+  private static CompletableFuture<Void> partlyWritten(Throwable failure, Backoff whole) {
+    if (!whole.undetermined()) {
+      return failedFuture(failure);
+    }
+    Throwable cause = Futures.unwrap(failure);
+    String message = "some of the keys may have been written: " + cause.getMessage();
+    return failedFuture(new RequestException(Kind.UNDETERMINED, message, cause));
+  }
+
+  private <Q extends MessageLite, A> Rpc<Q, A> write(Rpc<Q, A> rpc) {
+    return atomic ? rpc.atMostOnce() : rpc;
+  }
+
+  private static Optional<byte[]> valueOf(ByteString value, boolean notFound) {
+    return notFound ? Optional.empty() : Optional.of(value.toByteArray());
+  }
+
+  private static List<KvPair> checked(List<KvPair> pairs) {
+    for (KvPair pair : pairs) {
+      if (pair.hasError()) {
+        throw RequestException.refusal(pair.getError().getAbort());
+      }
+    }
+    return pairs;
+  }
+
+  private static void check(String error, Backoff backoff) {
+    if (!error.isEmpty()) {
+      RequestException refusal = RequestException.refusal(error);
+      throw backoff.undetermined() ? backoff.failure(refusal.kind(), error, null) : refusal;
+    }
+  }
+}

@@ -1,0 +1,185 @@
+package io.rutile.client.internal.route;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.Status;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.rpc.Call;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request to one peer, and what its failure means.
+ *
+ * <p>A frozen or partitioned store looks like a slow one, and resending to a slow one only adds to
+ * its load. So a request without a response is given up before its deadline only when PD names
+ * another leader. The {@link Watchdog} polls for both.
+ */
+final class Attempt<Q extends MessageLite, A> {
+  private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final Router router;
+  private final Route route;
+  private final Context context;
+  private final Rpc<Q, A> rpc;
+  private final Backoff backoff;
+
+  /** When to ask PD for the leader; owned by the watchdog once the request is sent. */
+  private long nextCheckNanos;
+
+  Attempt(Router router, Route route, Context context, Rpc<Q, A> rpc, Backoff backoff) {
+    this.router = router;
+    this.route = route;
+    this.context = context;
+    this.rpc = rpc;
+    this.backoff = backoff;
+  }
+
+  /** See {@link Router#attempt}. */
+  CompletableFuture<Optional<A>> run(Function<Context, Q> request) {
+    return backoff
+        .within(router.regions().address(storeId()), "no response from PD")
+        .handle((address, failure) ->
+            failure == null ? send(address, request.apply(context)) : onUnknownStore(failure))
+        .thenCompose(Function.identity());
+  }
+
+  private CompletableFuture<Optional<A>> onUnknownStore(Throwable failure) {
+    router.regions().invalidate(route);
+    return Futures.retryAfter(router.cluster().onPdFailure(failure, backoff));
+  }
+
+  private CompletableFuture<Optional<A>> send(String address, Q request) {
+    Cluster cluster = router.cluster();
+    long now = cluster.clock().monotonicNanos();
+    if (backoff.isOver(now)) {
+      return failedFuture(backoff.timedOut());
+    }
+    // Patience grows with the request's age, in case it is PD that is out of date.
+    nextCheckNanos = now + Math.max(STALLED_NANOS, now - backoff.startNanos());
+    Call<A> call = cluster.transport().send(address, rpc, request);
+    cluster.watchdog().watch(nowNanos -> poll(call, nowNanos));
+    return call.handle((response, failure) ->
+            failure == null ? onResponse(response) : onFailure(address, call.sent(), failure))
+        .thenCompose(Function.identity());
+  }
+
+  private boolean poll(Call<A> call, long now) {
+    if (call.isDone()) {
+      return true;
+    }
+    boolean stalled = now - nextCheckNanos >= 0;
+    if (backoff.isOver(now) || (stalled && isReplicaRead())) {
+      call.abandon("no response");
+      return true;
+    }
+    if (stalled) {
+      nextCheckNanos = now + RECHECK_NANOS;
+      router
+          .regions()
+          .refresh(route)
+          .thenAccept(found -> {
+            if (found.map(RegionInfo::leader).filter(this::isElsewhere).isPresent()
+                && (rpc.resend() != Rpc.Resend.NEVER || !call.sent())) {
+              call.abandon("no response, and the leader has moved");
+            }
+          });
+    }
+    return false;
+  }
+
+  private boolean isElsewhere(Peer leader) {
+    return leader.getStoreId() != storeId();
+  }
+
+  private CompletableFuture<Optional<A>> onResponse(A response) {
+    Error error = rpc.regionError(response);
+    if (error == null) {
+      return Futures.finish(response);
+    }
+    if (error.hasUndeterminedResult()) {
+      return onUnanswered(error.getMessage(), null);
+    }
+    return Futures.retryAfter(
+        isReplicaRead()
+            ? backoff.redirect(error.getMessage())
+            : router.onRegionError(route, error, backoff));
+  }
+
+  private CompletableFuture<Optional<A>> onFailure(
+      String address, boolean sent, Throwable failure) {
+    Status status = Status.fromThrowable(failure);
+    String reason = "store " + storeId() + " at " + address + ": " + describe(status);
+    Kind refusal = refusalOf(status);
+    if (refusal != null) {
+      return failedFuture(backoff.failure(refusal, reason, failure));
+    }
+    if (!isTransient(status)) {
+      noteDoubt(sent);
+      return failedFuture(backoff.failure(Kind.REJECTED, reason, failure));
+    }
+    if (isReplicaRead()) {
+      router.regions().unreachable(context.getPeer());
+    } else {
+      router.regions().unreachable(route);
+    }
+    return sent
+        ? onUnanswered(reason, failure)
+        : Futures.retryAfter(backoff.pauseForLeader(reason, failure));
+  }
+
+  private CompletableFuture<Optional<A>> onUnanswered(String reason, @Nullable Throwable cause) {
+    noteDoubt(true);
+    return rpc.resend() == Rpc.Resend.NEVER
+        ? failedFuture(backoff.failure(Kind.UNDETERMINED, reason, cause))
+        : Futures.retryAfter(backoff.pauseForLeader(reason, cause));
+  }
+
+  private void noteDoubt(boolean sent) {
+    if (sent && rpc.resend() != Rpc.Resend.SAFE) {
+      backoff.becomeUndetermined();
+    }
+  }
+
+  /** Not null for a status that a store sends instead of doing anything. */
+  private static @Nullable Kind refusalOf(Status status) {
+    return switch (status.getCode()) {
+      case PERMISSION_DENIED, UNAUTHENTICATED -> Kind.PERMISSION_DENIED;
+      case UNIMPLEMENTED, INVALID_ARGUMENT -> Kind.REJECTED;
+      default -> null;
+    };
+  }
+
+  private static boolean isTransient(Status status) {
+    return switch (status.getCode()) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, RESOURCE_EXHAUSTED -> true;
+      default -> false;
+    };
+  }
+
+  private static String describe(Status status) {
+    Throwable cause = status.getCause();
+    return cause != null
+        ? cause.toString()
+        : Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+  }
+
+  private boolean isReplicaRead() {
+    return context.getReplicaRead() || context.getStaleRead();
+  }
+
+  private long storeId() {
+    return context.getPeer().getStoreId();
+  }
+}

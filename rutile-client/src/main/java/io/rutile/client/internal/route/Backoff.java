@@ -1,0 +1,176 @@
+package io.rutile.client.internal.route;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.rutile.client.internal.route.RequestException.Kind;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The deadline and the growing pauses of one request. It also knows how the request fails: once an
+ * attempt at a write has gone unanswered, the result is undetermined however later attempts fail.
+ *
+ * <p>The attempts of a request follow one another, but on any thread. Parallel requests each get a
+ * {@link #fork}.
+ */
+public final class Backoff {
+  private static final long FIRST_MILLIS = 2;
+  private static final long LARGEST_MILLIS = 100;
+
+  /** The most that pausing adds to the time that a region needs to elect a leader. */
+  private static final long LARGEST_FOR_LEADER_MILLIS = 30;
+
+  /** More redirects than this in a row suggest that two stores point at each other. */
+  private static final int FREE_REDIRECTS = 3;
+
+  private final Cluster cluster;
+  private final @Nullable Backoff parent;
+  private final Duration timeout;
+  private final long startNanos;
+  private final long deadlineNanos;
+  private int pauses;
+  private int redirects;
+  private volatile boolean undetermined;
+
+  /** Why the latest attempt failed. */
+  private volatile String lastReason = "";
+
+  private volatile @Nullable Throwable lastCause;
+
+  public Backoff(Cluster cluster, Duration timeout) {
+    this(cluster, timeout, null);
+  }
+
+  private Backoff(Cluster cluster, Duration timeout, @Nullable Backoff parent) {
+    this.cluster = cluster;
+    this.parent = parent;
+    this.timeout = timeout;
+    this.startNanos = cluster.clock().monotonicNanos();
+    this.deadlineNanos = startNanos + timeout.toNanos();
+  }
+
+  /** For one of several requests of an operation: a full timeout, and doubt reaches this one. */
+  public Backoff fork() {
+    return new Backoff(cluster, timeout, this);
+  }
+
+  /** Records that a write was sent and not answered: it may have taken effect, or may yet. */
+  public void becomeUndetermined() {
+    undetermined = true;
+    if (parent != null) {
+      parent.becomeUndetermined();
+    }
+  }
+
+  public boolean undetermined() {
+    return undetermined;
+  }
+
+  /** Whether an attempt has failed. */
+  boolean retrying() {
+    return pauses + redirects > 0;
+  }
+
+  long startNanos() {
+    return startNanos;
+  }
+
+  boolean isOver(long nowNanos) {
+    return nowNanos - deadlineNanos >= 0 || cluster.isClosed();
+  }
+
+  public long remainingMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(deadlineNanos - cluster.clock().monotonicNanos());
+  }
+
+  /** The request's failure, given that its last attempt failed with {@code kind}. */
+  public RequestException failure(Kind kind, String message, @Nullable Throwable cause) {
+    return new RequestException(undetermined ? Kind.UNDETERMINED : kind, message, cause);
+  }
+
+  RequestException closed() {
+    return failure(Kind.CLOSED, "the client is closed", null);
+  }
+
+  /** The failure of a request that {@link #isOver}. */
+  RequestException timedOut() {
+    if (cluster.isClosed()) {
+      return closed();
+    }
+    String reason = lastReason.isEmpty() ? "" : ": " + lastReason;
+    return failure(
+        Kind.TIMEOUT, "timed out after " + timeout.toMillis() + " ms" + reason, lastCause);
+  }
+
+  /** The result of {@code future}, or a timeout at the deadline. */
+  <T> CompletableFuture<T> within(CompletableFuture<T> future, String reasonIfLate) {
+    if (future.isDone()) {
+      return future;
+    }
+    CompletableFuture<T> bounded = future.copy();
+    cluster
+        .watchdog()
+        .watch(now -> {
+          if (!bounded.isDone() && isOver(now)) {
+            lastReason = reasonIfLate;
+            bounded.completeExceptionally(timedOut());
+          }
+          return bounded.isDone();
+        });
+    return bounded;
+  }
+
+  /** Completes when the next attempt is due, or fails if the deadline comes first. */
+  public CompletableFuture<Void> pause(String reason) {
+    return pause(reason, null, LARGEST_MILLIS);
+  }
+
+  public CompletableFuture<Void> pause(String reason, Throwable cause) {
+    return pause(reason, cause, LARGEST_MILLIS);
+  }
+
+  /** A shorter pause, because the next attempt may find a new leader. */
+  CompletableFuture<Void> pauseForLeader(String reason, @Nullable Throwable cause) {
+    return pause(reason, cause, LARGEST_FOR_LEADER_MILLIS);
+  }
+
+  /** No pause, as a rule: the store has said where to go. */
+  CompletableFuture<Void> redirect(String reason) {
+    lastReason = reason;
+    return ++redirects <= FREE_REDIRECTS ? completedFuture(null) : pauseForLeader(reason, null);
+  }
+
+  private CompletableFuture<Void> pause(
+      String reason, @Nullable Throwable cause, long largestMillis) {
+    lastReason = reason;
+    lastCause = cause;
+    long now = cluster.clock().monotonicNanos();
+    if (isOver(now)) {
+      return failedFuture(timedOut());
+    }
+    redirects = 0;
+    long delayNanos = delay(pauses++, largestMillis, now).toNanos();
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    if (delayNanos < deadlineNanos - now) {
+      cluster.watchdog().schedule(() -> due.complete(null), delayNanos);
+    } else {
+      cluster.watchdog().schedule(() -> due.completeExceptionally(timedOut()), deadlineNanos - now);
+    }
+    return due;
+  }
+
+  /**
+   * The pause that follows {@code pauses} earlier ones: it doubles up to a bound, less up to half
+   * of it as jitter, which keeps clients from retrying in step.
+   *
+   * @param entropy any varying number, such as the time in nanoseconds
+   */
+  public static Duration delay(int pauses, long largestMillis, long entropy) {
+    long millis = Math.min(FIRST_MILLIS << Math.min(pauses, Integer.SIZE), largestMillis);
+    long halfNanos = TimeUnit.MILLISECONDS.toNanos(millis) / 2;
+    return Duration.ofNanos(halfNanos + Math.floorMod(entropy * 0x9E3779B97F4A7C15L, halfNanos));
+  }
+}

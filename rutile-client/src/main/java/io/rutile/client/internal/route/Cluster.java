@@ -1,0 +1,116 @@
+package io.rutile.client.internal.route;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.rpc.Transport;
+import io.rutile.client.internal.rpc.UnaryTransport;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.rpc.channel.ChannelPool;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * What all requests of one client share: PD, the transport to the stores, time, and the work that
+ * continues after its caller has returned. It does not own the channels or the PD client. Safe for
+ * use by any thread.
+ */
+public final class Cluster {
+  private final ChannelPool channels;
+  private final PdClient pd;
+  private final Clock clock;
+  private final Transport transport;
+  private final Watchdog watchdog;
+  private final Set<CompletableFuture<?>> background = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
+
+  /** A cluster that is reached by unary calls, and so needs no closing. */
+  public Cluster(ChannelPool channels, PdClient pd, Clock clock) {
+    this(channels, pd, clock, new UnaryTransport(channels));
+  }
+
+  public Cluster(ChannelPool channels, PdClient pd, Clock clock, Transport transport) {
+    this.channels = channels;
+    this.pd = pd;
+    this.clock = clock;
+    this.transport = transport;
+    this.watchdog = new Watchdog(clock);
+  }
+
+  public ChannelPool channels() {
+    return channels;
+  }
+
+  public PdClient pd() {
+    return pd;
+  }
+
+  public Clock clock() {
+    return clock;
+  }
+
+  public Watchdog watchdog() {
+    return watchdog;
+  }
+
+  Transport transport() {
+    return transport;
+  }
+
+  public boolean isClosed() {
+    return closed;
+  }
+
+  public CompletableFuture<Long> timestamp(Backoff backoff) {
+    return askPd(PdClient::tso, backoff);
+  }
+
+  /** Repeats a PD request while PD is unavailable, until the backoff's deadline. */
+  public <T> CompletableFuture<T> askPd(
+      Function<PdClient, CompletableFuture<T>> request, Backoff backoff) {
+    if (closed) {
+      return failedFuture(backoff.closed());
+    }
+    return backoff
+        .within(request.apply(pd), "no response from PD")
+        .exceptionallyCompose(
+            failure -> onPdFailure(failure, backoff).thenCompose(again -> askPd(request, backoff)));
+  }
+
+  /** Pauses if the failure may pass, and otherwise fails with what it means to the caller. */
+  CompletableFuture<Void> onPdFailure(Throwable failure, Backoff backoff) {
+    if (!(Futures.unwrap(failure) instanceof PdException refusal)) {
+      return failedFuture(failure);
+    }
+    if (refusal.category() == ErrorCategory.RETRY_LATER || closed) {
+      return backoff.pause("PD: " + refusal.getMessage(), refusal);
+    }
+    boolean denied = refusal.kind() == PdException.Kind.PERMISSION_DENIED;
+    Kind kind = denied ? Kind.PERMISSION_DENIED : Kind.REJECTED;
+    return failedFuture(backoff.failure(kind, "PD: " + refusal.getMessage(), refusal));
+  }
+
+  /** Lets {@link #close} wait for work whose caller does not, such as committing secondary keys. */
+  public void runInBackground(CompletableFuture<?> work) {
+    if (!work.isDone()) {
+      background.add(work);
+      work.whenComplete((result, failure) -> background.remove(work));
+    }
+  }
+
+  /** Waits up to {@code grace} for background work, and then fails every remaining request. */
+  public void close(Duration grace) {
+    CompletableFuture.allOf(background.toArray(new CompletableFuture<?>[0]))
+        .handle((result, failure) -> true)
+        .completeOnTimeout(false, grace.toNanos(), TimeUnit.NANOSECONDS)
+        .join();
+    closed = true;
+  }
+}

@@ -1,0 +1,20 @@
+package io.rutile.client.internal.route;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The position of a scan. The next page may be asked for only when the previous one has arrived.
+ */
+public interface Cursor {
+  /** The next entries; empty only at the end. */
+  CompletableFuture<List<Entry>> nextPage();
+
+  /** All remaining entries. */
+  default CompletableFuture<List<Entry>> readAll() {
+    List<Entry> all = new ArrayList<>();
+    return Futures.repeat(() -> nextPage().thenApply(page -> !all.addAll(page)))
+        .thenApply(done -> all);
+  }
+}

@@ -1,0 +1,150 @@
+package io.rutile.client.internal.route;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.Context;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+
+/**
+ * Splits an operation on many keys into batches by region and size, and sends them in parallel. A
+ * batch that has to be retried is split again, because its region may have changed. Immutable.
+ *
+ * @param keyOf an item's request key
+ * @param bytesOf an item's share of a request
+ * @param parallelism the most batches in flight
+ */
+public record Fanout<T>(
+    Router router, Function<T, byte[]> keyOf, ToIntFunction<T> bytesOf, int parallelism) {
+  /** Far below the limit of a Raft entry, 8 MiB by default. */
+  private static final int BATCH_BYTES = 512 << 10;
+
+  private static final int BATCH_ITEMS = 1024;
+  private static final int DEFAULT_PARALLELISM = 16;
+
+  /** One attempt at one batch. */
+  @FunctionalInterface
+  public interface Step<T> {
+    /** Yields false to have the batch sent again; any pause is the step's business. */
+    CompletableFuture<Boolean> send(Route route, List<T> batch, Backoff backoff);
+  }
+
+  private record Batch<T>(Route route, List<T> items) {}
+
+  public static <T> Fanout<T> of(
+      Router router, Function<T, byte[]> keyOf, ToIntFunction<T> bytesOf) {
+    return new Fanout<>(router, keyOf, bytesOf, DEFAULT_PARALLELISM);
+  }
+
+  public static Fanout<ByteString> ofKeys(Router router) {
+    return of(router, ByteString::toByteArray, ByteString::size);
+  }
+
+  /** One batch at a time, in key order. */
+  public Fanout<T> sequential() {
+    return new Fanout<>(router, keyOf, bytesOf, 1);
+  }
+
+  /** Like {@link #run}, for an RPC whose responses need no retry; {@code handler} may throw. */
+  public <Q extends MessageLite, A> CompletableFuture<Void> send(
+      List<T> items,
+      Rpc<Q, A> rpc,
+      BiFunction<Context, List<T>, Q> request,
+      BiConsumer<List<T>, A> handler,
+      Backoff backoff) {
+    Step<T> step =
+        (route, batch, own) ->
+            router
+                .attempt(route, rpc, context -> request.apply(context, batch), own)
+                .thenApply(response -> {
+                  response.ifPresent(accepted -> handler.accept(batch, accepted));
+                  return response.isPresent();
+                });
+    return run(items, backoff, step);
+  }
+
+  /**
+   * Runs {@code step} until it has succeeded for every item. After a failure no further batch is
+   * started, and the result waits for those in flight.
+   *
+   * @param items in key order, or batches will be small
+   * @param backoff each of several batches gets a fork of it
+   */
+  public CompletableFuture<Void> run(List<T> items, Backoff backoff, Step<T> step) {
+    return split(items, new ArrayList<>(), backoff)
+        .thenCompose(batches ->
+            batches.size() == 1
+                ? finish(batches.get(0), backoff, step)
+                : runAll(batches, parallelism, batch -> finish(batch, backoff.fork(), step)));
+  }
+
+  private CompletableFuture<Void> finish(Batch<T> batch, Backoff backoff, Step<T> step) {
+    return step.send(batch.route(), batch.items(), backoff)
+        .thenCompose(done ->
+            done
+                ? completedFuture(null)
+                : split(batch.items(), new ArrayList<>(), backoff)
+                    .thenCompose(parts -> runAll(parts, 1, part -> finish(part, backoff, step))));
+  }
+
+  private CompletableFuture<List<Batch<T>>> split(
+      List<T> items, List<Batch<T>> batches, Backoff backoff) {
+    for (int from = 0; from < items.size(); ) {
+      byte[] key = keyOf.apply(items.get(from));
+      Route cached = router.regions().cached(key);
+      if (cached == null) {
+        int first = from;
+        return router
+            .regions()
+            .locate(key, backoff)
+            .thenCompose(route -> {
+              int next = cut(items, first, route, batches);
+              return split(items.subList(next, items.size()), batches, backoff);
+            });
+      }
+      from = cut(items, from, cached, batches);
+    }
+    return completedFuture(batches);
+  }
+
+  /** Adds the batch that starts at {@code from}, and returns the index after it. */
+  private int cut(List<T> items, int from, Route route, List<Batch<T>> batches) {
+    long bytes = bytesOf.applyAsInt(items.get(from));
+    int to = from + 1;
+    for (; to < items.size() && to - from < BATCH_ITEMS; to++) {
+      bytes += bytesOf.applyAsInt(items.get(to));
+      if (bytes > BATCH_BYTES || !route.contains(keyOf.apply(items.get(to)))) {
+        break;
+      }
+    }
+    batches.add(new Batch<>(route, items.subList(from, to)));
+    return to;
+  }
+
+  private static <B> CompletableFuture<Void> runAll(
+      List<B> batches, int workers, Function<B, CompletableFuture<Void>> send) {
+    Queue<B> waiting = new ConcurrentLinkedQueue<>(batches);
+    Supplier<CompletableFuture<Boolean>> sendNext =
+        () -> {
+          B batch = waiting.poll();
+          return batch == null ? completedFuture(true) : send.apply(batch).thenApply(ok -> false);
+        };
+    CompletableFuture<?>[] running = new CompletableFuture<?>[Math.min(workers, batches.size())];
+    for (int i = 0; i < running.length; i++) {
+      // A worker ends when nothing is left, or with a failure that must stop the others too.
+      running[i] = Futures.repeat(sendNext).whenComplete((done, failure) -> waiting.clear());
+    }
+    return CompletableFuture.allOf(running);
+  }
+}

@@ -1,0 +1,85 @@
+package io.rutile.client.internal.route;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.MemComparable;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * How a client's keys appear in requests and in region bounds. Under API V2 a request key starts
+ * with the prefix of its keyspace. Region bounds are memcomparable-encoded request keys, except for
+ * raw keys under API V1.
+ *
+ * @param prefix empty under API V1
+ */
+public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBounds) {
+  public static final Keyspace RAW_V1 = new Keyspace(APIVersion.V1, Bytes.EMPTY, false);
+  public static final Keyspace TXN_V1 = new Keyspace(APIVersion.V1, Bytes.EMPTY, true);
+
+  private static final int PREFIX_BYTES = 4;
+
+  public static Keyspace rawV2(int id) {
+    return v2('r', id);
+  }
+
+  public static Keyspace txnV2(int id) {
+    return v2('x', id);
+  }
+
+  /** For tools that pass request keys, whatever their keyspace. */
+  public static Keyspace wholeCluster(APIVersion storage) {
+    return storage == APIVersion.V2 ? new Keyspace(storage, Bytes.EMPTY, true) : TXN_V1;
+  }
+
+  private static Keyspace v2(char mode, int id) {
+    byte[] prefix = {(byte) mode, (byte) (id >>> 16), (byte) (id >>> 8), (byte) id};
+    return new Keyspace(APIVersion.V2, prefix, true);
+  }
+
+  /** The keyspace's ID; empty under API V1. */
+  public Optional<Integer> id() {
+    return prefix.length == PREFIX_BYTES
+        ? Optional.of(ByteBuffer.wrap(prefix).getInt() & 0xFFFFFF)
+        : Optional.empty();
+  }
+
+  public byte[] toRequest(byte[] key) {
+    return prefix.length == 0 ? key : Bytes.concat(prefix, key);
+  }
+
+  public List<ByteString> toSortedRequests(Collection<byte[]> keys) {
+    return keys.stream().sorted(Bytes.ORDER).map(key -> unsafeWrap(toRequest(key))).toList();
+  }
+
+  /** An upper bound as a request key; an empty one becomes the end of the keyspace. */
+  public byte[] endToRequest(byte[] end) {
+    return end.length == 0 && prefix.length > 0 ? Bytes.prefixEnd(prefix) : toRequest(end);
+  }
+
+  /** The user's key for a request key. */
+  public byte[] fromResponse(ByteString key) {
+    return key.substring(prefix.length).toByteArray();
+  }
+
+  /** A request key as the user would recognize it in an error message. */
+  public String describe(ByteString key) {
+    boolean own = key.startsWith(unsafeWrap(prefix));
+    return '"' + Escaped.of(own ? fromResponse(key) : key.toByteArray()) + '"';
+  }
+
+  /** A request key in the form of region bounds, which is what PD looks up. */
+  public byte[] toRegion(byte[] requestKey) {
+    return encodedBounds ? MemComparable.encode(requestKey) : requestKey;
+  }
+
+  /** The first request key at or after a region bound, which need not be an encoded key. */
+  byte[] boundToRequest(ByteString bound) {
+    return encodedBounds ? MemComparable.ceiling(bound.toByteArray()) : bound.toByteArray();
+  }
+}

@@ -1,0 +1,215 @@
+package io.rutile.client.internal.route;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The regions of one keyspace by request key, and the addresses of their stores. PD fills it on a
+ * miss and region errors correct it. A stale entry costs a retry, never a wrong result, because
+ * stores check the epoch.
+ *
+ * <p>A failover needs no PD: the other peers know the new leader first, so they are tried in turn
+ * while PD is asked in the background. Safe for use by any thread; lookups take no lock.
+ */
+public final class RegionCache {
+  /** For this long an unreachable store is skipped, although its followers still point to it. */
+  private static final long AVOIDED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final Cluster cluster;
+  private final Keyspace keyspace;
+  private final ConcurrentSkipListMap<byte[], Route> byStart =
+      new ConcurrentSkipListMap<>(Bytes.ORDER);
+  private final Map<Long, CompletableFuture<String>> addresses = new ConcurrentHashMap<>();
+  private final Map<Long, Long> unreachableSinceNanos = new ConcurrentHashMap<>();
+  private final SharedLookups<String> storeLookups = new SharedLookups<>();
+  private final SharedLookups<Optional<RegionInfo>> regionLookups = new SharedLookups<>();
+
+  RegionCache(Cluster cluster, Keyspace keyspace) {
+    this.cluster = cluster;
+    this.keyspace = keyspace;
+  }
+
+  /** The region that holds a request key. */
+  public CompletableFuture<Route> locate(byte[] key, Backoff backoff) {
+    Route cached = cached(key);
+    if (cached != null) {
+      return completedFuture(cached);
+    }
+    byte[] regionKey = keyspace.toRegion(key);
+    return load(pd -> pd.getRegion(regionKey), backoff);
+  }
+
+  /** The same if it is in the cache. */
+  public @Nullable Route cached(byte[] key) {
+    Map.Entry<byte[], Route> floor = byStart.floorEntry(key);
+    return floor != null && floor.getValue().contains(key) ? floor.getValue() : null;
+  }
+
+  /** The region that holds the keys just below {@code end}, which is not empty. */
+  CompletableFuture<Route> locateBefore(byte[] end, Backoff backoff) {
+    Map.Entry<byte[], Route> lower = byStart.lowerEntry(end);
+    if (lower != null && lower.getValue().reaches(end)) {
+      return completedFuture(lower.getValue());
+    }
+    return locate(end, backoff).thenCompose(route -> stepBack(route, end, backoff));
+  }
+
+  private CompletableFuture<Route> stepBack(Route route, byte[] end, Backoff backoff) {
+    if (!route.reaches(end)) {
+      return backoff
+          .pause("PD's region map has a gap")
+          .thenCompose(again -> locateBefore(end, backoff));
+    }
+    if (Bytes.compare(route.start(), end) < 0) {
+      return completedFuture(route);
+    }
+    byte[] regionKey = route.meta().getStartKey().toByteArray();
+    return load(pd -> pd.getPrevRegion(regionKey), backoff)
+        .thenCompose(previous -> stepBack(previous, end, backoff));
+  }
+
+  private CompletableFuture<Route> load(
+      Function<PdClient, CompletableFuture<Optional<RegionInfo>>> lookup, Backoff backoff) {
+    return Futures.retry(() ->
+        cluster
+            .askPd(lookup, backoff)
+            .thenApply(found -> found.flatMap(this::insert))
+            .thenCompose(route ->
+                route.isPresent()
+                    ? completedFuture(route)
+                    : Futures.retryAfter(backoff.pause("PD knows no region for the key"))));
+  }
+
+  /** Asks PD about a region again and caches the answer. */
+  CompletableFuture<Optional<RegionInfo>> refresh(Route route) {
+    byte[] regionKey = route.meta().getStartKey().toByteArray();
+    return regionLookups.get(
+        route.meta().getId(),
+        () ->
+            cluster
+                .pd()
+                .getRegion(regionKey)
+                .thenApply(found -> {
+                  found.ifPresent(this::insert);
+                  return found;
+                }));
+  }
+
+  private Optional<Route> insert(RegionInfo info) {
+    Region meta = info.region();
+    if (meta.getPeersCount() == 0) {
+      return Optional.empty();
+    }
+    Peer leader = info.leader();
+    Route named = new Route(meta, leader != null ? leader : meta.getPeers(0), keyspace);
+    Route route = isAvoided(named.leader()) ? named.withNextPeer(this::isAvoided) : named;
+    insert(route);
+    return Optional.of(route);
+  }
+
+  /** Also drops the regions that have been merged into the new one. */
+  private synchronized void insert(Route route) {
+    if (!route.isEmpty()) {
+      byStart.put(route.start(), route);
+      NavigableMap<byte[], Route> after = byStart.tailMap(route.start(), false);
+      (route.end().length == 0 ? after : after.headMap(route.end(), false)).clear();
+    }
+  }
+
+  /**
+   * The address of a store; fails with a {@link PdException} if PD has to be asked and cannot say.
+   */
+  public CompletableFuture<String> address(long storeId) {
+    CompletableFuture<String> known = addresses.get(storeId);
+    return known != null ? known : loadAddress(storeId);
+  }
+
+  private CompletableFuture<String> loadAddress(long storeId) {
+    return storeLookups.get(
+        storeId,
+        () ->
+            cluster
+                .pd()
+                .getStore(storeId)
+                .thenApply(store -> {
+                  addresses.put(storeId, completedFuture(store.getAddress()));
+                  return store.getAddress();
+                }));
+  }
+
+  public void invalidate(Route route) {
+    byStart.remove(route.start(), route);
+  }
+
+  /**
+   * The route's leader could not be reached. Its store may have moved, or another peer may lead.
+   */
+  public void unreachable(Route route) {
+    unreachable(route.leader());
+    tryNextPeer(route);
+  }
+
+  void unreachable(Peer peer) {
+    unreachableSinceNanos.put(peer.getStoreId(), cluster.clock().monotonicNanos());
+    loadAddress(peer.getStoreId());
+  }
+
+  void tryNextPeer(Route route) {
+    Route next = route.withNextPeer(this::isAvoided);
+    if (byStart.replace(route.start(), route, next) && next.isExhausted()) {
+      refresh(next);
+    }
+  }
+
+  /** Follows a store's hint. Returns false if the hinted leader is known to be unreachable. */
+  boolean updateLeader(Route route, Peer leader) {
+    if (isAvoided(leader)) {
+      return false;
+    }
+    byStart.replace(route.start(), route, route.withLeader(leader));
+    return true;
+  }
+
+  boolean isAvoided(Peer peer) {
+    Long since = unreachableSinceNanos.get(peer.getStoreId());
+    return since != null && cluster.clock().monotonicNanos() - since < AVOIDED_NANOS;
+  }
+
+  /** Replaces a region by those that a store reported, assuming that the same store leads them. */
+  void replace(Route old, List<Region> current) {
+    invalidate(old);
+    for (Region meta : current) {
+      meta.getPeersList().stream()
+          .filter(peer -> peer.getStoreId() == old.leader().getStoreId())
+          .findFirst()
+          .ifPresent(peer -> insert(new Route(meta, peer, keyspace)));
+    }
+  }
+
+  /** Lets concurrent lookups of one ID share a request to PD. */
+  private static final class SharedLookups<T> {
+    private final Map<Long, CompletableFuture<T>> running = new ConcurrentHashMap<>();
+
+    CompletableFuture<T> get(long id, Supplier<CompletableFuture<T>> lookup) {
+      CompletableFuture<T> shared = running.computeIfAbsent(id, key -> lookup.get());
+      return shared.whenComplete((result, failure) -> running.remove(id, shared));
+    }
+  }
+}

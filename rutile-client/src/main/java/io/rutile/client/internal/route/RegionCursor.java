@@ -1,0 +1,138 @@
+package io.rutile.client.internal.route;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.proto.kvrpcpb.KvPair;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Scans a range page by page and region by region, in either direction. The protocol limits a page
+ * by count, so the count adapts to the entries seen so far to keep pages near {@link #PAGE_BYTES}.
+ */
+public final class RegionCursor implements Cursor {
+  private static final int PAGE_BYTES = 1 << 20;
+  private static final int FIRST_PAGE_ENTRIES = 32;
+
+  /** A scan whose limit is at most this asks for all of it at once. */
+  private static final int SHORT_SCAN_ENTRIES = 128;
+
+  private static final int PAGE_ENTRIES_MAX = 4096;
+
+  /**
+   * TiKV cannot scan backwards from "no bound". This is above all keys of up to 8 KiB, its limit.
+   */
+  private static final byte[] ABOVE_ALL_KEYS = new byte[(8 << 10) + 1];
+
+  static {
+    Arrays.fill(ABOVE_ALL_KEYS, (byte) 0xFF);
+  }
+
+  /** A page's bounds as in scan requests: {@code from} is the upper one in a reverse scan. */
+  public record Page(ByteString from, ByteString to, int limit) {}
+
+  /** One attempt to read a page. */
+  @FunctionalInterface
+  public interface PageReader {
+    /** Yields nothing to have the page read again. */
+    CompletableFuture<Optional<List<KvPair>>> read(Route route, Page page, Backoff backoff);
+  }
+
+  private final Router router;
+  private final Duration timeout;
+  private final PageReader reader;
+  private final boolean reverse;
+
+  /** What is left to read, as request keys. */
+  private byte[] start;
+
+  private byte[] end;
+  private long remaining;
+  private int pageEntries;
+
+  public RegionCursor(Router router, ScanSpec spec, Duration timeout, PageReader reader) {
+    this.router = router;
+    this.timeout = timeout;
+    this.reader = reader;
+    this.reverse = spec.reverse();
+    this.start = router.keyspace().toRequest(spec.start());
+    byte[] bound = router.keyspace().endToRequest(spec.end());
+    this.end = reverse && bound.length == 0 ? ABOVE_ALL_KEYS : bound;
+    this.remaining = spec.isEmpty() ? 0 : spec.limit();
+    this.pageEntries = remaining <= SHORT_SCAN_ENTRIES ? SHORT_SCAN_ENTRIES : FIRST_PAGE_ENTRIES;
+  }
+
+  @Override
+  public CompletableFuture<List<Entry>> nextPage() {
+    return Futures.retry(() -> {
+      if (remaining == 0 || (end.length > 0 && Bytes.compare(start, end) >= 0)) {
+        return Futures.finish(List.of());
+      }
+      Backoff backoff = router.backoff(timeout);
+      return Futures.retry(() -> locate(backoff).thenCompose(route -> read(route, backoff)))
+          .thenApply(page -> page.isEmpty() ? Optional.empty() : Optional.of(page));
+    });
+  }
+
+  private CompletableFuture<Route> locate(Backoff backoff) {
+    RegionCache regions = router.regions();
+    return reverse ? regions.locateBefore(end, backoff) : regions.locate(start, backoff);
+  }
+
+  /** TiKV refuses bounds outside the region, so they are clamped. */
+  private CompletableFuture<Optional<List<Entry>>> read(Route route, Backoff backoff) {
+    ByteString lower = unsafeWrap(route.contains(start) ? start : route.start());
+    ByteString upper = unsafeWrap(Bytes.smallerEnd(end, route.end()));
+    int limit = (int) Math.min(pageEntries, remaining);
+    Page page = reverse ? new Page(upper, lower, limit) : new Page(lower, upper, limit);
+    return reader
+        .read(route, page, backoff)
+        .thenApply(response -> response.map(pairs -> advance(route, pairs, limit)));
+  }
+
+  private List<Entry> advance(Route route, List<KvPair> pairs, int limit) {
+    remaining -= pairs.size();
+    if (pairs.size() == limit) {
+      skipThrough(pairs.get(limit - 1).getKey().toByteArray());
+    } else {
+      skipRegion(route);
+    }
+    List<Entry> entries = new ArrayList<>(pairs.size());
+    long bytes = 1;
+    for (KvPair pair : pairs) {
+      entries.add(Entry.of(pair, router.keyspace()));
+      bytes += pair.getKey().size() + pair.getValue().size();
+    }
+    if (!pairs.isEmpty()) {
+      long fitting = Math.max(1, (long) PAGE_BYTES * pairs.size() / bytes);
+      pageEntries = (int) Math.min(fitting, Math.min(4 * pageEntries, PAGE_ENTRIES_MAX));
+    }
+    return entries;
+  }
+
+  private void skipThrough(byte[] key) {
+    if (!reverse) {
+      start = Bytes.next(key);
+    } else if (key.length > 0) {
+      end = key;
+    } else {
+      remaining = 0;
+    }
+  }
+
+  private void skipRegion(Route route) {
+    if (reverse ? route.contains(start) : route.reaches(end)) {
+      remaining = 0;
+    } else if (reverse) {
+      end = route.start();
+    } else {
+      start = route.end();
+    }
+  }
+}

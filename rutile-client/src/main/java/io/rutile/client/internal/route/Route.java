@@ -1,0 +1,110 @@
+package io.rutile.client.internal.route;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import java.util.function.Predicate;
+
+/**
+ * A region and the peer that is believed to lead it. Immutable, and compared by identity: an error
+ * corrects the cache only if the route that caused it is still there.
+ */
+public final class Route {
+  private final Region meta;
+  private final byte[] start;
+  private final byte[] end;
+  private final Context context;
+
+  /** How many peers were tried in vain since PD named the leader. */
+  private final int misses;
+
+  Route(Region meta, Peer leader, Keyspace keyspace) {
+    this(
+        meta,
+        keyspace.boundToRequest(meta.getStartKey()),
+        keyspace.boundToRequest(meta.getEndKey()),
+        contextOf(meta, leader).toBuilder().setApiVersion(keyspace.apiVersion()).build(),
+        0);
+  }
+
+  private Route(Region meta, byte[] start, byte[] end, Context context, int misses) {
+    this.meta = meta;
+    this.start = start;
+    this.end = end;
+    this.context = context;
+    this.misses = misses;
+  }
+
+  /** What a request for a peer of a region carries. */
+  public static Context contextOf(Region region, Peer peer) {
+    return Context.newBuilder()
+        .setRegionId(region.getId())
+        .setRegionEpoch(region.getRegionEpoch())
+        .setPeer(peer)
+        .build();
+  }
+
+  public Region meta() {
+    return meta;
+  }
+
+  public Peer leader() {
+    return context.getPeer();
+  }
+
+  /** The first request key of the region. */
+  public byte[] start() {
+    return start;
+  }
+
+  /** The request key after the region; empty for the last region. */
+  public byte[] end() {
+    return end;
+  }
+
+  /** The context of a request for the leader. */
+  public Context context() {
+    return context;
+  }
+
+  public boolean contains(byte[] requestKey) {
+    return Bytes.inRange(requestKey, start, end);
+  }
+
+  /** Whether the region reaches up to an upper bound, an empty one being the greatest. */
+  public boolean reaches(byte[] bound) {
+    return end.length == 0 || (bound.length > 0 && Bytes.compare(end, bound) >= 0);
+  }
+
+  /** A region that was cut between two encoded keys can hold none. */
+  boolean isEmpty() {
+    return !meta.getEndKey().isEmpty() && Bytes.compare(start, end) >= 0;
+  }
+
+  Route withLeader(Peer leader) {
+    return withPeer(leader, misses);
+  }
+
+  /** This route with the next peer in turn, skipping avoided ones while there is another. */
+  Route withNextPeer(Predicate<Peer> avoided) {
+    int peers = meta.getPeersCount();
+    int current = meta.getPeersList().indexOf(leader());
+    for (int step = 1; step < peers; step++) {
+      Peer candidate = meta.getPeers((current + step) % peers);
+      if (!avoided.test(candidate)) {
+        return withPeer(candidate, misses + 1);
+      }
+    }
+    return withPeer(meta.getPeers((current + 1) % peers), misses + 1);
+  }
+
+  /** Whether as many attempts have failed as there are peers, so that it is time to ask PD. */
+  boolean isExhausted() {
+    return misses >= meta.getPeersCount();
+  }
+
+  private Route withPeer(Peer peer, int newMisses) {
+    return new Route(meta, start, end, context.toBuilder().setPeer(peer).build(), newMisses);
+  }
+}

@@ -1,0 +1,131 @@
+package io.rutile.client.internal.route;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.protobuf.MessageLite;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.errorpb.NotLeader;
+import io.rutile.proto.kvrpcpb.Context;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+
+/**
+ * Sends a request to the region of a key, and retries for as long as another store or a later time
+ * may succeed. Safe for use by any thread.
+ */
+public final class Router {
+  private final Cluster cluster;
+  private final Keyspace keyspace;
+  private final RegionCache regions;
+  private final Replica replica;
+  private final AtomicInteger replicaReads;
+
+  public Router(Cluster cluster, Keyspace keyspace) {
+    this.cluster = cluster;
+    this.keyspace = keyspace;
+    this.regions = new RegionCache(cluster, keyspace);
+    this.replica = Replica.LEADER;
+    this.replicaReads = new AtomicInteger();
+  }
+
+  private Router(Router base, Replica replica) {
+    this.cluster = base.cluster;
+    this.keyspace = base.keyspace;
+    this.regions = base.regions;
+    this.replica = replica;
+    this.replicaReads = base.replicaReads;
+  }
+
+  /** A router for reads that shares this one's cache. */
+  public Router readingFrom(Replica first) {
+    return first == replica ? this : new Router(this, first);
+  }
+
+  public Cluster cluster() {
+    return cluster;
+  }
+
+  public Keyspace keyspace() {
+    return keyspace;
+  }
+
+  public RegionCache regions() {
+    return regions;
+  }
+
+  public Backoff backoff(Duration timeout) {
+    return new Backoff(cluster, timeout);
+  }
+
+  /** Sends a request to the region of a request key until it is answered without a region error. */
+  public <Q extends MessageLite, A> CompletableFuture<A> send(
+      byte[] key, Rpc<Q, A> rpc, Function<Context, Q> request, Backoff backoff) {
+    return Futures.retry(() ->
+        regions.locate(key, backoff).thenCompose(route -> attempt(route, rpc, request, backoff)));
+  }
+
+  /**
+   * Sends a request to one region, once.
+   *
+   * @return empty if the caller should look up its keys and try again; the cache has then been
+   *     corrected and the pause is over
+   */
+  public <Q extends MessageLite, A> CompletableFuture<Optional<A>> attempt(
+      Route route, Rpc<Q, A> rpc, Function<Context, Q> request, Backoff backoff) {
+    Context context =
+        replica == Replica.LEADER || backoff.retrying()
+            ? route.context()
+            : replica.context(route, regions::isAvoided, replicaReads.getAndIncrement());
+    return new Attempt<>(this, route, context, rpc, backoff).run(request);
+  }
+
+  /** Corrects the cache after the route's leader has refused; completes when a retry is due. */
+  public CompletableFuture<Void> onRegionError(Route route, Error error, Backoff backoff) {
+    String reason = "region " + route.meta().getId() + ": " + error.getMessage();
+    if (RequestException.isDenial(error.getMessage())) {
+      return failedFuture(backoff.failure(Kind.PERMISSION_DENIED, error.getMessage(), null));
+    }
+    if (error.hasRaftEntryTooLarge()) {
+      return failedFuture(backoff.failure(Kind.REJECTED, reason, null));
+    }
+    if (error.hasNotLeader()) {
+      return onNotLeader(route, error.getNotLeader(), reason, backoff);
+    }
+    if (error.getEpochNotMatch().getCurrentRegionsCount() > 0) {
+      regions.replace(route, error.getEpochNotMatch().getCurrentRegionsList());
+      return backoff.redirect(reason);
+    }
+    if (error.hasStoreNotMatch()) {
+      regions.unreachable(route);
+    } else if (!isTemporary(error)) {
+      regions.invalidate(route);
+    }
+    return backoff.pause(reason);
+  }
+
+  /** Whether the same peer will serve the request later. */
+  private static boolean isTemporary(Error error) {
+    return error.hasServerIsBusy()
+        || error.hasStaleCommand()
+        || error.hasMaxTimestampNotSynced()
+        || error.hasReadIndexNotReady()
+        || error.hasProposalInMergingMode()
+        || error.hasDiskFull();
+  }
+
+  /** A peer that names an unreachable leader will soon know better, so it is asked again. */
+  private CompletableFuture<Void> onNotLeader(
+      Route route, NotLeader refusal, String reason, Backoff backoff) {
+    if (!refusal.hasLeader()) {
+      regions.tryNextPeer(route);
+    } else if (regions.updateLeader(route, refusal.getLeader())) {
+      return backoff.redirect(reason);
+    }
+    return backoff.pauseForLeader(reason, null);
+  }
+}

@@ -1,0 +1,18 @@
+package io.rutile.client.internal.route;
+
+import io.rutile.base.bytes.Bytes;
+
+/**
+ * What a scan reads: the user's keys in [start, end), whatever its direction.
+ *
+ * @param end empty for no bound
+ */
+public record ScanSpec(byte[] start, byte[] end, boolean reverse, boolean keysOnly, long limit) {
+  public boolean isEmpty() {
+    return limit <= 0 || (end.length > 0 && Bytes.compare(start, end) >= 0);
+  }
+
+  public ScanSpec withLimit(long newLimit) {
+    return new ScanSpec(start, end, reverse, keysOnly, newLimit);
+  }
+}

@@ -1,0 +1,197 @@
+package io.rutile.client.internal.rpc;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.rutile.proto.tikvpb.BatchCommandsRequest;
+import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.proto.tikvpb.BatchCommandsResponse;
+import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import io.rutile.proto.tikvpb.TikvGrpc;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One {@code BatchCommands} stream. Callers queue requests, and an event loop sends everything that
+ * has accumulated by the time it runs as one message. A lone request therefore waits for no timer,
+ * and batches grow with the load. Nothing is sent while flow control pushes back.
+ *
+ * <p>State is guarded by {@code this}; calls are completed outside the lock. Only {@code sender}
+ * writes to the gRPC call.
+ */
+final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
+  /** A message is closed once it has this many bytes. */
+  private static final int MESSAGE_BYTES = 256 << 10;
+
+  private final ClientCall<BatchCommandsRequest, BatchCommandsResponse> call;
+  private final Executor sender;
+
+  /** In order of arrival. Both maps are bounded by the callers' deadlines. */
+  private final Map<Long, Command<?>> queued = new LinkedHashMap<>();
+
+  private final Map<Long, Command<?>> inFlight = new HashMap<>();
+  private long lastId;
+  private boolean flushScheduled;
+  private boolean answered;
+  private volatile @Nullable Status closedWith;
+
+  private BatchStream(Channel channel, Executor sender) {
+    this.call = channel.newCall(TikvGrpc.getBatchCommandsMethod(), CallOptions.DEFAULT);
+    this.sender = sender;
+  }
+
+  static BatchStream open(Channel channel, Executor sender) {
+    BatchStream stream = new BatchStream(channel, sender);
+    stream.call.start(stream, new Metadata());
+    stream.call.request(Integer.MAX_VALUE);
+    return stream;
+  }
+
+  boolean isOpen() {
+    return closedWith == null;
+  }
+
+  <Q, A> Call<A> send(Rpc.Slot<Q, A> slot, Q request) {
+    Command<A> command =
+        new Command<>(slot.request().apply(Request.newBuilder(), request).build(), slot.response());
+    Status closed;
+    boolean schedule = false;
+    synchronized (this) {
+      closed = closedWith;
+      if (closed == null) {
+        command.id = ++lastId;
+        queued.put(command.id, command);
+        schedule = !flushScheduled;
+        flushScheduled = true;
+      }
+    }
+    if (closed != null) {
+      command.fail(closed);
+    } else if (schedule) {
+      sender.execute(this::flush);
+    }
+    return command;
+  }
+
+  /** While the stream is not ready, {@code flushScheduled} stays set and onReady resumes. */
+  private void flush() {
+    while (call.isReady()) {
+      BatchCommandsRequest message = nextMessage();
+      if (message == null) {
+        return;
+      }
+      call.sendMessage(message);
+    }
+  }
+
+  private synchronized @Nullable BatchCommandsRequest nextMessage() {
+    if (queued.isEmpty()) {
+      flushScheduled = false;
+      return null;
+    }
+    BatchCommandsRequest.Builder message = BatchCommandsRequest.newBuilder();
+    Iterator<Command<?>> commands = queued.values().iterator();
+    for (int bytes = 0; bytes < MESSAGE_BYTES && commands.hasNext(); ) {
+      Command<?> command = commands.next();
+      commands.remove();
+      command.markSent();
+      inFlight.put(command.id, command);
+      message.addRequests(command.request).addRequestIds(command.id);
+      bytes += command.request.getSerializedSize();
+    }
+    return message.build();
+  }
+
+  @Override
+  public void onReady() {
+    sender.execute(this::flush);
+  }
+
+  @Override
+  public void onMessage(BatchCommandsResponse message) {
+    @Nullable Command<?>[] commands = new Command<?>[message.getRequestIdsCount()];
+    synchronized (this) {
+      answered = true;
+      for (int i = 0; i < commands.length; i++) {
+        commands[i] = inFlight.remove(message.getRequestIds(i));
+      }
+    }
+    for (int i = 0; i < commands.length; i++) {
+      Command<?> command = commands[i];
+      if (command != null) {
+        command.answer(message.getResponses(i));
+      }
+    }
+  }
+
+  @Override
+  public void onClose(Status status, Metadata trailers) {
+    List<Command<?>> unanswered;
+    Status failure;
+    synchronized (this) {
+      failure = failureOfCommands(status);
+      closedWith = failure;
+      unanswered = new ArrayList<>(inFlight.values());
+      unanswered.addAll(queued.values());
+      inFlight.clear();
+      queued.clear();
+    }
+    unanswered.forEach(command -> command.fail(failure));
+  }
+
+  /**
+   * A status applies to the stream's commands only if the store refused the stream as a whole. Any
+   * other end says nothing about them, and they may be sent again.
+   */
+  private Status failureOfCommands(Status status) {
+    Status.Code code = status.getCode();
+    boolean refused =
+        code == Status.Code.PERMISSION_DENIED
+            || code == Status.Code.UNAUTHENTICATED
+            || code == Status.Code.UNIMPLEMENTED;
+    if (code == Status.Code.UNAVAILABLE || (refused && !answered)) {
+      return status;
+    }
+    return Status.UNAVAILABLE
+        .withDescription("stream closed with " + code)
+        .augmentDescription(status.getDescription())
+        .withCause(status.getCause());
+  }
+
+  private final class Command<A> extends Call<A> {
+    private final Request request;
+    private final Function<Response, A> unwrap;
+    private long id;
+
+    Command(Request request, Function<Response, A> unwrap) {
+      this.request = request;
+      this.unwrap = unwrap;
+    }
+
+    void answer(Response response) {
+      if (response.getCmdCase().getNumber() == request.getCmdCase().getNumber()) {
+        complete(unwrap.apply(response));
+      } else {
+        fail(Status.INTERNAL.withDescription("no response to " + request.getCmdCase()));
+      }
+    }
+
+    @Override
+    public void abandon(String reason) {
+      synchronized (BatchStream.this) {
+        queued.remove(id);
+        inFlight.remove(id);
+      }
+      fail(Status.CANCELLED.withDescription(reason));
+    }
+  }
+}

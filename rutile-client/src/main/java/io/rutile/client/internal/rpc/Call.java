@@ -1,0 +1,28 @@
+package io.rutile.client.internal.rpc;
+
+import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A request in flight. It completes on an event loop, and fails only with a {@link
+ * StatusRuntimeException}. It has no deadline: the sender abandons it.
+ */
+public abstract class Call<A> extends CompletableFuture<A> {
+  private volatile boolean sent;
+
+  /** Whether the request was handed to a connection. If a failed call was not, it had no effect. */
+  public final boolean sent() {
+    return sent;
+  }
+
+  final void markSent() {
+    sent = true;
+  }
+
+  final void fail(Status status) {
+    completeExceptionally(status.asRuntimeException());
+  }
+
+  /** Stops waiting for the response: the call fails with CANCELLED, unless it is complete. */
+  public abstract void abandon(String reason);
+}

@@ -1,0 +1,235 @@
+package io.rutile.client.internal.rpc;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.MethodDescriptor;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.kvrpcpb.BatchGetRequest;
+import io.rutile.proto.kvrpcpb.BatchGetResponse;
+import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
+import io.rutile.proto.kvrpcpb.BatchRollbackResponse;
+import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
+import io.rutile.proto.kvrpcpb.CheckSecondaryLocksResponse;
+import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
+import io.rutile.proto.kvrpcpb.CheckTxnStatusResponse;
+import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.CommitResponse;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.kvrpcpb.GetResponse;
+import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
+import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackResponse;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import io.rutile.proto.kvrpcpb.RawBatchDeleteRequest;
+import io.rutile.proto.kvrpcpb.RawBatchDeleteResponse;
+import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
+import io.rutile.proto.kvrpcpb.RawBatchGetResponse;
+import io.rutile.proto.kvrpcpb.RawBatchPutRequest;
+import io.rutile.proto.kvrpcpb.RawBatchPutResponse;
+import io.rutile.proto.kvrpcpb.RawCASRequest;
+import io.rutile.proto.kvrpcpb.RawCASResponse;
+import io.rutile.proto.kvrpcpb.RawDeleteRangeRequest;
+import io.rutile.proto.kvrpcpb.RawDeleteRangeResponse;
+import io.rutile.proto.kvrpcpb.RawDeleteRequest;
+import io.rutile.proto.kvrpcpb.RawDeleteResponse;
+import io.rutile.proto.kvrpcpb.RawGetKeyTTLRequest;
+import io.rutile.proto.kvrpcpb.RawGetKeyTTLResponse;
+import io.rutile.proto.kvrpcpb.RawGetRequest;
+import io.rutile.proto.kvrpcpb.RawGetResponse;
+import io.rutile.proto.kvrpcpb.RawPutRequest;
+import io.rutile.proto.kvrpcpb.RawPutResponse;
+import io.rutile.proto.kvrpcpb.RawScanRequest;
+import io.rutile.proto.kvrpcpb.RawScanResponse;
+import io.rutile.proto.kvrpcpb.ResolveLockRequest;
+import io.rutile.proto.kvrpcpb.ResolveLockResponse;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
+import io.rutile.proto.kvrpcpb.ScanLockResponse;
+import io.rutile.proto.kvrpcpb.ScanRequest;
+import io.rutile.proto.kvrpcpb.ScanResponse;
+import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
+import io.rutile.proto.kvrpcpb.TxnHeartBeatResponse;
+import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import io.rutile.proto.tikvpb.TikvGrpc;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An RPC that is addressed to a region.
+ *
+ * @param regionErrorField reads a response's region error, the default instance if it is not set
+ * @param slot null if {@code BatchCommands} cannot carry this RPC
+ */
+public record Rpc<Q extends MessageLite, A>(
+    MethodDescriptor<Q, A> method,
+    Function<A, Error> regionErrorField,
+    @Nullable Slot<Q, A> slot,
+    Resend resend) {
+
+  /** What to do about a request that was sent but not answered. */
+  public enum Resend {
+    /** Send it again. The caller does not care whether the first one took effect. */
+    SAFE,
+    /** Send it again, but report an undetermined result if no attempt succeeds. */
+    IN_DOUBT,
+    /** Report an undetermined result, because it must not take effect twice. */
+    NEVER
+  }
+
+  /** Where the request and the response go in the messages of {@code BatchCommands}. */
+  public record Slot<Q, A>(
+      BiFunction<Request.Builder, Q, Request.Builder> request, Function<Response, A> response) {}
+
+  public static final Rpc<RawGetRequest, RawGetResponse> RAW_GET =
+      new Rpc<>(
+          TikvGrpc.getRawGetMethod(),
+          RawGetResponse::getRegionError,
+          new Slot<>(Request.Builder::setRawGet, Response::getRawGet),
+          Resend.SAFE);
+  public static final Rpc<RawBatchGetRequest, RawBatchGetResponse> RAW_BATCH_GET =
+      new Rpc<>(
+          TikvGrpc.getRawBatchGetMethod(),
+          RawBatchGetResponse::getRegionError,
+          new Slot<>(Request.Builder::setRawBatchGet, Response::getRawBatchGet),
+          Resend.SAFE);
+  public static final Rpc<RawScanRequest, RawScanResponse> RAW_SCAN =
+      new Rpc<>(
+          TikvGrpc.getRawScanMethod(),
+          RawScanResponse::getRegionError,
+          new Slot<>(Request.Builder::setRawScan, Response::getRawScan),
+          Resend.SAFE);
+  public static final Rpc<RawGetKeyTTLRequest, RawGetKeyTTLResponse> RAW_GET_TTL =
+      new Rpc<>(
+          TikvGrpc.getRawGetKeyTTLMethod(),
+          RawGetKeyTTLResponse::getRegionError,
+          null,
+          Resend.SAFE);
+  public static final Rpc<RawPutRequest, RawPutResponse> RAW_PUT =
+      new Rpc<>(
+          TikvGrpc.getRawPutMethod(),
+          RawPutResponse::getRegionError,
+          new Slot<>(Request.Builder::setRawPut, Response::getRawPut),
+          Resend.IN_DOUBT);
+  public static final Rpc<RawBatchPutRequest, RawBatchPutResponse> RAW_BATCH_PUT =
+      new Rpc<>(
+          TikvGrpc.getRawBatchPutMethod(),
+          RawBatchPutResponse::getRegionError,
+          new Slot<>(Request.Builder::setRawBatchPut, Response::getRawBatchPut),
+          Resend.IN_DOUBT);
+  public static final Rpc<RawDeleteRequest, RawDeleteResponse> RAW_DELETE =
+      new Rpc<>(
+          TikvGrpc.getRawDeleteMethod(),
+          RawDeleteResponse::getRegionError,
+          new Slot<>(Request.Builder::setRawDelete, Response::getRawDelete),
+          Resend.IN_DOUBT);
+  public static final Rpc<RawBatchDeleteRequest, RawBatchDeleteResponse> RAW_BATCH_DELETE =
+      new Rpc<>(
+          TikvGrpc.getRawBatchDeleteMethod(),
+          RawBatchDeleteResponse::getRegionError,
+          new Slot<>(Request.Builder::setRawBatchDelete, Response::getRawBatchDelete),
+          Resend.IN_DOUBT);
+  public static final Rpc<RawDeleteRangeRequest, RawDeleteRangeResponse> RAW_DELETE_RANGE =
+      new Rpc<>(
+          TikvGrpc.getRawDeleteRangeMethod(),
+          RawDeleteRangeResponse::getRegionError,
+          new Slot<>(Request.Builder::setRawDeleteRange, Response::getRawDeleteRange),
+          Resend.IN_DOUBT);
+  public static final Rpc<RawCASRequest, RawCASResponse> RAW_CAS =
+      new Rpc<>(
+          TikvGrpc.getRawCompareAndSwapMethod(),
+          RawCASResponse::getRegionError,
+          null,
+          Resend.NEVER);
+  public static final Rpc<GetRequest, GetResponse> GET =
+      new Rpc<>(
+          TikvGrpc.getKvGetMethod(),
+          GetResponse::getRegionError,
+          new Slot<>(Request.Builder::setGet, Response::getGet),
+          Resend.SAFE);
+  public static final Rpc<BatchGetRequest, BatchGetResponse> BATCH_GET =
+      new Rpc<>(
+          TikvGrpc.getKvBatchGetMethod(),
+          BatchGetResponse::getRegionError,
+          new Slot<>(Request.Builder::setBatchGet, Response::getBatchGet),
+          Resend.SAFE);
+  public static final Rpc<ScanRequest, ScanResponse> SCAN =
+      new Rpc<>(
+          TikvGrpc.getKvScanMethod(),
+          ScanResponse::getRegionError,
+          new Slot<>(Request.Builder::setScan, Response::getScan),
+          Resend.SAFE);
+  public static final Rpc<PrewriteRequest, PrewriteResponse> PREWRITE =
+      new Rpc<>(
+          TikvGrpc.getKvPrewriteMethod(),
+          PrewriteResponse::getRegionError,
+          new Slot<>(Request.Builder::setPrewrite, Response::getPrewrite),
+          Resend.IN_DOUBT);
+  public static final Rpc<CommitRequest, CommitResponse> COMMIT =
+      new Rpc<>(
+          TikvGrpc.getKvCommitMethod(),
+          CommitResponse::getRegionError,
+          new Slot<>(Request.Builder::setCommit, Response::getCommit),
+          Resend.IN_DOUBT);
+  public static final Rpc<BatchRollbackRequest, BatchRollbackResponse> BATCH_ROLLBACK =
+      new Rpc<>(
+          TikvGrpc.getKvBatchRollbackMethod(),
+          BatchRollbackResponse::getRegionError,
+          new Slot<>(Request.Builder::setBatchRollback, Response::getBatchRollback),
+          Resend.SAFE);
+  public static final Rpc<PessimisticLockRequest, PessimisticLockResponse> PESSIMISTIC_LOCK =
+      new Rpc<>(
+          TikvGrpc.getKvPessimisticLockMethod(),
+          PessimisticLockResponse::getRegionError,
+          new Slot<>(Request.Builder::setPessimisticLock, Response::getPessimisticLock),
+          Resend.IN_DOUBT);
+  public static final Rpc<PessimisticRollbackRequest, PessimisticRollbackResponse>
+      PESSIMISTIC_ROLLBACK =
+          new Rpc<>(
+              TikvGrpc.getKVPessimisticRollbackMethod(),
+              PessimisticRollbackResponse::getRegionError,
+              new Slot<>(Request.Builder::setPessimisticRollback, Response::getPessimisticRollback),
+              Resend.SAFE);
+  public static final Rpc<TxnHeartBeatRequest, TxnHeartBeatResponse> TXN_HEART_BEAT =
+      new Rpc<>(
+          TikvGrpc.getKvTxnHeartBeatMethod(),
+          TxnHeartBeatResponse::getRegionError,
+          new Slot<>(Request.Builder::setTxnHeartBeat, Response::getTxnHeartBeat),
+          Resend.SAFE);
+  public static final Rpc<CheckTxnStatusRequest, CheckTxnStatusResponse> CHECK_TXN_STATUS =
+      new Rpc<>(
+          TikvGrpc.getKvCheckTxnStatusMethod(),
+          CheckTxnStatusResponse::getRegionError,
+          new Slot<>(Request.Builder::setCheckTxnStatus, Response::getCheckTxnStatus),
+          Resend.SAFE);
+  public static final Rpc<CheckSecondaryLocksRequest, CheckSecondaryLocksResponse>
+      CHECK_SECONDARY_LOCKS =
+          new Rpc<>(
+              TikvGrpc.getKvCheckSecondaryLocksMethod(),
+              CheckSecondaryLocksResponse::getRegionError,
+              new Slot<>(Request.Builder::setCheckSecondaryLocks, Response::getCheckSecondaryLocks),
+              Resend.SAFE);
+  public static final Rpc<ScanLockRequest, ScanLockResponse> SCAN_LOCK =
+      new Rpc<>(
+          TikvGrpc.getKvScanLockMethod(),
+          ScanLockResponse::getRegionError,
+          new Slot<>(Request.Builder::setScanLock, Response::getScanLock),
+          Resend.SAFE);
+  public static final Rpc<ResolveLockRequest, ResolveLockResponse> RESOLVE_LOCK =
+      new Rpc<>(
+          TikvGrpc.getKvResolveLockMethod(),
+          ResolveLockResponse::getRegionError,
+          new Slot<>(Request.Builder::setResolveLock, Response::getResolveLock),
+          Resend.SAFE);
+
+  /** This RPC, but never resent. */
+  public Rpc<Q, A> atMostOnce() {
+    return new Rpc<>(method, regionErrorField, slot, Resend.NEVER);
+  }
+
+  public @Nullable Error regionError(A response) {
+    Error error = regionErrorField.apply(response);
+    return error == Error.getDefaultInstance() ? null : error;
+  }
+}

@@ -1,0 +1,63 @@
+package io.rutile.client.internal.rpc;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.rutile.rpc.channel.ChannelPool;
+
+/** One gRPC call for each request. It holds no state, so it needs no closing. */
+public record UnaryTransport(ChannelPool channels) implements Transport {
+  @Override
+  public <Q extends MessageLite, A> Call<A> send(String address, Rpc<Q, A> rpc, Q request) {
+    return new UnaryCall<>(channels.channel(address), rpc.method(), request);
+  }
+
+  private static final class UnaryCall<Q, A> extends Call<A> {
+    private final ClientCall<Q, A> call;
+
+    UnaryCall(Channel channel, MethodDescriptor<Q, A> method, Q request) {
+      call = channel.newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(new SendTracer()));
+      call.start(new Listener(), new Metadata());
+      call.request(1);
+      call.sendMessage(request);
+      call.halfClose();
+    }
+
+    @Override
+    public void abandon(String reason) {
+      call.cancel(reason, null);
+    }
+
+    private final class Listener extends ClientCall.Listener<A> {
+      @Override
+      public void onMessage(A response) {
+        complete(response);
+      }
+
+      @Override
+      public void onClose(Status status, Metadata trailers) {
+        if (!isDone()) {
+          fail(status.isOk() ? Status.INTERNAL.withDescription("no response") : status);
+        }
+      }
+    }
+
+    private final class SendTracer extends ClientStreamTracer.Factory {
+      @Override
+      public ClientStreamTracer newClientStreamTracer(
+          ClientStreamTracer.StreamInfo info, Metadata headers) {
+        return new ClientStreamTracer() {
+          @Override
+          public void outboundMessage(int sequence) {
+            markSent();
+          }
+        };
+      }
+    }
+  }
+}

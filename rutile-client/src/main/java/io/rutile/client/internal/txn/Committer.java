@@ -1,0 +1,193 @@
+package io.rutile.client.internal.txn;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Fanout;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
+import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.CommitRole;
+import io.rutile.proto.kvrpcpb.Context;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes one transaction to its commit point. With 1PC or async commit that is the end of the
+ * prewrite; with 2PC it is the commit of the primary key. The remaining locks are committed or
+ * rolled back in the background. Used once; its steps follow one another.
+ *
+ * <p>A failure is reported by what is known about the outcome. If a request that can decide it went
+ * unanswered, the result is UNDETERMINED and the locks stay for readers to resolve. Otherwise the
+ * transaction is rolled back. Once it is committed, no later failure is reported.
+ *
+ * <p>A 1PC request whose response was lost is sent again, and the retry returns the commit ts. If
+ * the region has split meanwhile, the retry is a 2PC prewrite, which succeeds on committed keys
+ * without saying so. The primary is therefore checked first, or a wrong commit ts would be
+ * reported.
+ */
+final class Committer {
+  private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
+
+  /** Locks that a rollback misses expire anyway, so it is not retried for long. */
+  private static final Duration ROLLBACK_TIMEOUT = Duration.ofSeconds(2);
+
+  private final TxnContext txn;
+  private final Prewriter prewriter;
+  private final Consumer<CompletableFuture<?>> background;
+
+  /** The commit of the primary key went unanswered. */
+  private boolean primaryInDoubt;
+
+  Committer(TxnContext txn, Prewriter prewriter, Consumer<CompletableFuture<?>> background) {
+    this.txn = txn;
+    this.prewriter = prewriter;
+    this.background = background;
+  }
+
+  CompletableFuture<Long> commit() {
+    return prewriter
+        .run()
+        .thenCompose(done -> decide())
+        .handle((commitTs, failure) -> {
+          if (failure != null) {
+            throw abort(failure);
+          }
+          if (prewriter.onePcCommitTs() == 0) {
+            background.accept(commitSecondaries(commitTs));
+          }
+          return commitTs;
+        });
+  }
+
+  private CompletableFuture<Long> decide() {
+    long decided =
+        prewriter.onePcCommitTs() != 0 ? prewriter.onePcCommitTs() : prewriter.asyncCommitTs();
+    if (decided != 0) {
+      return completedFuture(decided);
+    }
+    Backoff backoff = txn.backoff();
+    CompletableFuture<Long> earlier =
+        prewriter.onePcInDoubt()
+            ? new StatusCheck(txn.router()).commitTs(prewriter.primary(), txn.startTs(), backoff)
+            : completedFuture(0L);
+    return earlier
+        .thenCompose(commitTs ->
+            commitTs != 0 ? completedFuture(commitTs) : Futures.retry(() -> commitPrimary(backoff)))
+        .whenComplete((commitTs, failure) -> primaryInDoubt = backoff.undetermined());
+  }
+
+  /** Yields nothing if a reader has pushed the transaction past the commit ts that was tried. */
+  private CompletableFuture<Optional<Long>> commitPrimary(Backoff backoff) {
+    ByteString primary = prewriter.primary();
+    return txn.cluster()
+        .timestamp(backoff)
+        .thenCompose(commitTs ->
+            txn.router()
+                .send(
+                    primary.toByteArray(),
+                    Rpc.COMMIT,
+                    context ->
+                        commitRequest(context, CommitRole.Primary, commitTs, List.of(primary)),
+                    backoff)
+                .thenApply(response -> {
+                  if (response.getError().hasCommitTsExpired()) {
+                    return Optional.empty();
+                  }
+                  KeyErrors.check(response.getError(), txn.router().keyspace());
+                  return Optional.of(
+                      response.getCommitVersion() == 0 ? commitTs : response.getCommitVersion());
+                }));
+  }
+
+  private CommitRequest commitRequest(
+      Context context, CommitRole role, long commitTs, List<ByteString> keys) {
+    return CommitRequest.newBuilder()
+        .setContext(context)
+        .setStartVersion(txn.startTs())
+        .setCommitVersion(commitTs)
+        .addAllKeys(keys)
+        .setCommitRole(role)
+        .setPrimaryKey(prewriter.primary())
+        .setUseAsyncCommit(prewriter.asyncCommitTs() != 0)
+        .build();
+  }
+
+  /** Best effort: the transaction is committed, and readers resolve any lock that is left. */
+  private CompletableFuture<Void> commitSecondaries(long commitTs) {
+    boolean async = prewriter.asyncCommitTs() != 0;
+    CompletableFuture<Void> committed =
+        Fanout.ofKeys(txn.router())
+            .send(
+                prewriter.keys().stream()
+                    .filter(k -> async || !k.equals(prewriter.primary()))
+                    .toList(),
+                Rpc.COMMIT,
+                (context, keys) -> commitRequest(context, CommitRole.Secondary, commitTs, keys),
+                (keys, response) -> KeyErrors.check(response.getError(), txn.router().keyspace()),
+                txn.backoff());
+    txn.resolver().rememberWhile(committed, txn.startTs(), commitTs);
+    return committed.exceptionally(failure -> {
+      LOG.atWarn()
+          .addKeyValue("start_ts", txn.startTs())
+          .addKeyValue("commit_ts", commitTs)
+          .addKeyValue("error", Futures.unwrap(failure).getMessage())
+          .log("failed to commit secondary keys; readers will resolve their locks");
+      return null;
+    });
+  }
+
+  /** Rolls back if the transaction cannot have committed, and returns what to report. */
+  private RuntimeException abort(Throwable failure) {
+    // With these it is certain that some key is not committed and never will be.
+    boolean refused = RequestException.is(failure, Kind.CONFLICT, Kind.ALREADY_EXISTS);
+    if ((primaryInDoubt || prewriter.inDoubt()) && !refused) {
+      Throwable cause = Futures.unwrap(failure);
+      return new RequestException(
+          Kind.UNDETERMINED,
+          "transaction " + txn.startTs() + " may or may not have committed: " + cause.getMessage(),
+          cause);
+    }
+    background.accept(rollBack());
+    return notCommitted(failure);
+  }
+
+  /** A request that cannot commit the transaction leaves no doubt, even if it went unanswered. */
+  static RuntimeException notCommitted(Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
+    if (RequestException.is(cause, Kind.UNDETERMINED)) {
+      return new RequestException(
+          Kind.TIMEOUT, String.valueOf(cause.getMessage()), cause.getCause());
+    }
+    return cause instanceof RuntimeException known ? known : new CompletionException(cause);
+  }
+
+  static Backoff cleanupBackoff(TxnContext txn) {
+    return txn.router().backoff(ROLLBACK_TIMEOUT);
+  }
+
+  private CompletableFuture<Void> rollBack() {
+    return Fanout.ofKeys(txn.router())
+        .send(
+            prewriter.keys(),
+            Rpc.BATCH_ROLLBACK,
+            (context, keys) ->
+                BatchRollbackRequest.newBuilder()
+                    .setContext(context)
+                    .setStartVersion(txn.startTs())
+                    .addAllKeys(keys)
+                    .build(),
+            (keys, response) -> KeyErrors.check(response.getError(), txn.router().keyspace()),
+            cleanupBackoff(txn));
+  }
+}

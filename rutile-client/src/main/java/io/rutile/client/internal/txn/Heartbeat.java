@@ -1,0 +1,78 @@
+package io.rutile.client.internal.txn;
+
+import com.google.protobuf.ByteString;
+import io.rutile.client.internal.route.Watchdog;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Extends the TTL of a transaction's primary lock while the transaction lives. The TTL can
+ * therefore be short, and a client that crashes blocks others only briefly. Safe for use by any
+ * thread.
+ */
+final class Heartbeat implements Watchdog.Task {
+  private static final int BEATS_PER_TTL = 3;
+
+  /** A transaction that the application has leaked must not hold its locks forever. */
+  private static final long LIFETIME_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  private final TxnContext txn;
+  private final long periodNanos;
+  private @Nullable ByteString primary;
+  private long startedNanos;
+  private long dueNanos;
+  private boolean stopped;
+
+  Heartbeat(TxnContext txn) {
+    this.txn = txn;
+    this.periodNanos = txn.settings().lockTtl().toNanos() / BEATS_PER_TTL;
+  }
+
+  /**
+   * Does nothing if it has been started before.
+   *
+   * @param lockedNanos when the TTL of the primary lock was chosen
+   */
+  synchronized void start(ByteString primaryKey, long lockedNanos) {
+    if (primary == null && txn.settings().heartbeats()) {
+      primary = primaryKey;
+      startedNanos = lockedNanos;
+      dueNanos = lockedNanos + periodNanos;
+      txn.cluster().watchdog().watch(this);
+    }
+  }
+
+  synchronized void stop() {
+    stopped = true;
+  }
+
+  @Override
+  public synchronized boolean poll(long now) {
+    if (stopped || primary == null || txn.cluster().isClosed()) {
+      return true;
+    }
+    if (now - dueNanos >= 0) {
+      dueNanos = now + periodNanos;
+      send(primary);
+    }
+    return now - startedNanos > LIFETIME_NANOS;
+  }
+
+  /** The result is ignored: the lock may not be written yet, and the commit reports a lost one. */
+  private void send(ByteString key) {
+    txn.router()
+        .send(
+            key.toByteArray(),
+            Rpc.TXN_HEART_BEAT,
+            context ->
+                TxnHeartBeatRequest.newBuilder()
+                    .setContext(context)
+                    .setPrimaryLock(key)
+                    .setStartVersion(txn.startTs())
+                    .setAdviseLockTtl(txn.lockTtlMillis())
+                    .build(),
+            txn.router().backoff(txn.settings().lockTtl()));
+  }
+}

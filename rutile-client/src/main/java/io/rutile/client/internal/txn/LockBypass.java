@@ -1,0 +1,70 @@
+package io.rutile.client.internal.txn;
+
+import io.rutile.proto.kvrpcpb.Context;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The transactions whose locks need not stop reads at one timestamp. Requests carry them, so a read
+ * also proceeds where a lock cannot be removed: its owner is alive, a follower lags, or the client
+ * may only read. Safe for use by any thread.
+ */
+final class LockBypass {
+  /** Bounds the size of requests. A transaction that is dropped is looked up again if need be. */
+  private static final int TRANSACTIONS_MAX = 4096;
+
+  private final long readTs;
+
+  /** By start ts, oldest entry first: whether the read sees the transaction's writes. */
+  private final Map<Long, Boolean> visible = new LinkedHashMap<>();
+
+  LockBypass(long readTs) {
+    this.readTs = readTs;
+  }
+
+  long readTs() {
+    return readTs;
+  }
+
+  /** The transaction has ended; {@code commitTs} is 0 for a rollback. */
+  void onEnded(long startTs, long commitTs) {
+    add(startTs, commitTs != 0 && Long.compareUnsigned(commitTs, readTs) <= 0);
+  }
+
+  /** The transaction is alive, but can only commit after the read's timestamp. */
+  void onPushed(long startTs) {
+    add(startTs, false);
+  }
+
+  private synchronized void add(long startTs, boolean isVisible) {
+    visible.put(startTs, isVisible);
+    if (visible.size() > TRANSACTIONS_MAX) {
+      visible.remove(visible.keySet().iterator().next());
+    }
+  }
+
+  synchronized boolean knows(long startTs) {
+    return visible.containsKey(startTs);
+  }
+
+  /** The start timestamps of the transactions whose locks the read can ignore. */
+  synchronized List<Long> ignorable() {
+    return visible.entrySet().stream().filter(e -> !e.getValue()).map(Map.Entry::getKey).toList();
+  }
+
+  synchronized Context addTo(Context context) {
+    if (visible.isEmpty()) {
+      return context;
+    }
+    Context.Builder builder = context.toBuilder();
+    visible.forEach((startTs, isVisible) -> {
+      if (isVisible) {
+        builder.addCommittedLocks(startTs);
+      } else {
+        builder.addResolvedLocks(startTs);
+      }
+    });
+    return builder.build();
+  }
+}

@@ -1,0 +1,195 @@
+package io.rutile.client.internal.txn;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Fanout;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Gets other transactions' locks out of the way. A lock's primary decides: the lock is committed or
+ * rolled back if its transaction has ended or expired, and left alone otherwise. Safe for use by
+ * any thread.
+ */
+public final class LockResolver {
+  /** Locks that one status check decides. The check differs for pessimistic ones. */
+  private record Owner(long startTs, ByteString primary, boolean pessimistic) {}
+
+  private final Router router;
+  private final StatusCheck statusCheck;
+
+  /** Commit ts by start ts of this client's transactions whose secondary keys are still locked. */
+  private final Map<Long, Long> committing = new ConcurrentHashMap<>();
+
+  public LockResolver(Router router) {
+    this.router = router;
+    this.statusCheck = new StatusCheck(router);
+  }
+
+  /**
+   * Completes when a read that failed with these errors should be sent again. It fails for an error
+   * that is not a lock.
+   */
+  CompletableFuture<Void> clearForRead(List<KeyError> errors, LockBypass bypass, Backoff backoff) {
+    return resolve(KeyErrors.locksOf(errors, router.keyspace()), bypass, backoff)
+        .thenCompose(alive -> waitFor(alive, backoff));
+  }
+
+  /**
+   * The same for a read that the caller sends itself.
+   *
+   * @return the transactions whose locks that read can ignore
+   */
+  public CompletableFuture<List<Long>> clearForRead(
+      List<KeyError> errors, long readTs, Backoff backoff) {
+    LockBypass bypass = new LockBypass(readTs);
+    return completedFuture(errors)
+        .thenCompose(locks -> clearForRead(locks, bypass, backoff))
+        .thenApply(done -> bypass.ignorable());
+  }
+
+  /** Resolves what it can, and yields the locks whose transactions are alive. */
+  CompletableFuture<List<LockInfo>> resolveForWrite(List<KeyError> errors, Backoff backoff) {
+    return resolve(KeyErrors.locksOf(errors, router.keyspace()), new LockBypass(0), backoff);
+  }
+
+  /** Pauses unless there are no locks. */
+  CompletableFuture<Void> waitFor(List<LockInfo> alive, Backoff backoff) {
+    return alive.isEmpty()
+        ? completedFuture(null)
+        : backoff.pause(KeyErrors.describe(alive.get(0), router.keyspace()));
+  }
+
+  /** Lets this client's next transactions pass the locks of one that it is still committing. */
+  void rememberWhile(CompletableFuture<?> secondaries, long startTs, long commitTs) {
+    committing.put(startTs, commitTs);
+    secondaries.whenComplete((done, failure) -> committing.remove(startTs));
+  }
+
+  private CompletableFuture<List<LockInfo>> resolve(
+      List<LockInfo> locks, LockBypass bypass, Backoff backoff) {
+    Map<Owner, List<LockInfo>> byOwner = new LinkedHashMap<>();
+    for (LockInfo lock : locks) {
+      Owner owner = new Owner(lock.getLockVersion(), lock.getPrimaryLock(), isPessimistic(lock));
+      byOwner.computeIfAbsent(owner, key -> new ArrayList<>()).add(lock);
+    }
+    List<LockInfo> alive = new ArrayList<>();
+    CompletableFuture<Void> all = completedFuture(null);
+    for (List<LockInfo> owned : byOwner.values()) {
+      all =
+          all.thenCompose(previous -> resolveOwned(owned, bypass, backoff))
+              .thenAccept(cleared -> alive.addAll(cleared ? List.of() : owned));
+    }
+    return all.thenApply(done -> alive);
+  }
+
+  /** Yields whether the locks, which have one owner, are out of the caller's way. */
+  private CompletableFuture<Boolean> resolveOwned(
+      List<LockInfo> locks, LockBypass bypass, Backoff backoff) {
+    long startTs = locks.get(0).getLockVersion();
+    Long ownCommitTs = committing.get(startTs);
+    if (ownCommitTs != null && bypass.readTs() != 0 && !bypass.knows(startTs)) {
+      bypass.onEnded(startTs, ownCommitTs);
+      return completedFuture(true);
+    }
+    CompletableFuture<TxnStatus> checked =
+        ownCommitTs != null
+            ? completedFuture(new TxnStatus.Ended(ownCommitTs))
+            : statusCheck.of(locks.get(0), bypass.readTs(), backoff);
+    return checked.thenCompose(status -> {
+      if (status instanceof TxnStatus.Ended ended) {
+        if (!isPessimistic(locks.get(0))) {
+          bypass.onEnded(startTs, ended.commitTs());
+        }
+        return finish(locks, ended.commitTs(), backoff).thenApply(done -> true);
+      }
+      boolean pushed = ((TxnStatus.Alive) status).pushed();
+      if (pushed) {
+        bypass.onPushed(startTs);
+      }
+      return completedFuture(pushed);
+    });
+  }
+
+  /**
+   * Finishes all locks that a transaction has left in the region of one of them, if it has ended or
+   * expired.
+   *
+   * @return false if the transaction is alive; it is not disturbed
+   */
+  public CompletableFuture<Boolean> resolveRegion(LockInfo lock, Backoff backoff) {
+    return statusCheck
+        .of(lock, 0, backoff)
+        .thenCompose(status -> {
+          if (!(status instanceof TxnStatus.Ended ended)) {
+            return completedFuture(false);
+          }
+          if (isPessimistic(lock)) {
+            return finish(List.of(lock), 0, backoff).thenApply(done -> true);
+          }
+          return router
+              .send(
+                  lock.getKey().toByteArray(),
+                  Rpc.RESOLVE_LOCK,
+                  context -> StatusCheck.resolveRequest(context, lock, ended.commitTs(), List.of()),
+                  backoff)
+              .thenApply(response -> {
+                KeyErrors.check(response.getError(), router.keyspace());
+                return true;
+              });
+        });
+  }
+
+  /** Commits the locks of one owner at {@code commitTs}, or rolls them back for 0. */
+  private CompletableFuture<Void> finish(List<LockInfo> locks, long commitTs, Backoff backoff) {
+    LockInfo first = locks.get(0);
+    List<ByteString> keys =
+        locks.stream()
+            .map(LockInfo::getKey)
+            .sorted(ByteString.unsignedLexicographicalComparator())
+            .toList();
+    if (!isPessimistic(first)) {
+      return statusCheck.finish(first, keys, commitTs, backoff);
+    }
+    // A newer lock of the same transaction may have replaced one of these, and must stay.
+    long forUpdateTs = locks.stream().mapToLong(LockInfo::getLockForUpdateTs).max().orElseThrow();
+    return releasePessimistic(
+        keys, first.getLockVersion(), forUpdateTs == 0 ? TimeStamp.MAX : forUpdateTs, backoff);
+  }
+
+  /** Removes a transaction's pessimistic locks from these keys, where it holds any. */
+  CompletableFuture<Void> releasePessimistic(
+      List<ByteString> keys, long startTs, long forUpdateTs, Backoff backoff) {
+    return Fanout.ofKeys(router)
+        .send(
+            keys,
+            Rpc.PESSIMISTIC_ROLLBACK,
+            (context, batch) ->
+                PessimisticRollbackRequest.newBuilder()
+                    .setContext(context)
+                    .setStartVersion(startTs)
+                    .setForUpdateTs(forUpdateTs)
+                    .addAllKeys(batch)
+                    .build(),
+            (batch, response) ->
+                response.getErrorsList().forEach(e -> KeyErrors.check(e, router.keyspace())),
+            backoff);
+  }
+
+  static boolean isPessimistic(LockInfo lock) {
+    return lock.getLockType() == Op.PessimisticLock;
+  }
+}

@@ -1,0 +1,86 @@
+package io.rutile.client.internal.txn;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.Cursor;
+import io.rutile.client.internal.route.Entry;
+import io.rutile.client.internal.route.ScanSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Merges a transaction's own writes into a scan of its snapshot. It works on a copy of the writes,
+ * so a loop can change the range that it scans without meeting its own changes.
+ */
+final class OverlayCursor implements Cursor {
+  private final Cursor stored;
+  private final boolean keysOnly;
+
+  /** The writes that the scan has not passed yet, in its direction. An empty value is a delete. */
+  private final NavigableMap<byte[], Optional<byte[]>> own;
+
+  private long remaining;
+
+  private OverlayCursor(Cursor stored, NavigableMap<byte[], Optional<byte[]>> own, ScanSpec spec) {
+    this.stored = stored;
+    this.own = own;
+    this.keysOnly = spec.keysOnly();
+    this.remaining = spec.limit();
+  }
+
+  static Cursor of(
+      SnapshotReader snapshot, NavigableMap<byte[], Optional<byte[]>> writes, ScanSpec spec) {
+    if (spec.isEmpty()) {
+      return snapshot.scan(spec);
+    }
+    NavigableMap<byte[], Optional<byte[]>> inRange =
+        spec.end().length == 0
+            ? writes.tailMap(spec.start(), true)
+            : writes.subMap(spec.start(), true, spec.end(), false);
+    if (inRange.isEmpty()) {
+      return snapshot.scan(spec);
+    }
+    // Each delete can hide one stored entry.
+    long deletes = inRange.values().stream().filter(Optional::isEmpty).count();
+    long limit = Math.min(spec.limit(), Long.MAX_VALUE - deletes) + deletes;
+    return new OverlayCursor(
+        snapshot.scan(spec.withLimit(limit)),
+        new TreeMap<>(spec.reverse() ? inRange.descendingMap() : inRange),
+        spec);
+  }
+
+  @Override
+  public CompletableFuture<List<Entry>> nextPage() {
+    if (remaining == 0) {
+      return completedFuture(List.of());
+    }
+    return stored
+        .nextPage()
+        .thenCompose(page -> {
+          List<Entry> merged = merge(page);
+          return merged.isEmpty() && !page.isEmpty() ? nextPage() : completedFuture(merged);
+        });
+  }
+
+  /** Takes the writes up to the page's last key, or all that are left after the last page. */
+  private List<Entry> merge(List<Entry> page) {
+    NavigableMap<byte[], Optional<byte[]>> covered =
+        page.isEmpty() ? own : own.headMap(page.get(page.size() - 1).key(), true);
+    NavigableMap<byte[], Optional<byte[]>> all = new TreeMap<>(covered);
+    covered.clear();
+    page.forEach(entry -> all.putIfAbsent(entry.key(), Optional.of(entry.value())));
+    List<Entry> merged = new ArrayList<>();
+    all.forEach((key, value) -> {
+      if (value.isPresent() && merged.size() < remaining) {
+        merged.add(new Entry(key, keysOnly ? Bytes.EMPTY : value.get()));
+      }
+    });
+    remaining -= merged.size();
+    return merged;
+  }
+}

@@ -1,0 +1,196 @@
+package io.rutile.client.internal.txn;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Fanout;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.route.Route;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.PrewriteRequest.PessimisticAction;
+import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The first phase of a commit: locks all keys, region by region in parallel. It asks for 1PC when
+ * all keys fit one request, and for async commit when the primary lock can list them all. A store
+ * may decline either, and the transaction then falls back to 2PC.
+ *
+ * <p>Used once. Responses arrive on any thread, so the mutable state is guarded by {@code this}.
+ */
+final class Prewriter {
+  /** client-go's limits on the keys that an async commit lists in its primary lock. */
+  private static final int ASYNC_KEYS_MAX = 256;
+
+  private static final int ASYNC_KEY_BYTES_MAX = 4096;
+
+  private final TxnContext txn;
+  private final List<Mutation> mutations;
+  private final ByteString primary;
+  private final PessimisticLocks locks;
+  private boolean async;
+  private boolean onePcInDoubt;
+  private boolean inDoubt;
+  private long minCommitTs;
+  private long onePcCommitTs;
+
+  Prewriter(TxnContext txn, List<Mutation> mutations, ByteString primary, PessimisticLocks locks) {
+    this.txn = txn;
+    this.mutations = mutations;
+    this.primary = primary;
+    this.locks = locks;
+    this.async =
+        txn.settings().asyncCommit()
+            && mutations.size() <= ASYNC_KEYS_MAX
+            && mutations.stream().mapToInt(m -> m.getKey().size()).sum() <= ASYNC_KEY_BYTES_MAX;
+  }
+
+  ByteString primary() {
+    return primary;
+  }
+
+  List<ByteString> keys() {
+    return mutations.stream().map(Mutation::getKey).toList();
+  }
+
+  /** The commit ts if a single request has committed everything; otherwise 0. */
+  synchronized long onePcCommitTs() {
+    return onePcCommitTs;
+  }
+
+  /** The commit ts if the successful prewrites have committed the transaction; otherwise 0. */
+  synchronized long asyncCommitTs() {
+    return async ? minCommitTs : 0;
+  }
+
+  /** Whether a prewrite that could commit the transaction went unanswered. */
+  synchronized boolean inDoubt() {
+    return inDoubt;
+  }
+
+  /** Whether that was a 1PC request. */
+  synchronized boolean onePcInDoubt() {
+    return onePcInDoubt;
+  }
+
+  CompletableFuture<Void> run() {
+    Backoff backoff = txn.backoff();
+    // A fresh timestamp orders this commit after all that were acknowledged before it began.
+    CompletableFuture<Long> floor =
+        async || txn.settings().onePc()
+            ? txn.cluster().timestamp(backoff)
+            : completedFuture(txn.startTs() + 1);
+    return floor.thenCompose(timestamp -> {
+      raiseMinCommitTs(Math.max(timestamp, locks.forUpdateTs() + 1));
+      return Fanout.of(txn.router(), m -> m.getKey().toByteArray(), Mutation::getSerializedSize)
+          .run(mutations, backoff, this::prewrite);
+    });
+  }
+
+  private synchronized void raiseMinCommitTs(long timestamp) {
+    minCommitTs = Math.max(minCommitTs, timestamp);
+  }
+
+  private CompletableFuture<Boolean> prewrite(Route route, List<Mutation> batch, Backoff backoff) {
+    boolean onePc = txn.settings().onePc() && batch.size() == mutations.size();
+    PrewriteRequest.Builder request = request(batch).setTryOnePc(onePc);
+    boolean retry = backoff.undetermined();
+    return txn.router()
+        .attempt(
+            route,
+            Rpc.PREWRITE,
+            c ->
+                request
+                    .setContext(retry ? c.toBuilder().setIsRetryRequest(true).build() : c)
+                    .build(),
+            backoff)
+        .whenComplete((response, failure) -> {
+          if (backoff.undetermined()) {
+            onUnanswered(request);
+          }
+        })
+        .thenCompose(response -> {
+          if (response.isEmpty()) {
+            return completedFuture(false);
+          }
+          if (response.get().getErrorsCount() > 0) {
+            return onKeyErrors(response.get().getErrorsList(), batch, backoff);
+          }
+          onSuccess(response.get(), onePc);
+          return completedFuture(true);
+        });
+  }
+
+  private synchronized PrewriteRequest.Builder request(List<Mutation> batch) {
+    PrewriteRequest.Builder request =
+        PrewriteRequest.newBuilder()
+            .addAllMutations(batch)
+            .setPrimaryLock(primary)
+            .setStartVersion(txn.startTs())
+            .setLockTtl(txn.lockTtlMillis())
+            .setTxnSize(mutations.size())
+            .setForUpdateTs(locks.forUpdateTs())
+            .setMinCommitTs(minCommitTs)
+            .setUseAsyncCommit(async);
+    for (Mutation mutation : batch) {
+      if (async && mutation.getKey().equals(primary)) {
+        keys().stream().filter(key -> !key.equals(primary)).forEach(request::addSecondaries);
+      }
+      if (locks.forUpdateTs() != 0) {
+        request.addPessimisticActions(
+            locks.held().containsKey(mutation.getKey())
+                ? PessimisticAction.DO_PESSIMISTIC_CHECK
+                : PessimisticAction.DO_CONSTRAINT_CHECK);
+      }
+    }
+    return request;
+  }
+
+  private synchronized void onUnanswered(PrewriteRequest.Builder request) {
+    onePcInDoubt |= request.getTryOnePc();
+    inDoubt |= request.getTryOnePc() || request.getUseAsyncCommit();
+  }
+
+  private synchronized void onSuccess(PrewriteResponse response, boolean onePc) {
+    if (onePc) {
+      // A retry that finds its earlier attempt committed may report that as min_commit_ts.
+      onePcCommitTs =
+          response.getOnePcCommitTs() != 0
+              ? response.getOnePcCommitTs()
+              : response.getMinCommitTs();
+    }
+    async &= response.getMinCommitTs() != 0;
+    raiseMinCommitTs(response.getMinCommitTs());
+  }
+
+  /**
+   * Stores detect no deadlocks between prewrites, and heartbeats would keep one alive. So a
+   * transaction that may hold locks waits only for older ones that are themselves committing, and
+   * otherwise gives way. It cannot give way while an earlier attempt may still arrive.
+   */
+  private CompletableFuture<Boolean> onKeyErrors(
+      List<KeyError> errors, List<Mutation> batch, Backoff backoff) {
+    boolean holdsLocks = batch.size() < mutations.size() || !locks.held().isEmpty();
+    return txn.resolver()
+        .resolveForWrite(errors, backoff)
+        .thenCompose(alive -> {
+          for (LockInfo lock : alive) {
+            boolean mayWait =
+                lock.getLockVersion() < txn.startTs() && !LockResolver.isPessimistic(lock);
+            if (holdsLocks && !mayWait && !backoff.undetermined()) {
+              throw new RequestException(
+                  Kind.CONFLICT, KeyErrors.describe(lock, txn.router().keyspace()));
+            }
+          }
+          return txn.resolver().waitFor(alive, backoff);
+        })
+        .thenApply(again -> false);
+  }
+}

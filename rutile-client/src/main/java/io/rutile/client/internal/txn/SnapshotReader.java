@@ -1,0 +1,157 @@
+package io.rutile.client.internal.txn;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import com.google.protobuf.ByteString;
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Cursor;
+import io.rutile.client.internal.route.Entry;
+import io.rutile.client.internal.route.Fanout;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RegionCursor;
+import io.rutile.client.internal.route.Replica;
+import io.rutile.client.internal.route.Route;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.route.ScanSpec;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.BatchGetRequest;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.kvrpcpb.GetResponse;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.KvPair;
+import io.rutile.proto.kvrpcpb.ScanRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Reads a user's keys as of one timestamp. A lock in the way is resolved, or its transaction is
+ * pushed past the timestamp. Safe for use by any thread.
+ */
+public final class SnapshotReader {
+  private final Router router;
+  private final LockResolver resolver;
+  private final long timestamp;
+  private final Duration timeout;
+  private final GcGuard gc;
+  private final LockBypass bypass;
+
+  SnapshotReader(
+      Router router, LockResolver resolver, long timestamp, Duration timeout, GcGuard gc) {
+    this.router = router;
+    this.resolver = resolver;
+    this.timestamp = timestamp;
+    this.timeout = timeout;
+    this.gc = gc;
+    this.bypass = new LockBypass(timestamp);
+  }
+
+  public long timestamp() {
+    return timestamp;
+  }
+
+  public SnapshotReader readingFrom(Replica replica) {
+    return new SnapshotReader(router.readingFrom(replica), resolver, timestamp, timeout, gc);
+  }
+
+  public SnapshotReader withTimeout(Duration newTimeout) {
+    return new SnapshotReader(router, resolver, timestamp, newTimeout, gc);
+  }
+
+  public CompletableFuture<Optional<byte[]>> get(byte[] key) {
+    byte[] target = router.keyspace().toRequest(key);
+    Backoff backoff = router.backoff(timeout);
+    Function<Context, GetRequest> request =
+        context ->
+            GetRequest.newBuilder()
+                .setContext(bypass.addTo(context))
+                .setKey(unsafeWrap(target))
+                .setVersion(timestamp)
+                .build();
+    return Futures.retry(() ->
+            router.send(target, Rpc.GET, request, backoff).thenCompose(r -> valueOf(r, backoff)))
+        .thenCompose(value -> gc.verify(value, timeout));
+  }
+
+  private CompletableFuture<Optional<Optional<byte[]>>> valueOf(
+      GetResponse response, Backoff backoff) {
+    if (response.hasError()) {
+      return Futures.retryAfter(
+          resolver.clearForRead(List.of(response.getError()), bypass, backoff));
+    }
+    return Futures.finish(
+        response.getNotFound() ? Optional.empty() : Optional.of(response.getValue().toByteArray()));
+  }
+
+  /** The keys that exist, in no particular order. */
+  public CompletableFuture<List<Entry>> getAll(Collection<byte[]> keys) {
+    List<Entry> found = Collections.synchronizedList(new ArrayList<>());
+    Fanout.Step<ByteString> step =
+        (route, batch, backoff) ->
+            getBatch(route, batch, backoff)
+                .thenApply(read -> {
+                  read.ifPresent(
+                      pairs -> pairs.forEach(p -> found.add(Entry.of(p, router.keyspace()))));
+                  return read.isPresent();
+                });
+    return Fanout.ofKeys(router)
+        .run(router.keyspace().toSortedRequests(keys), router.backoff(timeout), step)
+        .thenCompose(done -> gc.verify(found, timeout));
+  }
+
+  private CompletableFuture<Optional<List<KvPair>>> getBatch(
+      Route route, List<ByteString> keys, Backoff backoff) {
+    BatchGetRequest.Builder request =
+        BatchGetRequest.newBuilder().addAllKeys(keys).setVersion(timestamp);
+    return router
+        .attempt(route, Rpc.BATCH_GET, c -> request.setContext(bypass.addTo(c)).build(), backoff)
+        .thenCompose(response ->
+            Futures.ifPresent(response, r -> unlocked(r.getError(), r.getPairsList(), backoff)));
+  }
+
+  public Cursor scan(ScanSpec spec) {
+    Cursor pages =
+        new RegionCursor(
+            router, spec, timeout, (route, page, backoff) -> scanPage(spec, route, page, backoff));
+    return () -> pages.nextPage().thenCompose(page -> gc.verify(page, timeout));
+  }
+
+  private CompletableFuture<Optional<List<KvPair>>> scanPage(
+      ScanSpec spec, Route route, RegionCursor.Page page, Backoff backoff) {
+    ScanRequest.Builder request =
+        ScanRequest.newBuilder()
+            .setStartKey(page.from())
+            .setEndKey(page.to())
+            .setLimit(page.limit())
+            .setReverse(spec.reverse())
+            .setKeyOnly(spec.keysOnly())
+            .setVersion(timestamp);
+    return router
+        .attempt(route, Rpc.SCAN, c -> request.setContext(bypass.addTo(c)).build(), backoff)
+        .thenCompose(response ->
+            Futures.ifPresent(response, r -> unlocked(r.getError(), r.getPairsList(), backoff)));
+  }
+
+  /** The pairs of a response that met no lock; otherwise nothing, once a retry is due. */
+  private CompletableFuture<Optional<List<KvPair>>> unlocked(
+      KeyError ofResponse, List<KvPair> pairs, Backoff backoff) {
+    List<KeyError> errors = new ArrayList<>();
+    if (KeyErrors.isSet(ofResponse)) {
+      errors.add(ofResponse);
+    }
+    for (KvPair pair : pairs) {
+      if (pair.hasError()) {
+        errors.add(pair.getError());
+      }
+    }
+    return errors.isEmpty()
+        ? Futures.finish(pairs)
+        : Futures.retryAfter(resolver.clearForRead(errors, bypass, backoff));
+  }
+}

@@ -1,0 +1,260 @@
+package io.rutile.client.internal.txn;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import io.rutile.client.internal.route.Cursor;
+import io.rutile.client.internal.route.Entry;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.ScanSpec;
+import io.rutile.proto.kvrpcpb.Mutation;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction under snapshot isolation. It reads a snapshot overlaid with its own writes, buffers
+ * those writes, and commits all of them or none.
+ *
+ * <p>A written key is protected in one of two ways: by a pessimistic lock since it was read, or by
+ * the prewrite's check that it has not changed since the start ts. A pessimistic transaction locks
+ * its blind writes just before it commits, unless it has scanned: a write may then depend on a
+ * value of the snapshot, and needs the check.
+ *
+ * <p>Safe for use by any thread. The state and the buffer are guarded by {@code this}; the buffer
+ * does not change once the transaction has left {@code ACTIVE}.
+ */
+public final class Txn {
+  private enum State {
+    ACTIVE("is active"),
+    COMMITTING("is being committed"),
+    COMMITTED("is already committed"),
+    COMMIT_FAILED("has ended with a failed commit"),
+    ROLLED_BACK("is already rolled back");
+
+    private final String description;
+
+    State(String description) {
+      this.description = description;
+    }
+  }
+
+  private final TxnContext txn;
+  private final SnapshotReader snapshot;
+  private final Heartbeat heartbeat;
+  private final PessimisticLocks locks;
+  private WriteBuffer buffer;
+  private State state = State.ACTIVE;
+  private boolean scanned;
+  private @Nullable Throwable commitFailure;
+  private volatile CompletableFuture<?> cleanup = completedFuture(null);
+
+  Txn(TxnContext txn, SnapshotReader snapshot) {
+    this.txn = txn;
+    this.snapshot = snapshot;
+    this.heartbeat = new Heartbeat(txn);
+    this.locks = new PessimisticLocks(txn, heartbeat);
+    this.buffer = new WriteBuffer(txn.router().keyspace());
+  }
+
+  /** The data as of the start ts, without this transaction's own writes. */
+  public SnapshotReader snapshot() {
+    return snapshot;
+  }
+
+  public synchronized boolean isActive() {
+    return state == State.ACTIVE;
+  }
+
+  public synchronized boolean isCommitted() {
+    return state == State.COMMITTED;
+  }
+
+  public synchronized CompletableFuture<Optional<byte[]>> get(byte[] key) {
+    Optional<byte[]> own = buffer.writes().get(key);
+    if (own != null) {
+      return completedFuture(own);
+    }
+    return txn.settings().pessimistic() ? getForUpdate(key) : snapshot.get(key);
+  }
+
+  /** The keys that exist, in no particular order. */
+  public synchronized CompletableFuture<List<Entry>> getAll(Collection<byte[]> keys) {
+    List<Entry> found = new ArrayList<>();
+    List<byte[]> unwritten = new ArrayList<>();
+    for (byte[] key : keys) {
+      Optional<byte[]> own = buffer.writes().get(key);
+      if (own == null) {
+        unwritten.add(key);
+      } else {
+        own.ifPresent(value -> found.add(new Entry(key, value)));
+      }
+    }
+    return (txn.settings().pessimistic() ? lock(unwritten) : snapshot.getAll(unwritten))
+        .thenApply(stored -> {
+          found.addAll(stored);
+          return found;
+        });
+  }
+
+  /** Locks a key, and yields this transaction's own write or else the latest committed value. */
+  public synchronized CompletableFuture<Optional<byte[]>> getForUpdate(byte[] key) {
+    Optional<byte[]> own = buffer.writes().get(key);
+    return lock(List.of(key))
+        .thenApply(latest -> own != null ? own : latest.stream().findFirst().map(Entry::value));
+  }
+
+  private CompletableFuture<List<Entry>> lock(List<byte[]> keys) {
+    checkActive();
+    List<ByteString> targets = keys.stream().map(buffer::requestKey).toList();
+    return locks.enqueue(() ->
+        locks
+            .acquire(targets)
+            .thenApply(done -> {
+              List<Entry> found = new ArrayList<>();
+              for (int i = 0; i < keys.size(); i++) {
+                Optional<ByteString> value = requireNonNull(locks.held().get(targets.get(i)));
+                if (value.isPresent()) {
+                  found.add(new Entry(keys.get(i), value.get().toByteArray()));
+                }
+              }
+              return found;
+            }));
+  }
+
+  public synchronized Cursor scan(ScanSpec spec) {
+    scanned = true;
+    return OverlayCursor.of(snapshot, buffer.writes(), spec);
+  }
+
+  public synchronized void put(byte[] key, byte[] value) {
+    checkActive();
+    buffer.put(key, value);
+  }
+
+  public synchronized void delete(byte[] key) {
+    checkActive();
+    buffer.delete(key);
+  }
+
+  /** Writes a key that must not exist yet; if it does, the commit fails with ALREADY_EXISTS. */
+  public synchronized void insert(byte[] key, byte[] value) {
+    checkActive();
+    buffer.insert(key, value);
+  }
+
+  /** A copy of the buffered writes; an empty value is a delete. */
+  public synchronized Map<byte[], Optional<byte[]>> writes() {
+    return new TreeMap<>(buffer.writes());
+  }
+
+  /**
+   * Commits, and so ends the transaction whatever the result. After any failure but UNDETERMINED,
+   * none of its writes is visible.
+   *
+   * @return the commit ts; 0 if there was nothing to write
+   */
+  public synchronized CompletableFuture<Long> commit() {
+    checkActive();
+    state = State.COMMITTING;
+    WriteBuffer writes = buffer;
+    boolean lockBlindWrites = txn.settings().pessimistic() && !scanned;
+    return locks
+        .enqueue(() -> prepare(writes, lockBlindWrites).thenCompose(ready -> commit(writes)))
+        .whenComplete((commitTs, failure) -> onCommitted(failure));
+  }
+
+  private CompletableFuture<Void> prepare(WriteBuffer writes, boolean lockBlindWrites) {
+    CompletableFuture<Void> locked =
+        lockBlindWrites
+            ? locks.acquire(writes.writes().keySet().stream().map(writes::requestKey).toList())
+            : completedFuture(null);
+    return locked
+        .thenCompose(done -> checkInserts(writes))
+        .thenCompose(done -> locks.releaseUnconfirmed())
+        .whenComplete((done, failure) -> {
+          if (failure != null) {
+            cleanUp(locks.releaseAll(Committer.cleanupBackoff(txn)));
+          }
+        });
+  }
+
+  private CompletableFuture<Void> checkInserts(WriteBuffer writes) {
+    List<byte[]> unchecked = writes.checkInserts(locks.held());
+    if (unchecked.isEmpty()) {
+      return completedFuture(null);
+    }
+    return snapshot
+        .getAll(unchecked)
+        .thenAccept(existing -> {
+          if (!existing.isEmpty()) {
+            throw writes.alreadyExists(existing.get(0).key());
+          }
+        });
+  }
+
+  private CompletableFuture<Long> commit(WriteBuffer writes) {
+    List<Mutation> mutations = writes.mutations(locks.held().keySet());
+    if (mutations.isEmpty()) {
+      return completedFuture(0L);
+    }
+    ByteString primary = Objects.requireNonNullElse(locks.primary(), mutations.get(0).getKey());
+    heartbeat.start(primary, txn.nowNanos());
+    return new Committer(txn, new Prewriter(txn, mutations, primary, locks), this::cleanUp)
+        .commit();
+  }
+
+  private synchronized void onCommitted(@Nullable Throwable failure) {
+    heartbeat.stop();
+    if (failure == null) {
+      state = State.COMMITTED;
+    } else {
+      commitFailure = Futures.unwrap(failure);
+      discard(State.COMMIT_FAILED);
+    }
+  }
+
+  /** Discards the writes and releases the locks in the background, if the transaction is active. */
+  public synchronized void rollback() {
+    if (state == State.ACTIVE) {
+      discard(State.ROLLED_BACK);
+      heartbeat.stop();
+      cleanUp(locks.enqueue(() -> locks.releaseAll(txn.backoff())));
+    }
+  }
+
+  private void discard(State end) {
+    state = end;
+    buffer = new WriteBuffer(txn.router().keyspace());
+  }
+
+  private void cleanUp(CompletableFuture<?> work) {
+    cleanup = work;
+    txn.cluster().runInBackground(work);
+  }
+
+  /**
+   * The removal of the locks after a commit or rollback has returned. If it fails, other
+   * transactions resolve them.
+   */
+  public CompletableFuture<?> cleanup() {
+    return cleanup;
+  }
+
+  /**
+   * @throws IllegalStateException if the transaction has ended
+   */
+  public synchronized void checkActive() {
+    if (state != State.ACTIVE) {
+      throw new IllegalStateException(
+          "transaction " + txn.startTs() + " " + state.description, commitFailure);
+    }
+  }
+}

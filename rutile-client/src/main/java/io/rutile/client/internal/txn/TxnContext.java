@@ -1,0 +1,33 @@
+package io.rutile.client.internal.txn;
+
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Router;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * What the components of one transaction share.
+ *
+ * @param startNanos monotonic time from just before the start ts was requested
+ */
+record TxnContext(
+    Router router, LockResolver resolver, TxnSettings settings, long startTs, long startNanos) {
+
+  Cluster cluster() {
+    return router.cluster();
+  }
+
+  Backoff backoff() {
+    return router.backoff(settings.timeout());
+  }
+
+  long nowNanos() {
+    return cluster().clock().monotonicNanos();
+  }
+
+  /** The TTL for a lock that is written now. Stores count it from the start ts. */
+  long lockTtlMillis() {
+    long ageNanos = settings.heartbeats() ? nowNanos() - startNanos : 0;
+    return TimeUnit.NANOSECONDS.toMillis(ageNanos) + settings.lockTtl().toMillis();
+  }
+}

@@ -1,0 +1,51 @@
+package io.rutile.client.internal.txn;
+
+import io.rutile.client.internal.route.Router;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the transactions and snapshots of one keyspace. Safe for use by any thread. */
+public final class Txns {
+  private final Router router;
+  private final LockResolver resolver;
+  private final @Nullable SafePoint safePoint;
+
+  /**
+   * @param safePoint null to read without checking for garbage collection
+   */
+  public Txns(Router router, @Nullable SafePoint safePoint) {
+    this.router = router;
+    this.resolver = new LockResolver(router);
+    this.safePoint = safePoint;
+  }
+
+  public LockResolver resolver() {
+    return resolver;
+  }
+
+  public CompletableFuture<Long> timestamp(Duration timeout) {
+    return router.cluster().timestamp(router.backoff(timeout));
+  }
+
+  public CompletableFuture<Txn> begin(TxnSettings settings) {
+    long startNanos = router.cluster().clock().monotonicNanos();
+    return timestamp(settings.timeout())
+        .thenApply(startTs ->
+            new Txn(
+                new TxnContext(router, resolver, settings, startTs, startNanos),
+                freshSnapshot(startTs, settings.timeout())));
+  }
+
+  /** Reads at a timestamp that PD has just issued. */
+  public SnapshotReader freshSnapshot(long timestamp, Duration timeout) {
+    return new SnapshotReader(
+        router, resolver, timestamp, timeout, new GcGuard(router, safePoint, timestamp, true));
+  }
+
+  /** Reads at any past timestamp. */
+  public SnapshotReader snapshot(long timestamp, Duration timeout) {
+    return new SnapshotReader(
+        router, resolver, timestamp, timeout, new GcGuard(router, safePoint, timestamp, false));
+  }
+}

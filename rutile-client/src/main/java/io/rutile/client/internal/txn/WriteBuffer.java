@@ -1,0 +1,120 @@
+package io.rutile.client.internal.txn;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.Op;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The uncommitted writes of a transaction, by the user's key. The last write to a key wins, but the
+ * condition of an insert outlives later writes. Guarded by its transaction.
+ */
+final class WriteBuffer {
+  /** An empty value is a delete. */
+  private final NavigableMap<byte[], Optional<byte[]>> writes = new TreeMap<>(Bytes.ORDER);
+
+  /** Keys that must not exist outside this transaction. */
+  private final Set<byte[]> inserted = new TreeSet<>(Bytes.ORDER);
+
+  private final Keyspace keyspace;
+
+  /** The first key that was inserted over a value of this transaction's own. */
+  private byte @Nullable [] duplicate;
+
+  WriteBuffer(Keyspace keyspace) {
+    this.keyspace = keyspace;
+  }
+
+  void put(byte[] key, byte[] value) {
+    writes.put(key, Optional.of(value));
+  }
+
+  void delete(byte[] key) {
+    writes.put(key, Optional.empty());
+  }
+
+  void insert(byte[] key, byte[] value) {
+    Optional<byte[]> previous = writes.put(key, Optional.of(value));
+    if (previous == null) {
+      inserted.add(key);
+    } else if (previous.isPresent() && duplicate == null) {
+      duplicate = key;
+    }
+  }
+
+  /** The buffered values by key; an empty one is a delete. */
+  NavigableMap<byte[], Optional<byte[]>> writes() {
+    return writes;
+  }
+
+  /**
+   * Checks the inserts of locked keys, for which a prewrite skips the check.
+   *
+   * @param locked the values of the locked request keys
+   * @return the inserted keys that ended as deletes, which the caller must look up in its snapshot;
+   *     a later write to one of them fails the prewrite
+   * @throws RequestException ALREADY_EXISTS
+   */
+  List<byte[]> checkInserts(Map<ByteString, Optional<ByteString>> locked) {
+    if (duplicate != null) {
+      throw alreadyExists(duplicate);
+    }
+    List<byte[]> unchecked = new ArrayList<>();
+    for (byte[] key : inserted) {
+      Optional<ByteString> existing = locked.get(requestKey(key));
+      if (existing != null && existing.isPresent()) {
+        throw alreadyExists(key);
+      }
+      if (existing == null && Optional.empty().equals(writes.get(key))) {
+        unchecked.add(key);
+      }
+    }
+    return unchecked;
+  }
+
+  RequestException alreadyExists(byte[] key) {
+    return KeyErrors.alreadyExists(requestKey(key), keyspace);
+  }
+
+  /** One mutation for each written or locked key, in key order. */
+  List<Mutation> mutations(Set<ByteString> locked) {
+    List<Mutation> mutations = new ArrayList<>();
+    writes.forEach((key, value) -> {
+      Op op = value.isEmpty() ? Op.Del : inserted.contains(key) ? Op.Insert : Op.Put;
+      mutations.add(
+          Mutation.newBuilder()
+              .setKey(requestKey(key))
+              .setOp(op)
+              .setValue(unsafeWrap(value.orElse(Bytes.EMPTY)))
+              .build());
+    });
+    for (ByteString key : locked) {
+      if (!writes.containsKey(keyspace.fromResponse(key))) {
+        mutations.add(Mutation.newBuilder().setKey(key).setOp(Op.Lock).build());
+      }
+    }
+    if (mutations.size() > writes.size()) {
+      mutations.sort(
+          Comparator.comparing(Mutation::getKey, ByteString.unsignedLexicographicalComparator()));
+    }
+    return mutations;
+  }
+
+  ByteString requestKey(byte[] key) {
+    return unsafeWrap(keyspace.toRequest(key));
+  }
+}

@@ -1,0 +1,13 @@
+/**
+ * The client for applications: transactions, snapshots and raw keys on a Rutile or TiKV cluster.
+ * Start with {@code Rutile.connect}.
+ *
+ * <p>This package is the whole API. No argument may be null. Methods block unless their names end
+ * in {@code Async}; those return at once, and complete their futures on the executor of {@code
+ * ClientOptions}. Cancelling such a future does not stop its request. Failures are unchecked
+ * subclasses of {@code RutileClientException}.
+ */
+@NullMarked
+package io.rutile.client;
+
+import org.jspecify.annotations.NullMarked;
