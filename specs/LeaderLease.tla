@@ -20,6 +20,14 @@ their promise. That order may arrive at any time, even when the leader has given
 leader counts on no lease from then on, until every other member holds a newer entry of the log than
 the order names: after that nobody follows it.
 
+Store liveness. A ban lasts ten seconds, too long to wait for a dead leader. So stores support each
+other: a follower's store promises not to withdraw its support for a short time (Promise), and renews
+that on every heartbeat. Support has an epoch, and withdrawing ends the epoch for good. A covered
+leader stamps its messages with the epoch, counts only answers from stores that support it, and uses
+its lease only while all of their promises hold. In return, a follower may lift its ban as soon as the
+stamped epoch is withdrawn. An unstamped message, as TiKV sends them, imposes the full ban. The model
+gives this protocol to the members in Supported (at most one); the others lead without stamps.
+
 Timestamps. A leader has a bound stored by a majority and gives out timestamps below it from memory. A
 new leader begins at the stored bound, hence above all that was ever given. A request reserves its
 timestamp first and looks at the lease afterwards (Reserve, Give): the other way round the process
@@ -34,7 +42,7 @@ it is there for.
 *)
 EXTENDS Integers, FiniteSets, TLC
 
-CONSTANTS Members, Ban, Lease, TermMax, Window, TimestampMax, Without
+CONSTANTS Members, Ban, Lease, TermMax, Window, TimestampMax, Supported, Promise, EpochMax, Without
 
 VARIABLES
   term,     \* the newest term in which somebody was elected
@@ -48,16 +56,26 @@ VARIABLES
   bound,    \* member -> the bound as it knows it, 0 while it gives out nothing
   last,     \* member -> the last timestamp that it reserved
   asked,    \* member -> a reserved timestamp, not given out yet; 0 for none
-  given     \* the greatest timestamp that anybody was given
+  given,    \* the greatest timestamp that anybody was given
+  grant,    \* member -> its support: the epoch, whether it is live, the time left of the promise,
+            \*           and the last epoch before the member's restart
+  held,     \* member -> the same as the supported leader knows it: epoch, counted, time left
+  covered,  \* whether the supported leader stamps its messages
+  stamp     \* member -> the epoch on the last message of a leader, 0 for none
 
-vars == <<term, leads, follows, ban, lease, orders, revoked, stored, bound, last, asked, given>>
-votes == <<term, leads, follows, ban, lease, orders, revoked>>
+support == <<grant, held, covered, stamp>>
+votes == <<term, leads, follows, ban, lease, orders, revoked, support>>
 times == <<stored, bound, last, asked, given>>
+vars == <<votes, times>>
 
 Holds(rule) == rule \notin Without
 Max(a, b) == IF a > b THEN a ELSE b
 Majority(S) == 2 * Cardinality(S) > Cardinality(Members)
-Leased(m) == leads[m] # 0 /\ lease[m] > 0 /\ m \notin revoked
+Covered(m) == m \in Supported /\ covered
+PromisesHold == \A x \in Members : held[x].counted => held[x].left > 0
+Leased(m) ==
+  /\ leads[m] # 0 /\ lease[m] > 0 /\ m \notin revoked
+  /\ Covered(m) /\ Holds("support bounds the lease") => PromisesHold
 
 Init ==
   /\ term = 0 /\ leads = [m \in Members |-> 0] /\ follows = [m \in Members |-> 0]
@@ -65,6 +83,9 @@ Init ==
   /\ orders = {} /\ revoked = {}
   /\ stored = 0 /\ bound = [m \in Members |-> 0] /\ last = [m \in Members |-> 0]
   /\ asked = [m \in Members |-> 0] /\ given = 0
+  /\ grant = [m \in Members |-> [epoch |-> 0, live |-> FALSE, left |-> 0, forgotten |-> 0]]
+  /\ held = [m \in Members |-> [epoch |-> 0, counted |-> FALSE, left |-> 0]]
+  /\ covered = FALSE /\ stamp = [m \in Members |-> 0]
 
 -------------------------------------------------------------------------------
 (* Time and votes *)
@@ -72,7 +93,9 @@ Init ==
 Pass ==
   /\ ban' = [m \in Members |-> Max(0, ban[m] - 1)]
   /\ lease' = [m \in Members |-> Max(0, lease[m] - 1)]
-  /\ UNCHANGED <<term, leads, follows, orders, revoked, times>>
+  /\ grant' = [m \in Members |-> [grant[m] EXCEPT !.left = Max(0, @ - 1)]]
+  /\ held' = [m \in Members |-> [held[m] EXCEPT !.left = Max(0, @ - 1)]]
+  /\ UNCHANGED <<term, leads, follows, orders, revoked, covered, stamp, times>>
 
 Elect(m, voters, next) ==
   /\ next > term
@@ -83,7 +106,7 @@ Elect(m, voters, next) ==
   /\ revoked' = revoked \ voters
   /\ orders' = {}
   /\ bound' = [x \in Members |-> IF x \in voters THEN 0 ELSE bound[x]]
-  /\ UNCHANGED <<ban, stored, last, asked, given>>
+  /\ UNCHANGED <<ban, support, stored, last, asked, given>>
 
 Stand(m, voters) ==
   /\ m \in voters /\ Majority(voters)
@@ -95,24 +118,96 @@ Stand(m, voters) ==
 Confirm(m, voters, ago) ==
   /\ leads[m] # 0 /\ m \in voters /\ Majority(voters)
   /\ \A x \in voters : follows[x] <= leads[m]
+  /\ Covered(m) /\ Holds("only supporters extend the lease") =>
+       \A x \in voters \ {m} : held[x].counted
+  /\ stamp' = [x \in Members |->
+                IF x \notin voters THEN stamp[x] ELSE IF Covered(m) THEN held[x].epoch ELSE 0]
   /\ LET began == IF Holds("a lease runs from the question") THEN ago ELSE 0 IN
      lease' = [lease EXCEPT ![m] = Max(@, Lease - began)]
   /\ ban' = [x \in Members |-> IF x \in voters THEN Max(ban[x], Ban - ago) ELSE ban[x]]
-  /\ UNCHANGED <<term, leads, follows, orders, revoked, times>>
+  /\ UNCHANGED <<term, leads, follows, orders, revoked, grant, held, covered, times>>
 
 (* Handing over: the order to stand overrides the ban, and may arrive at any time. *)
 HandOver(m, other) ==
   /\ leads[m] = term /\ m # other
   /\ orders' = orders \cup {other}
   /\ revoked' = IF Holds("handing over ends the lease") THEN revoked \cup {m} ELSE revoked
-  /\ UNCHANGED <<term, leads, follows, ban, lease, times>>
+  /\ UNCHANGED <<term, leads, follows, ban, lease, support, times>>
 
 (* Once every other member holds a newer entry none will follow the order any more. *)
 TakeBack(m) ==
   /\ leads[m] = term /\ m \in revoked
   /\ revoked' = revoked \ {m}
   /\ orders' = IF Holds("old orders are void first") THEN {} ELSE orders
-  /\ UNCHANGED <<term, leads, follows, ban, lease, times>>
+  /\ UNCHANGED <<term, leads, follows, ban, lease, support, times>>
+
+-------------------------------------------------------------------------------
+(* Store liveness. m is the supported store and x another one. *)
+
+Roles == <<term, leads, follows, orders, revoked, times>>
+
+(* Acknowledgments from before a change of support do not count after it. *)
+Void(m, needed) == lease' = IF needed THEN [lease EXCEPT ![m] = 0] ELSE lease
+
+Renew(x) ==
+  /\ grant[x].live \/ grant[x].epoch < EpochMax
+  /\ grant' = [grant EXCEPT ![x].epoch = IF grant[x].live THEN @ ELSE @ + 1,
+                            ![x].live = TRUE, ![x].left = Promise]
+  /\ UNCHANGED <<Roles, ban, lease, held, covered, stamp>>
+
+(* The answer arrives, at any later time. *)
+Learn(m, x) ==
+  /\ grant[x].live
+  /\ held[x].epoch = grant[x].epoch /\ Holds("released support is gone") => held[x].counted
+  /\ LET left == IF Holds("support runs from the request") THEN grant[x].left ELSE Promise IN
+     held' = [held EXCEPT ![x] = [epoch |-> grant[x].epoch, counted |-> TRUE, left |-> left]]
+  /\ Void(m, held[x].epoch # grant[x].epoch /\ Holds("a new epoch voids the lease"))
+  /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
+
+(* The leader's store hears nothing from x, or its own disk hangs. *)
+Release(m, x) ==
+  /\ held[x].counted
+  /\ held' = [held EXCEPT ![x].counted = FALSE, ![x].left = 0]
+  /\ Void(m, Holds("releasing support voids the lease"))
+  /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
+
+(* A release may arrive at any time, so it is enough that there was one. *)
+Withdraw(x) ==
+  /\ grant[x].live
+  /\ \/ grant[x].left = 0 \/ ~Holds("a promise is kept")
+     \/ held[x].epoch = grant[x].epoch /\ ~held[x].counted
+  /\ grant' = [grant EXCEPT ![x].live = FALSE, ![x].left = 0]
+  /\ UNCHANGED <<Roles, ban, lease, held, covered, stamp>>
+
+Lift(x) ==
+  /\ stamp[x] # 0 \/ ~Holds("an unstamped ban is kept")
+  /\ stamp[x] # 0 /\ Holds("a ban outlives a restart") => stamp[x] > grant[x].forgotten
+  /\ ~(grant[x].live /\ grant[x].epoch = stamp[x])
+  /\ ban' = [ban EXCEPT ![x] = 0]
+  /\ UNCHANGED <<Roles, lease, support>>
+
+(* Promises are not stored. A restarted store keeps the full ban for epochs that it has forgotten. *)
+Restart(x) ==
+  /\ grant' = [grant EXCEPT ![x].live = FALSE, ![x].left = 0, ![x].forgotten = grant[x].epoch]
+  /\ ban' = [ban EXCEPT ![x] = Ban]
+  /\ UNCHANGED <<Roles, lease, held, covered, stamp>>
+
+(* A replica on TiKV or an earlier release joins the region, or the last one leaves. *)
+SwitchCover(m) ==
+  /\ covered' = ~covered
+  /\ Void(m, Holds("a change of cover voids the lease"))
+  /\ UNCHANGED <<Roles, ban, grant, held, stamp>>
+
+(* A stamped message arrives after later ones without a stamp. *)
+LateStamp(x) ==
+  /\ ~Holds("the newest stamp counts")
+  /\ stamp' = [stamp EXCEPT ![x] = held[x].epoch]
+  /\ UNCHANGED <<Roles, ban, lease, grant, held, covered>>
+
+Liveness(m) ==
+  \/ SwitchCover(m)
+  \/ \E x \in Members \ {m} :
+       Renew(x) \/ Learn(m, x) \/ Release(m, x) \/ Withdraw(x) \/ Lift(x) \/ Restart(x) \/ LateStamp(x)
 
 -------------------------------------------------------------------------------
 (* Timestamps *)
@@ -143,6 +238,7 @@ Give(m) ==
 -------------------------------------------------------------------------------
 Next ==
   \/ Pass
+  \/ \E m \in Supported : Liveness(m)
   \/ \E m \in Members :
        \/ \E voters \in {v \in SUBSET Members : Majority(v) /\ \A x \in v : ~Majority(v \ {x})} :
             \/ term < TermMax /\ Stand(m, voters)
@@ -165,5 +261,5 @@ GivenGrows == [][given' >= given]_given
 
 TimestampsGrow == \A m \in Members : asked[m] # 0 /\ Leased(m) => asked[m] > given
 
-Symmetry == Permutations(Members)
+Symmetry == Permutations(Members \ Supported)
 ===============================================================================

@@ -37,6 +37,12 @@ class SpecificationTest {
   }
 
   @Test
+  @Tag("night")
+  void leaderLeaseWithStoreLiveness() {
+    holds("LeaderLease", "LeaderLeaseSupport.cfg");
+  }
+
+  @Test
   void resolvedTs() {
     holds("ResolvedTs", "ResolvedTs.cfg");
   }
@@ -77,7 +83,7 @@ class SpecificationTest {
 
   /** The promise that breaks first, in the smallest model that shows one; null for none. */
   private static @Nullable String withoutRule(String module, String rule) {
-    for (String model : List.of("", "Rivals", "Night")) {
+    for (String model : List.of("", "Rivals", "Support", "Night")) {
       String settings = module + model + ".cfg";
       if (Files.exists(Tlc.SPECS.resolve(settings))) {
         String broken = Tlc.checkWithout(rule, module, settings).broken();
