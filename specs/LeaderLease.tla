@@ -261,5 +261,13 @@ GivenGrows == [][given' >= given]_given
 
 TimestampsGrow == \A m \in Members : asked[m] # 0 /\ Leased(m) => asked[m] > given
 
+(* Keeps the model of store liveness small: the supported member leads first, and does not hand over. *)
+OneFailover ==
+  /\ orders = {}
+  /\ term = 1 => \A m \in Supported : leads[m] = 1
+  /\ term = 0 => \A x \in Members : grant[x].epoch = 0
+  /\ \A m \in Members : leads[m] > 1 => m \notin Supported /\ lease[m] = 0
+  /\ Cardinality({x \in Members : grant[x].epoch > 1 \/ grant[x].forgotten > 0}) <= 1
+
 Symmetry == Permutations(Members \ Supported)
 ===============================================================================

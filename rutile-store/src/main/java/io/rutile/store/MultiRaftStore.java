@@ -4,6 +4,7 @@ import io.rutile.base.config.ConfigRecords;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftserverpb.RaftMessage;
@@ -21,6 +22,7 @@ import io.rutile.store.agent.Mailbox;
 import io.rutile.store.apply.EntryEncoder;
 import io.rutile.store.apply.WriteFlags;
 import io.rutile.store.disk.Standstill;
+import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.ReadRequest;
@@ -359,6 +361,9 @@ final class MultiRaftStore implements Store {
   @Override
   public void onRaftMessages(List<RaftMessage> messages) {
     store.metrics().messages().received(messages.size());
+    if (!messages.isEmpty()) {
+      agents.onHeardFrom(messages.getFirst().getFromPeer().getStoreId());
+    }
     Map<Mailbox<StoreCommand>, List<RaftMessage>> shares = new IdentityHashMap<>();
     for (RaftMessage message : messages) {
       if (message.getToPeer().getStoreId() == store.storeId()
@@ -385,6 +390,17 @@ final class MultiRaftStore implements Store {
                 agents
                     .loopOf(whole.getRegionId())
                     .offer(new StoreCommand.Messages(List.of(whole))));
+  }
+
+  @Override
+  public void onHeartbeat(Heartbeat heartbeat) {
+    agents.onHeardFrom(heartbeat.getFromStoreId());
+    store.liveness().onHeartbeat(heartbeat);
+  }
+
+  @Override
+  public StoreLiveness liveness() {
+    return store.liveness();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.rutile.store;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftserverpb.RaftMessage;
@@ -10,6 +11,7 @@ import io.rutile.region.Applied;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionGate;
 import io.rutile.store.disk.Standstill;
+import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.read.ReadProgress;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.settings.RaftstoreConfig;
@@ -63,6 +65,12 @@ public interface Store extends RegionGate, AutoCloseable {
    * @throws io.rutile.base.error.RutileException when the store refuses it, with the reason
    */
   SnapshotSink receiveSnapshot(RaftMessage head);
+
+  /** A liveness heartbeat from another store. May be dropped: the next one replaces it. */
+  void onHeartbeat(Heartbeat heartbeat);
+
+  /** Which other stores are alive, and whether this one is fit to lead. */
+  StoreLiveness liveness();
 
   /** The other side of a link could not be reached. */
   void onStoreUnreachable(long storeId);

@@ -7,6 +7,7 @@ import io.rutile.store.disk.PatientEngine;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.loop.PeerStarts;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.pd.PdAnswers;
@@ -57,6 +58,7 @@ public record StoreAssembly(
             new GlobalReplicationState(options.pd()),
             disk,
             new Standstill(options.clock()),
+            liveness(options, storeId),
             new SnapshotRegistry(
                 options.engine().files(),
                 options.snapshotDir(),
@@ -89,5 +91,15 @@ public record StoreAssembly(
         agents,
         directory,
         context.health());
+  }
+
+  private static StoreLiveness liveness(StoreOptions options, long storeId) {
+    return new StoreLiveness(
+        new StoreLiveness.Identity(
+            options.pd().clusterId(),
+            storeId,
+            options.seed(),
+            options.config().election().livenessTimeout()),
+        options.clock());
   }
 }

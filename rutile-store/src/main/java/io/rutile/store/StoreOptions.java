@@ -22,7 +22,8 @@ import java.util.List;
  *
  * @param meta the store as it registers itself: addresses, labels, version; its id is filled in
  * @param snapshotDir where snapshot files live; created when missing
- * @param seed of all randomness in the store (election jitter)
+ * @param seed of all randomness in the store (election jitter); it also tells this process from
+ *     earlier ones of the store, so it must differ after every restart
  * @param disk how full the disk is
  * @param fatal ends the process when an owner thread dies; where it does not, the store closes
  * @param imports files of clients that regions take in

@@ -16,13 +16,16 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** With Raft's timers alone; {@link FailoverTest} covers hibernation under store liveness. */
 class HibernationTest {
   private static final long SECOND = SimClient.SECOND;
   private static final long MINUTE = 60 * SECOND;
   @TempDir Path directory;
 
   private SimCluster cluster(long seed) {
-    return new SimCluster(seed, 3, RaftstoreConfig.defaults(), directory);
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults().with("raftstore.store-liveness-timeout", "0s");
+    return new SimCluster(seed, 3, config, directory);
   }
 
   private static SimClient replicated(SimCluster cluster) {

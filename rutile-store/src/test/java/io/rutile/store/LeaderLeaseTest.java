@@ -35,7 +35,9 @@ class LeaderLeaseTest {
    */
   @Test
   void votersHoldStillForNinePeriodsThoughATickWasLate() {
-    try (SimCluster cluster = new SimCluster(41, 3, RaftstoreConfig.defaults(), directory)) {
+    RaftstoreConfig raftTimersOnly =
+        RaftstoreConfig.defaults().with("raftstore.store-liveness-timeout", "0s");
+    try (SimCluster cluster = new SimCluster(41, 3, raftTimersOnly, directory)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       replicate(cluster, "a");

@@ -61,6 +61,17 @@ final class Elections {
     peer.waitingRequest = request;
   }
 
+  /** No lease relies on this peer any more, so it may vote and campaign at once. */
+  void forgetLeader() {
+    if (peer.role instanceof Role.Follower follower) {
+      follower.leaderId = 0;
+    }
+    if (peer.voteWithheldTicks > 0) {
+      peer.voteWithheldTicks = 0;
+      onVotesFree();
+    }
+  }
+
   private void onVotesFree() {
     Message waiting = peer.waitingRequest;
     peer.waitingRequest = null;
@@ -112,7 +123,7 @@ final class Elections {
 
   /** A peer that has yet to apply a conf change may count votes by the wrong members. */
   private boolean mayStand() {
-    return peer.promotable() && !hasUnappliedConfChange();
+    return peer.promotable() && !peer.campaignsHeld && !hasUnappliedConfChange();
   }
 
   private boolean hasUnappliedConfChange() {
@@ -278,7 +289,7 @@ final class Elections {
    * Whether the candidate may win as far as this peer is concerned. One of lower priority may when
    * it has more to offer, or when a leader chose it.
    */
-  private boolean preferableTo(Message request) {
+  boolean preferableTo(Message request) {
     long theirs =
         request.getPriority() != 0 ? request.getPriority() : request.getDeprecatedPriority();
     return peer.log.isUpToDate(request.getIndex(), request.getLogTerm())

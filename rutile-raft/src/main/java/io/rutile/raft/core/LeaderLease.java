@@ -1,6 +1,8 @@
 package io.rutile.raft.core;
 
 import java.util.ArrayDeque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The time until which the leader of a term may read and act without asking its group (thesis
@@ -14,6 +16,9 @@ import java.util.ArrayDeque;
  *
  * <p>Two kinds of evidence extend it: a heartbeat round that a quorum answered, and an own proposal
  * that was committed. An only voter needs none.
+ *
+ * <p>Where voters may end their embargo early, the lease {@linkplain #restOn rests on} a bound that
+ * ends before they do.
  *
  * <p>Threads: {@link #validAt} is for any thread, all else for the one that owns the node.
  */
@@ -29,6 +34,8 @@ public final class LeaderLease {
   private long lengthNanos;
   private final ArrayDeque<Round> rounds = new ArrayDeque<>();
   private volatile long expiryNanos = NONE;
+  private volatile @Nullable LeaseBound bound;
+  private List<Long> uncounted = List.of();
   private long validFromNanos = NONE;
   private boolean revoked;
   private boolean alone;
@@ -57,9 +64,34 @@ public final class LeaderLease {
     return term;
   }
 
+  /** The bound is read twice, so that an expiry is never paired with a bound of another time. */
   public boolean validAt(long nowNanos) {
+    LeaseBound limit = bound;
     long held = expiryNanos;
-    return held != NONE && nowNanos - held < 0;
+    return held != NONE
+        && nowNanos - held < 0
+        && (limit == null || limit.validAt(nowNanos))
+        && limit == bound;
+  }
+
+  /**
+   * Ends the lease, and sets the terms on which it is renewed.
+   *
+   * @param limit the lease is never valid past it; null for none
+   * @param ignored peers whose answers do not extend the lease
+   * @param fromNanos messages sent before this time do not extend it
+   */
+  public void restOn(@Nullable LeaseBound limit, List<Long> ignored, long fromNanos) {
+    expiryNanos = NONE;
+    bound = limit;
+    uncounted = ignored;
+    ignoreBefore(fromNanos);
+  }
+
+  private void ignoreBefore(long nanos) {
+    if (validFromNanos == NONE || nanos - validFromNanos > 0) {
+      validFromNanos = nanos;
+    }
   }
 
   /**
@@ -79,7 +111,7 @@ public final class LeaderLease {
     }
     if (revoked) {
       revoked = false;
-      validFromNanos = nowNanos;
+      ignoreBefore(nowNanos);
     }
     if (node.isOnlyVoter()) {
       alone = true;
@@ -88,15 +120,28 @@ public final class LeaderLease {
       alone = false;
       expiryNanos = NONE;
     }
-    long confirmed = node.confirmedRound();
-    while (!rounds.isEmpty() && rounds.getFirst().number() <= confirmed) {
-      extend(rounds.removeFirst().sentNanos());
+    if (!rounds.isEmpty()) {
+      takeRounds(
+          uncounted.isEmpty() ? node.confirmedRound() : node.confirmedRoundWithout(uncounted),
+          nowNanos);
     }
   }
 
-  /** A proposal that this leader made at {@code proposedNanos} was committed. */
+  private void takeRounds(long confirmed, long nowNanos) {
+    while (!rounds.isEmpty() && rounds.getFirst().number() <= confirmed) {
+      extend(rounds.removeFirst().sentNanos());
+    }
+    while (!rounds.isEmpty() && nowNanos - rounds.getFirst().sentNanos() > lengthNanos) {
+      rounds.removeFirst(); // too old to extend anything
+    }
+  }
+
+  /**
+   * A proposal that this leader made at {@code proposedNanos} was committed. That proves nothing
+   * while some peers are ignored, since they may have been part of the quorum.
+   */
   public void onCommitted(RaftNode node, long proposedNanos) {
-    if (!node.leaseRevoked()) {
+    if (!node.leaseRevoked() && uncounted.isEmpty()) {
       extend(proposedNanos);
     }
   }

@@ -35,6 +35,9 @@ final class PeerState {
   Role role = new Role.Follower(0);
   boolean quiesced;
 
+  /** The driver does not want this peer to become leader. */
+  boolean campaignsHeld;
+
   /** Voters given up for lost, who are not counted; empty but for a recovery. */
   Majority lost = Majority.EMPTY;
 

@@ -9,13 +9,17 @@ import io.rutile.proto.eraftpb.Message;
 import io.rutile.raft.core.ProposalDroppedException.Reason;
 import io.rutile.raft.log.RaftStorage;
 import io.rutile.raft.quorum.CommitGroups;
+import io.rutile.raft.quorum.IndexLookup;
 import io.rutile.raft.quorum.Majority;
+import io.rutile.raft.quorum.Vote;
+import io.rutile.raft.quorum.VoteResult;
 import io.rutile.raft.readonly.ReadRequest;
 import io.rutile.raft.tracker.Progress;
 import io.rutile.raft.tracker.Progress.Owed;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -195,6 +199,50 @@ public final class RaftNode {
     } else {
       following.forwardTransfer(transferee);
     }
+  }
+
+  /** Gives up a leadership transfer without waiting for its timeout. */
+  public void abortTransfer() {
+    if (peer.role instanceof Leader leader && leader.transferee != 0) {
+      transfers.abort(leader);
+    }
+  }
+
+  /** A leader becomes a follower in its term. */
+  public void stepDown() {
+    wake();
+    if (isLeader()) {
+      elections.becomeFollower(peer.term(), 0);
+    }
+  }
+
+  /**
+   * Lifts the vote embargo. Safe only when the driver knows that no leader's lease relies on this
+   * peer any more, see {@link LeaderLease#restOn}.
+   */
+  public void forgetLeader() {
+    wake();
+    elections.forgetLeader();
+  }
+
+  /** While campaigns are held this peer votes, but stands in no election. */
+  public void holdCampaigns(boolean held) {
+    peer.campaignsHeld = held;
+  }
+
+  /** Whether a leader may still count on this peer not to vote. */
+  public boolean withholdsVote() {
+    return elections.withholdsVote();
+  }
+
+  /** Whether this peer's log or priority is a reason to refuse that request for a vote. */
+  public boolean outranks(Message request) {
+    return !elections.preferableTo(request);
+  }
+
+  /** Whether the given voters decide, in both halves of a joint configuration. */
+  public boolean isQuorum(LongPredicate voters) {
+    return peer.quorum().vote(id -> voters.test(id) ? Vote.YES : Vote.NO) == VoteResult.WON;
   }
 
   /** A leader sends heartbeats at once. */
@@ -441,6 +489,16 @@ public final class RaftNode {
    */
   public long confirmedRound() {
     return peer.role instanceof Leader leader ? leader.confirmedRound : 0;
+  }
+
+  /** The same, had these peers not answered. */
+  long confirmedRoundWithout(List<Long> ignored) {
+    if (!(peer.role instanceof Leader leader)) {
+      return 0;
+    }
+    IndexLookup rounds = leader.progress.rounds();
+    long answered = peer.quorum().committed(id -> ignored.contains(id) ? 0 : rounds.indexOf(id));
+    return Math.min(answered, leader.confirmedRound);
   }
 
   /**

@@ -72,10 +72,14 @@ final class Transfers {
 
   void tick(Leader leader) {
     if (leader.transferee != 0 && ++leader.ticksSinceTransfer >= peer.config.electionTicks()) {
-      leader.transferee = 0;
-      if (leader.handOverOpen) {
-        replication.append(leader, Entry.newBuilder());
-      }
+      abort(leader);
+    }
+  }
+
+  void abort(Leader leader) {
+    leader.transferee = 0;
+    if (leader.handOverOpen) {
+      replication.append(leader, Entry.newBuilder());
     }
   }
 }

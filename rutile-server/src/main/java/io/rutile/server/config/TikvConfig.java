@@ -191,6 +191,9 @@ public record TikvConfig(
     items.putAll(StorageOptions.derived(cores));
     items.putAll(StorageOptions.derivedFromHeap(machine.heapBytes()));
     items.putAll(RaftstoreConfig.derived(raftstore.split().regionSplitBytes()));
+    items.put(
+        "raftstore.store-liveness-timeout",
+        raftstore.election().livenessTimeout().toMillis() + "ms");
     items.putAll(BackupSettings.derived(cores, raftstore.split().regionMaxBytes()));
     items.putAll(CdcSettings.derived(machine.heapBytes()));
     items.putAll(LogSettings.derived(machine.heapBytes()));

@@ -13,9 +13,7 @@ import java.time.Duration;
  */
 public record LeaderTiming(Duration lease, Duration election) {
   static LeaderTiming of(RaftstoreConfig.Election config) {
-    return new LeaderTiming(
-        Duration.ofNanos(config.leaseNanos()),
-        config.baseTick().multipliedBy(config.electionTicks()));
+    return new LeaderTiming(Duration.ofNanos(config.leaseNanos()), config.timeout());
   }
 
   boolean fits(LeaderTiming other) {

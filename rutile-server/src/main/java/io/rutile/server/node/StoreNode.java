@@ -292,12 +292,7 @@ public final class StoreNode implements AutoCloseable {
             clock,
             wire.timers(),
             config.raftstore().snapshots().ioMaxBytesPerSecond(),
-            id -> {
-              Store store = serving.get();
-              if (store != null) {
-                store.onStoreUnreachable(id);
-              }
-            });
+            new LinkFailures(serving));
     Consumer<TikvConfig> follow =
         now -> {
           transport.setSnapshotBytesPerSecond(now.raftstore().snapshots().ioMaxBytesPerSecond());

@@ -106,6 +106,7 @@ public final class StoreServices implements AutoCloseable {
             () ->
                 new ImportSstService(parts.importer(), blocking)
                     .bind(parts.metrics(), parts.clock()),
+            new LivenessService(store, streams),
             new BackupService(
                 parts.backups(),
                 new VolumeSnapshots(store, streams),

@@ -35,7 +35,8 @@ class TikvConfigTest {
   @Test
   void defaultsAreThoseOfTheModules() {
     TikvConfig config = TikvConfig.load(null, Map.of(), MACHINE);
-    assertThat(config.raftstore()).isEqualTo(RaftstoreConfig.defaults());
+    assertThat(config.raftstore())
+        .isEqualTo(RaftstoreConfig.defaults().with("raftstore.store-liveness-timeout", "1s"));
     assertThat(config.raftLog()).isEqualTo(RaftLogConfig.defaults());
     assertThat(config.storageSettings())
         .isEqualTo(StorageOptions.Settings.defaults(APIVersion.V1, 8));

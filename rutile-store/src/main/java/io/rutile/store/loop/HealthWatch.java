@@ -58,10 +58,11 @@ final class HealthWatch implements Agent {
   // The sweep that the loops are working on.
   private int unanswered;
   private long sweptNanos;
+  private boolean wasBlocked;
   private Backlog backlog = Backlog.NONE;
 
   /**
-   * @param blocked told at each check whether a stalled disk also blocks a store loop, which then
+   * @param blocked told when a stalled disk begins or ceases to block a store loop, which then
    *     cannot transfer its leaders
    */
   HealthWatch(StoreContext store, List<Mailbox<StoreCommand>> loops, Consumer<Boolean> blocked) {
@@ -105,8 +106,12 @@ final class HealthWatch implements Agent {
     probe(now);
     Condition condition = assess(now);
     publish(condition);
-    blocked.accept(
-        condition.isDiskStalled() && unanswered > 0 && now - sweptNanos >= LOOP_BLOCKED_NANOS);
+    boolean isBlocked =
+        condition.isDiskStalled() && unanswered > 0 && now - sweptNanos >= LOOP_BLOCKED_NANOS;
+    if (isBlocked != wasBlocked) {
+      wasBlocked = isBlocked;
+      blocked.accept(isBlocked);
+    }
     if (condition != Condition.FIT && unanswered == 0) {
       sweep(now);
     }

@@ -131,8 +131,24 @@ final class MessageFilter {
     return LocalRecords.regionState(store.engine(), regionId);
   }
 
+  /** Tells the sender of a message that the region has gone on without it. */
+  RaftMessage tombstoneFor(@Nullable Peer peer, RaftMessage message) {
+    RaftMessage.Builder answer =
+        RaftMessage.newBuilder()
+            .setRegionId(message.getRegionId())
+            .setFromPeer(message.getToPeer())
+            .setToPeer(message.getFromPeer())
+            .setIsTombstone(true);
+    if (peer == null) {
+      describeGrave(message.getRegionId(), answer);
+    } else {
+      answer.setRegionEpoch(peer.image().epoch());
+    }
+    return answer.build();
+  }
+
   /** Says at which epoch a peer was removed from here, and by which merge, if it was one. */
-  void describeGrave(long regionId, RaftMessage.Builder answer) {
+  private void describeGrave(long regionId, RaftMessage.Builder answer) {
     RegionLocalState buried = stored(regionId);
     if (buried == null) {
       return;

@@ -103,9 +103,11 @@ public final class StoreAgents implements AutoCloseable {
     writePath.addAll(storeLoops);
     writePath.add(logWriter);
     writePath.addAll(applyWorkers);
+    context.liveness().attach(new LivenessHost(this.transport, loopMailboxes, context.directory()));
     agents.addAll(writePath);
+    standalone.add(context.liveness());
     standalone.addAll(context.workers().all());
-    standalone.add(new HealthWatch(context, loopMailboxes, blocked -> {}));
+    standalone.add(new HealthWatch(context, loopMailboxes, context.liveness()::setUnfit));
     agents.addAll(standalone);
   }
 
@@ -137,6 +139,11 @@ public final class StoreAgents implements AutoCloseable {
         context.workers()::scan,
         context.workers()::install,
         context.imports());
+  }
+
+  /** A message has arrived from that store. */
+  public void onHeardFrom(long storeId) {
+    transport.onHeardFrom(storeId);
   }
 
   /** The placement driver may not know the regions any more. */

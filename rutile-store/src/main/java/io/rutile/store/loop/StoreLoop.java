@@ -62,6 +62,7 @@ public final class StoreLoop implements Agent, PeerHost {
   private final LoopLog log;
   private final HandOver handOver = new HandOver();
   private final Evacuation evacuation;
+  private final FailoverQueue failovers = new FailoverQueue();
   private @Nullable Peer current;
   private boolean crowded;
   private long turnNanos;
@@ -90,7 +91,9 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public long nextTurnNanos() {
-    return dirty.isEmpty() && !log.hasWritten() ? ticker.nextNanos() : turnNanos;
+    return dirty.isEmpty() && !log.hasWritten()
+        ? Math.min(ticker.nextNanos(), failovers.nextNanos())
+        : turnNanos;
   }
 
   /** Takes on a peer that was here before the store started. Before the first turn. */
@@ -134,6 +137,7 @@ public final class StoreLoop implements Agent, PeerHost {
       tick();
       store.metrics().ticked(store.clock().monotonicNanos() - began);
     }
+    failovers.run(turnNanos);
     boolean worked = taken > 0 || ticked || !dirty.isEmpty();
     crowded = dirty.size() >= store.config().pools().crowd();
     if (!dirty.isEmpty()) {
@@ -217,6 +221,7 @@ public final class StoreLoop implements Agent, PeerHost {
       case StoreCommand.LeaveAll order -> handOver.begin(peers.values(), order.done());
       case StoreCommand.Sweep sweep -> sweep.done().accept(evacuation.sweep(peers.values()));
       case StoreCommand.Removed removed -> removing.remove(removed.regionId());
+      case StoreCommand.LivenessChanged _ -> failovers.onLivenessChanged(peers.values());
       case StoreCommand.Unreachable unreachable ->
           peers.values().forEach(peer -> peer.onUnreachable(unreachable.storeId()));
     }
@@ -265,7 +270,7 @@ public final class StoreLoop implements Agent, PeerHost {
           destroy(peer);
         }
       }
-      case SENDER_STALE -> sendTombstone(message);
+      case SENDER_STALE -> send(filter.tombstoneFor(peer, message));
       case DROP ->
           store.metrics().loops().dropped(peer == null ? "region_nonexistent" : "stale_msg");
     }
@@ -365,22 +370,6 @@ public final class StoreLoop implements Agent, PeerHost {
     Peer peer = new Peer(store, this, start);
     peers.put(peer.regionId(), peer);
     return peer;
-  }
-
-  private void sendTombstone(RaftMessage message) {
-    Peer peer = peers.get(message.getRegionId());
-    RaftMessage.Builder answer =
-        RaftMessage.newBuilder()
-            .setRegionId(message.getRegionId())
-            .setFromPeer(message.getToPeer())
-            .setToPeer(message.getFromPeer())
-            .setIsTombstone(true);
-    if (peer == null) {
-      filter.describeGrave(message.getRegionId(), answer);
-    } else {
-      answer.setRegionEpoch(peer.image().epoch());
-    }
-    send(answer.build());
   }
 
   private void onPersisted(List<LogAppend> written) {

@@ -13,7 +13,9 @@ import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionLoad;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -27,6 +29,7 @@ public final class RegionReporter {
   private final RegionHandle handle;
   private final Duration tick;
   private final Supplier<Duration> maxDown;
+  private final LongFunction<Duration> storeDown;
 
   /** Whom the last report named as pending. */
   private List<Peer> reportedPending = List.of();
@@ -49,9 +52,15 @@ public final class RegionReporter {
   /**
    * @param tick of the peer's Raft node, whose time stands still while the region sleeps
    * @param maxDown peers that were silent for so long are down
+   * @param storeDown for how long a store has been down, which a sleeping region does not count
    */
   public RegionReporter(
-      PdGateway pd, RegionHandle handle, Duration tick, Supplier<Duration> maxDown) {
+      PdGateway pd,
+      RegionHandle handle,
+      Duration tick,
+      Supplier<Duration> maxDown,
+      LongFunction<Duration> storeDown) {
+    this.storeDown = storeDown;
     this.pd = pd;
     this.handle = handle;
     this.tick = tick;
@@ -131,12 +140,15 @@ public final class RegionReporter {
   private List<PeerStats> downPeers(Region region, RaftStatus status) {
     List<PeerStats> down = new ArrayList<>();
     for (PeerProgress progress : status.progress()) {
-      Duration silent = tick.multipliedBy(progress.silentTicks());
-      if (progress.id() == status.id() || silent.compareTo(maxDown.get()) < 0) {
-        continue;
-      }
       for (Peer peer : region.getPeersList()) {
-        if (peer.getId() == progress.id()) {
+        if (peer.getId() != progress.id() || peer.getId() == status.id()) {
+          continue;
+        }
+        Duration silent =
+            Collections.max(
+                List.of(
+                    tick.multipliedBy(progress.silentTicks()), storeDown.apply(peer.getStoreId())));
+        if (silent.compareTo(maxDown.get()) >= 0) {
           down.add(PeerStats.newBuilder().setPeer(peer).setDownSeconds(silent.toSeconds()).build());
         }
       }

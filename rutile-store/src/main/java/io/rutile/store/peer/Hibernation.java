@@ -23,12 +23,14 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Sleeping gives nothing away: a sleeping leader's lease runs out on the clock, and a sleeping
  * follower votes for nobody until it has been awake for an election timeout. What sleep could hide
- * is a dead replica. So a leader wakes when the store of a follower cannot be reached, a follower
- * when the store of its leader cannot, and to be sure a follower asks its leader for a sign of life
- * now and then.
+ * is a dead replica. Store liveness sees to that where it covers the region, see {@link Failover}.
+ * Elsewhere a leader wakes when the store of a follower cannot be reached, and a follower when the
+ * store of its leader cannot. To be sure, a follower also asks its leader for a sign of life now
+ * and then.
  */
 final class Hibernation {
   private final Replica replica;
+  private final LeaderSupport support;
   private final PeerLinks links;
   private final ReadyHandler readies;
   private final ReadQueue reads;
@@ -53,10 +55,12 @@ final class Hibernation {
    */
   Hibernation(
       Replica replica,
+      LeaderSupport support,
       PeerLinks links,
       ReadyHandler readies,
       ReadQueue reads,
       BooleanSupplier quiet) {
+    this.support = support;
     this.links = links;
     this.readies = readies;
     this.reads = reads;
@@ -134,7 +138,7 @@ final class Hibernation {
       return;
     }
     for (PeerProgress progress : node.status().progress()) {
-      if (progress.id() != replica.peerId()
+      if (isAsked(progress.id())
           && (progress.state() != ProgressState.REPLICATE
               || progress.match() != seenIndex
               || progress.committed() != seenIndex)) {
@@ -144,13 +148,19 @@ final class Hibernation {
     askedIndex = seenIndex;
     askedRound = seenRound;
     agreed.clear();
-    agreed.add(replica.peerId());
     for (var member : replica.image().region().getPeersList()) {
-      if (member.getId() != replica.peerId()) {
+      if (isAsked(member.getId())) {
         links.sendExtra(member, message(ExtraMessageType.MsgHibernateRequest, askedIndex));
+      } else {
+        agreed.add(member.getId());
       }
     }
     sleepIfAllAgree();
+  }
+
+  /** A peer on a store that is down has no say: the leader wakes when the store is back. */
+  private boolean isAsked(long peerId) {
+    return peerId != replica.peerId() && !support.isDown(peerId);
   }
 
   private static ExtraMessage message(ExtraMessageType type, long index) {

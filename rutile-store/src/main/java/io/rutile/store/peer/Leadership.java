@@ -9,14 +9,16 @@ import io.rutile.raft.core.RaftNode;
  */
 final class Leadership {
   private final StoreContext store;
+  private final LeaderSupport support;
   private LeaderLease lease;
   private boolean leading;
   private boolean maxTsSynced;
   private long maxTsRound;
   private long term;
 
-  Leadership(StoreContext store) {
-    this.store = store;
+  Leadership(Replica replica) {
+    this.store = replica.store();
+    this.support = new LeaderSupport(replica);
     this.lease = newLease(0);
   }
 
@@ -33,6 +35,17 @@ final class Leadership {
     return lease;
   }
 
+  LeaderSupport support() {
+    return support;
+  }
+
+  /** To be called before the node's messages are sent or its progress is looked at. */
+  void refreshSupport() {
+    if (leading) {
+      support.refresh(lease);
+    }
+  }
+
   boolean maxTsSynced() {
     return maxTsSynced;
   }
@@ -42,6 +55,7 @@ final class Leadership {
     term = newTerm;
     lease.revoke();
     lease = newLease(newTerm);
+    support.begin(lease);
     maxTsBehind();
   }
 

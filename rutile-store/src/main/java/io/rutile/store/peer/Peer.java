@@ -80,6 +80,7 @@ public final class Peer {
   private final LogGc logGc;
   private final PeriodicWork periodic;
   private final LeaderWatch leaderWatch;
+  private final Failover failover;
   private final Hibernation hibernation;
   private final Consistency consistency;
   private final ForcedLeadership forced;
@@ -99,14 +100,15 @@ public final class Peer {
     PeerStorage storage = start.openStorage(store, new BackgroundReads());
     this.replica = new Replica(store, host, this, start, storage);
     this.node = replica.node();
-    this.leadership = new Leadership(store);
+    this.leadership = new Leadership(replica);
     this.view = new ReaderView(replica, leadership, admin);
     RegionReporter reporter =
         new RegionReporter(
             store.pd(),
             replica.handle(),
             store.config().election().baseTick(),
-            () -> store.config().peers().maxPeerDown());
+            () -> store.config().peers().maxPeerDown(),
+            storeId -> store.liveness().view().downFor(storeId, host.turnNanos()));
     this.reports = new RegionReports(replica, leadership, reporter);
     this.maxTs = new MaxTsSync(replica, leadership);
     this.roleChange =
@@ -118,7 +120,7 @@ public final class Peer {
             store.config().election().readIndexRetryTicks(),
             store.clock().wallMillis() << 20,
             store.hooks()::blocked);
-    this.links = new PeerLinks(replica);
+    this.links = new PeerLinks(replica, leadership.support());
     this.groupCommit = new GroupCommit(replica, reporter, reports);
     this.snapshots = new PeerSnapshots(replica, links, this::restart);
     this.fetcher = new EntryFetcher(replica);
@@ -141,11 +143,12 @@ public final class Peer {
     this.logGc = new LogGc(replica, admin, proposer, readies);
     this.periodic = new PeriodicWork(replica, reports, logGc, snapshots, buckets, splits);
     this.leaderWatch = new LeaderWatch(replica, links, merge);
-    this.hibernation = new Hibernation(replica, links, readies, reads, this::isQuiet);
+    this.failover = new Failover(replica, leadership, writes, start.mayOweLease(store));
+    this.hibernation =
+        new Hibernation(replica, leadership.support(), links, readies, reads, this::isQuiet);
     this.messages = new PeerMessages(replica, merge, leaderWatch, hibernation, snapshots);
     this.requests =
-        new PeerRequests(
-            replica, leadership, admin, writes, reads, disks, hibernation::onTakenForLeader);
+        new PeerRequests(replica, leadership, admin, writes, reads, disks, this::onTakenForLeader);
     this.consistency = new Consistency(replica, proposer);
     this.forced = new ForcedLeadership(replica, admin, membership);
     this.resupply = new Resupply(replica, handover);
@@ -182,6 +185,11 @@ public final class Peer {
     handover.onTransferLeader(order);
   }
 
+  private void onTakenForLeader() {
+    failover.onTakenForLeader();
+    hibernation.onTakenForLeader();
+  }
+
   private void askWhatBecame() {
     leaderWatch.askAll();
   }
@@ -205,6 +213,10 @@ public final class Peer {
 
   public RegionHandle handle() {
     return replica.handle();
+  }
+
+  public Failover failover() {
+    return failover;
   }
 
   public long regionId() {
@@ -332,7 +344,7 @@ public final class Peer {
       }
       return;
     }
-    node.step(inner);
+    failover.step(message, inner);
     readies.awaitLog();
     MessageType type = inner.getMsgType();
     if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
@@ -349,7 +361,9 @@ public final class Peer {
   public void onUnreachable(long storeId) {
     io.rutile.proto.metapb.Peer peer = replica.image().peerOnStore(storeId);
     if (peer != null) {
-      hibernation.onUnreachable(peer.getId());
+      if (!failover.isWatched()) {
+        hibernation.onUnreachable(peer.getId());
+      }
       node.reportUnreachable(peer.getId());
       host.markDirty(this);
     }
@@ -405,6 +419,7 @@ public final class Peer {
       followed = store.config();
       follow(followed);
     }
+    failover.tick();
     node.tick();
     leaderWatch.tick();
     maintenance.tick();
@@ -431,6 +446,7 @@ public final class Peer {
       return;
     }
     readies.settle();
+    leadership.refreshSupport();
     if (replica.isAwaited()) {
       requests.release();
       writes.release(node, replica.image(), host);
@@ -555,6 +571,7 @@ public final class Peer {
   /** Whether nothing is under way that the sleep of the region would hold up. */
   private boolean isQuiet() {
     return !groupCommit.catchesUp()
+        && !replica.isRecovering()
         && leadership.maxTsSynced()
         && reads.isEmpty()
         && !writes.hasWaiting()
@@ -584,6 +601,7 @@ public final class Peer {
     readies.abandon();
     snapshots.close();
     maintenance.close();
+    failover.close();
     replica.storage().close();
   }
 

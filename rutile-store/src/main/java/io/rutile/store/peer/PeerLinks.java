@@ -22,13 +22,15 @@ import org.jspecify.annotations.Nullable;
 final class PeerLinks {
   private final Replica replica;
   private final PeerHost host;
+  private final LeaderSupport support;
 
   /** Those that wrote and are no members, but for the last one that wrote. */
   private final Map<Long, Peer> learnt = new HashMap<>();
 
   private @Nullable Peer lastSender;
 
-  PeerLinks(Replica replica) {
+  PeerLinks(Replica replica, LeaderSupport support) {
+    this.support = support;
     this.replica = replica;
     this.host = replica.host();
   }
@@ -98,6 +100,9 @@ final class PeerLinks {
       return null;
     }
     RaftMessage.Builder envelope = envelope(to).setMessage(message);
+    if (isFromLeader(message.getMsgType())) {
+      support.stamp(envelope, to.getStoreId());
+    }
     if (mayCreatePeer(message)) {
       RegionImage image = replica.image();
       envelope
@@ -129,6 +134,13 @@ final class PeerLinks {
       envelope.setDiskUsageValue(usage.ordinal());
     }
     return envelope;
+  }
+
+  /** Messages that impose a vote embargo on their recipient. */
+  static boolean isFromLeader(MessageType type) {
+    return type == MessageType.MsgAppend
+        || type == MessageType.MsgHeartbeat
+        || type == MessageType.MsgSnapshot;
   }
 
   /** Messages that make a store create the peer they are for. */

@@ -86,9 +86,14 @@ public record PeerStart(
             .checkQuorum(true)
             .priority(election.priority())
             .skipBroadcastCommit(true)
-            .mayOweLease(!fresh && !election.allowUnsafeVoteAfterStart())
+            .mayOweLease(mayOweLease(store))
             .build();
     return new RaftNode(config, storage);
+  }
+
+  /** Whether a leader may rely on what the peer acknowledged before this start. */
+  boolean mayOweLease(StoreContext store) {
+    return !fresh && !store.config().election().allowUnsafeVoteAfterStart();
   }
 
   /** The configuration that a region's peers make. */

@@ -28,6 +28,7 @@ public sealed interface StoreCommand
         StoreCommand.FoundEmpty,
         StoreCommand.LeaveAll,
         StoreCommand.Sweep,
+        StoreCommand.LivenessChanged,
         StoreCommand.Unreachable {
 
   /** What one frame brought for the regions of this loop. May be lost: Raft sends again. */
@@ -125,6 +126,9 @@ public sealed interface StoreCommand
           followers + other.followers, lagging + other.lagging, appliedSum + other.appliedSum);
     }
   }
+
+  /** Store liveness has published a new view. Never lost. */
+  record LivenessChanged() implements StoreCommand {}
 
   /** A store could not be reached. May be lost. */
   record Unreachable(long storeId) implements StoreCommand {}

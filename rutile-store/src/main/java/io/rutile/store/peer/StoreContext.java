@@ -10,6 +10,7 @@ import io.rutile.store.agent.Workers;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.RegionDirectory;
@@ -41,6 +42,7 @@ public record StoreContext(
     GlobalReplicationState replication,
     StoreDisk disk,
     Standstill standstill,
+    StoreLiveness liveness,
     SnapshotRegistry snapshotRegistry,
     TxnHooks hooks,
     List<RegionObserver> observers,

@@ -46,6 +46,10 @@ final class WriteQueue {
     return !waiting.isEmpty();
   }
 
+  boolean hasInFlight() {
+    return !inFlight.isEmpty();
+  }
+
   void add(WriteRequest request) {
     waiting.add(request);
   }

@@ -7,6 +7,7 @@ import io.rutile.base.config.Setting;
 import io.rutile.raft.core.LeaderLease;
 import java.time.Duration;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Settings of the store, grouped by what they tune: section {@code [raftstore]}, and what sections
@@ -97,7 +98,19 @@ public record RaftstoreConfig(
               about =
                   "Whether idle regions hibernate, which stops their Raft ticks and heartbeats.",
               byDefault = "true")
-          boolean hibernateRegions) {
+          boolean hibernateRegions,
+      @Setting(
+              about =
+                  "How long a store may be silent before other stores take over its leaders; raise"
+                      + " it for wide-area links. 0s leaves failover to the Raft election timeout."
+                      + " Defaults to 1s, or to 0s if the Raft tick or election timeout is changed.",
+              derived = true,
+              max = "1m")
+          @Nullable Duration storeLivenessTimeout) {
+    private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration LIVENESS_TIMEOUT_MIN = Duration.ofMillis(100);
+    private static final Duration DEFAULT_TICK = Duration.ofSeconds(1);
+    private static final int DEFAULT_ELECTION_TICKS = 10;
 
     public Election {
       if (electionTicks <= heartbeatTicks) {
@@ -121,6 +134,32 @@ public record RaftstoreConfig(
             "raft-min-election-timeout-ticks must be at least raft-election-timeout-ticks and less"
                 + " than raft-max-election-timeout-ticks");
       }
+      if (storeLivenessTimeout != null
+          && !storeLivenessTimeout.isZero()
+          && storeLivenessTimeout.compareTo(LIVENESS_TIMEOUT_MIN) < 0) {
+        throw new IllegalArgumentException(
+            "store-liveness-timeout = \""
+                + new ReadableDuration(storeLivenessTimeout)
+                + "\" must be at least 100ms, or 0s to turn store liveness off");
+      }
+    }
+
+    /** Raft's election timeout, before randomization. */
+    public Duration timeout() {
+      return baseTick.multipliedBy(electionTicks);
+    }
+
+    /** Zero when store liveness is off: an operator who has tuned Raft's timers means them. */
+    public Duration livenessTimeout() {
+      if (storeLivenessTimeout != null) {
+        return storeLivenessTimeout;
+      }
+      boolean untuned =
+          baseTick.equals(DEFAULT_TICK)
+              && electionTicks == DEFAULT_ELECTION_TICKS
+              && (minElectionTicks == 0 || minElectionTicks == electionTicks)
+              && (maxElectionTicks == 0 || maxElectionTicks == 2 * electionTicks);
+      return untuned ? LIVENESS_TIMEOUT : Duration.ZERO;
     }
 
     /** Length of a leader's lease: as long as voters hold still, or less. */

@@ -3,6 +3,7 @@ package io.rutile.store.transport;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.rate.RateLimiter;
+import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.store.pd.PdGateway;
@@ -12,24 +13,34 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /**
  * Raft over gRPC: one {@code BatchRaft} stream to each store that carries the messages of all
- * regions, and a stream of its own for each snapshot. What a loop's turn has for a store goes out
- * in one frame; a link that is down or whose queue is full drops messages, since Raft sends again.
+ * regions, one for liveness heartbeats, and one for each snapshot. What a loop's turn has for a
+ * store goes out in one frame; a link that is down or whose queue is full drops messages, since
+ * Raft sends again.
  *
  * <p>Called by store loops; nothing here blocks. Snapshots are read and sent by virtual threads;
  * how many at a time is the limit of whoever asks for them.
  */
 public final class GrpcRaftTransport implements RaftTransport {
-  private final ChannelPool channels;
-  private final PdGateway pd;
-  private final LongConsumer unreachable;
-  private final ConcurrentHashMap<Long, StoreLink> links = new ConcurrentHashMap<>();
+  /** Hears of failed links, on any thread. */
+  public interface Listener {
+    /** The link for Raft messages broke; told once per outage. */
+    void onUnreachable(long storeId);
+
+    /** The store does not serve liveness heartbeats. */
+    default void onHeartbeatsUnsupported(long storeId) {}
+  }
+
+  /** The streams to one store; each connects on first use. */
+  private record Links(StoreLink raft, HeartbeatLink heartbeats) {}
+
+  private final StoreStream.Dialer dialer;
+  private final Listener listener;
+  private final ConcurrentHashMap<Long, Links> links = new ConcurrentHashMap<>();
   private final ExecutorService senders =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("snap-send-", 0).factory());
-  private final Timers timers;
   private final RateLimiter snapshotRate;
   private volatile long snapshotBytesPerSecond;
   private volatile int frameMessagesMax = 256;
@@ -39,7 +50,6 @@ public final class GrpcRaftTransport implements RaftTransport {
    * @param timers belongs to the caller
    * @param snapshotBytesPerSecond limit for all snapshots that are sent together, {@code
    *     server.snap-io-max-bytes-per-sec}; 0 for none
-   * @param unreachable told the id of a store whose link broke
    */
   public GrpcRaftTransport(
       ChannelPool channels,
@@ -47,13 +57,11 @@ public final class GrpcRaftTransport implements RaftTransport {
       Clock clock,
       Timers timers,
       long snapshotBytesPerSecond,
-      LongConsumer unreachable) {
-    this.channels = channels;
-    this.pd = pd;
-    this.timers = timers;
+      Listener listener) {
+    this.dialer = new StoreStream.Dialer(channels, pd, timers);
     this.snapshotBytesPerSecond = snapshotBytesPerSecond;
     this.snapshotRate = new RateLimiter(() -> this.snapshotBytesPerSecond, clock);
-    this.unreachable = unreachable;
+    this.listener = listener;
   }
 
   /** Changes the limit for all snapshots that are sent together; 0 for none. */
@@ -68,16 +76,18 @@ public final class GrpcRaftTransport implements RaftTransport {
 
   @Override
   public int send(long storeId, List<RaftMessage> messages) {
-    return link(storeId).send(messages);
+    return links(storeId).raft().send(messages);
   }
 
   @Override
   public void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done) {
-    StoreLink link = link(head.getToPeer().getStoreId());
+    StoreLink link = links(head.getToPeer().getStoreId()).raft();
     senders.execute(() -> {
       boolean sent = false;
       try (source) {
-        sent = new SnapshotSend(channels, link, snapshotRate, timers).run(head, source);
+        sent =
+            new SnapshotSend(dialer.channels(), link, snapshotRate, dialer.timers())
+                .run(head, source);
       } finally {
         done.accept(sent);
       }
@@ -85,17 +95,36 @@ public final class GrpcRaftTransport implements RaftTransport {
   }
 
   @Override
-  public void close() {
-    senders.shutdownNow();
-    links.values().forEach(StoreLink::close);
+  public void sendHeartbeat(Heartbeat heartbeat) {
+    links(heartbeat.getToStoreId()).heartbeats().send(heartbeat);
   }
 
-  private StoreLink link(long storeId) {
-    StoreLink link = links.get(storeId);
-    return link != null
-        ? link
-        : links.computeIfAbsent(
-            storeId,
-            id -> new StoreLink(id, channels, pd, timers, () -> frameMessagesMax, unreachable));
+  @Override
+  public void onHeardFrom(long storeId) {
+    Links known = links.get(storeId);
+    if (known != null) {
+      known.raft().onHeard();
+      known.heartbeats().onHeard();
+    }
+  }
+
+  @Override
+  public void close() {
+    senders.shutdownNow();
+    for (Links open : links.values()) {
+      open.raft().close();
+      open.heartbeats().close();
+    }
+  }
+
+  private Links links(long storeId) {
+    Links known = links.get(storeId);
+    return known != null ? known : links.computeIfAbsent(storeId, this::newLinks);
+  }
+
+  private Links newLinks(long storeId) {
+    return new Links(
+        new StoreLink(storeId, dialer, () -> frameMessagesMax, listener::onUnreachable),
+        new HeartbeatLink(storeId, dialer, listener::onHeartbeatsUnsupported));
   }
 }

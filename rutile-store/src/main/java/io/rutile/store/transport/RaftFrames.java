@@ -66,6 +66,7 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
 
     // How a field is written, in the lowest bits of its tag.
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
+    private static final int FIXED64 = WireFormat.WIRETYPE_FIXED64;
     private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
     private final RaftMessage.Builder envelope = RaftMessage.newBuilder();
@@ -122,6 +123,10 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
             in.readMessage(epoch.clear(), NO_EXTENSIONS);
             envelope.mergeRegionEpoch(epoch.build());
           }
+          case RaftMessage.SUPPORT_EPOCH_FIELD_NUMBER << 3 | FIXED64 ->
+              envelope.setSupportEpoch(in.readFixed64());
+          case RaftMessage.SUPPORT_REVISION_FIELD_NUMBER << 3 | VARINT ->
+              envelope.setSupportRevision(in.readUInt64());
           default -> readRareField(in, tag);
         }
       }

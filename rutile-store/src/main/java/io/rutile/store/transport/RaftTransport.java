@@ -1,5 +1,6 @@
 package io.rutile.store.transport;
 
+import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.snapshot.SnapshotSource;
 import java.util.List;
@@ -22,6 +23,12 @@ public interface RaftTransport extends AutoCloseable {
    * @param done called once, on any thread, with whether the receiver has all of it
    */
   void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done);
+
+  /** Sends a liveness heartbeat ahead of any Raft traffic. It may get lost. */
+  void sendHeartbeat(Heartbeat heartbeat);
+
+  /** A message has arrived from that store, so a broken link to it is worth another try. */
+  default void onHeardFrom(long storeId) {}
 
   @Override
   void close();

@@ -1,5 +1,6 @@
 package io.rutile.store.transport;
 
+import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.snapshot.SnapshotSource;
 import java.util.List;
@@ -24,6 +25,18 @@ public record SiteTransport(RaftTransport all, GlobalReplicationState replicatio
       source.close();
       done.accept(false);
     }
+  }
+
+  @Override
+  public void sendHeartbeat(Heartbeat heartbeat) {
+    if (replication.view().reaches(heartbeat.getToStoreId())) {
+      all.sendHeartbeat(heartbeat);
+    }
+  }
+
+  @Override
+  public void onHeardFrom(long storeId) {
+    all.onHeardFrom(storeId);
   }
 
   @Override

@@ -67,7 +67,7 @@ final class SnapshotSend {
 
   private void send(Store receiver, RaftMessage head, SnapshotSource source)
       throws InterruptedException, ExecutionException, TimeoutException {
-    Channel channel = channels.channel(StoreLink.addressOf(receiver));
+    Channel channel = channels.channel(StoreStream.addressOf(receiver));
     try (UploadStream<SnapshotChunk> stream =
         new UploadStream<>(
             channel.newCall(TikvGrpc.getSnapshotMethod(), CallOptions.DEFAULT), STALL_TIMEOUT)) {

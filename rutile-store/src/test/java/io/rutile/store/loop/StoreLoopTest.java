@@ -30,6 +30,7 @@ import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
@@ -48,6 +49,7 @@ import io.rutile.store.testing.SimPd;
 import io.rutile.store.transport.GlobalReplicationState;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -89,6 +91,7 @@ class StoreLoopTest {
             new GlobalReplicationState(pd),
             new StoreDisk(new SimDisk()),
             new Standstill(clock),
+            new StoreLiveness(new StoreLiveness.Identity(1, STORE, 1, Duration.ZERO), clock),
             new SnapshotRegistry(DataFiles.PLAIN, directory, 1, 1, clock),
             TxnHooks.NONE,
             List.of(),

@@ -1,5 +1,6 @@
 package io.rutile.store.testing;
 
+import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.snapshot.SnapshotSource;
 import io.rutile.store.transport.RaftTransport;
@@ -18,6 +19,9 @@ public final class NoTransport implements RaftTransport {
     source.close();
     done.accept(false);
   }
+
+  @Override
+  public void sendHeartbeat(Heartbeat heartbeat) {}
 
   @Override
   public void close() {}

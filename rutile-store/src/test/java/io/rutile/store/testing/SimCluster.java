@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -271,6 +272,11 @@ public final class SimCluster implements AutoCloseable {
   /** From now on the store deals with others, and is known to PD, as one of TiKV. */
   public void behaveAsTikv(int index) {
     network.behaveAsTikv(storeId(index));
+    for (Node other : nodes) {
+      if (other.storeId != storeId(index)) {
+        ifUp(storeId(index), store -> store.liveness().onUnsupported(other.storeId));
+      }
+    }
     pd().setGitHash(storeId(index), "a commit of TiKV");
   }
 
@@ -375,9 +381,13 @@ public final class SimCluster implements AutoCloseable {
   }
 
   void deliver(long storeId, RaftMessage message) {
+    ifUp(storeId, store -> store.onRaftMessage(message));
+  }
+
+  void ifUp(long storeId, Consumer<Store> action) {
     StoreAssembly running = nodes.get(indexOf(storeId)).running;
     if (running != null) {
-      running.store().onRaftMessage(message);
+      action.accept(running.store());
     }
   }
 

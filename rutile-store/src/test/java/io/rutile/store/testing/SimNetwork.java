@@ -1,5 +1,6 @@
 package io.rutile.store.testing;
 
+import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.snapshot.SnapshotSource;
 import io.rutile.store.transport.RaftTransport;
@@ -36,10 +37,13 @@ public final class SimNetwork {
       new PriorityQueue<>(
           Comparator.comparingLong(Flight::arrivesNanos).thenComparingLong(Flight::number));
   private final Set<Link> cut = new HashSet<>();
+  private final Set<Link> heartbeatsCut = new HashSet<>();
+  private final Set<Link> raftCut = new HashSet<>();
   private final TikvManners manners = new TikvManners();
   private double dropRate;
   private double duplicateRate;
   private long sent;
+  private long heartbeats;
   private long traceHash;
   private boolean damaging;
 
@@ -48,9 +52,9 @@ public final class SimNetwork {
     this.random = random;
   }
 
-  /** Messages and snapshots that have been sent so far. */
+  /** Raft messages and snapshots that have been sent so far. */
   public long sentCount() {
-    return sent;
+    return sent - heartbeats;
   }
 
   /** From now on this share of the messages is lost, and this share arrives twice. */
@@ -61,6 +65,16 @@ public final class SimNetwork {
 
   public void cut(long from, long to) {
     cut.add(new Link(from, to));
+  }
+
+  /** Cuts only the connection that carries liveness heartbeats. */
+  public void cutHeartbeats(long from, long to) {
+    heartbeatsCut.add(new Link(from, to));
+  }
+
+  /** Cuts only the connection that carries Raft messages. */
+  public void cutRaft(long from, long to) {
+    raftCut.add(new Link(from, to));
   }
 
   public void cutBoth(long a, long b) {
@@ -88,6 +102,8 @@ public final class SimNetwork {
   /** Mends every link and loses nothing any more. */
   public void heal() {
     cut.clear();
+    heartbeatsCut.clear();
+    raftCut.clear();
     dropRate = 0;
     duplicateRate = 0;
   }
@@ -142,15 +158,50 @@ public final class SimNetwork {
     public int send(long to, List<RaftMessage> messages) {
       for (RaftMessage message : manners.onSend(messages)) {
         long from = message.getFromPeer().getStoreId();
-        if (cut.contains(new Link(from, to)) || random.nextDouble() < dropRate) {
-          continue;
-        }
-        fly(from, to, () -> arrive(to, message), () -> {});
-        if (random.nextDouble() < duplicateRate) {
-          fly(from, to, () -> arrive(to, message), () -> {});
+        if (!raftCut.contains(new Link(from, to))) {
+          flyUnreliably(from, to, () -> arrive(to, message));
         }
       }
       return messages.size();
+    }
+
+    @Override
+    public void sendHeartbeat(Heartbeat heartbeat) {
+      long from = heartbeat.getFromStoreId();
+      long to = heartbeat.getToStoreId();
+      if (!manners.has(from) && !heartbeatsCut.contains(new Link(from, to))) {
+        heartbeats += flyUnreliably(from, to, () -> arrive(heartbeat));
+      }
+    }
+
+    /** Returns the number of copies that are on their way. */
+    private int flyUnreliably(long from, long to, Runnable delivery) {
+      if (cut.contains(new Link(from, to)) || random.nextDouble() < dropRate) {
+        return 0;
+      }
+      int copies = random.nextDouble() < duplicateRate ? 2 : 1;
+      for (int i = 0; i < copies; i++) {
+        fly(from, to, delivery, () -> {});
+      }
+      return copies;
+    }
+
+    private void arrive(Heartbeat heartbeat) {
+      long from = heartbeat.getFromStoreId();
+      long to = heartbeat.getToStoreId();
+      cluster.ifUp(
+          to,
+          store -> {
+            if (store.liveness().isEnabled() && !manners.has(to)) {
+              store.onHeartbeat(heartbeat);
+            } else {
+              heartbeats +=
+                  flyUnreliably(
+                      to,
+                      from,
+                      () -> cluster.ifUp(from, sender -> sender.liveness().onUnsupported(to)));
+            }
+          });
     }
 
     private void arrive(long to, RaftMessage message) {

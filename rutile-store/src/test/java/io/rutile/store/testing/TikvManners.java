@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Has some of the simulated stores deal with others as TiKV does, where that differs from Rutile: a
  * leader hands over only to a peer that has said that it is ready, a snapshot goes only to a store
  * that has a place for it, one is taken only when it names all families in TiKV's order, and
- * replicas ask for reads in TiKV's form. Used by the thread of the simulation.
+ * replicas ask for reads in TiKV's form, and there is no store liveness. Used by the thread of the
+ * simulation.
  */
 final class TikvManners {
   private static final List<String> FAMILIES = List.of("default", "lock", "write");
@@ -35,7 +36,7 @@ final class TikvManners {
     stores.add(storeId);
   }
 
-  private boolean has(long storeId) {
+  boolean has(long storeId) {
     return stores.contains(storeId);
   }
 

@@ -41,7 +41,9 @@ class StoreLinkTest {
     PdGateway silent = pd(new CompletableFuture<>());
     try (ThreadTimers timers = new ThreadTimers("link-test");
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
-      StoreLink link = new StoreLink(1, channels, silent, timers, () -> 256, store -> {});
+      StoreLink link =
+          new StoreLink(
+              1, new StoreStream.Dialer(channels, silent, timers), () -> 256, store -> {});
       assertThat(link.send(Collections.nCopies(100, large))).isBetween(32, 64);
       assertThat(link.send(List.of(large))).isZero();
       link.close();
@@ -59,9 +61,8 @@ class StoreLinkTest {
       StoreLink link =
           new StoreLink(
               1,
-              channels,
-              pd(CompletableFuture.completedFuture(store)),
-              timers,
+              new StoreStream.Dialer(
+                  channels, pd(CompletableFuture.completedFuture(store)), timers),
               () -> 256,
               id -> {});
       int taken = link.send(List.of(large));

@@ -22,7 +22,7 @@ class PackageOrderTest {
   private static final List<Set<String>> STORE_LEVELS =
       List.of(
           Set.of(".settings", ".agent", ".disk"),
-          Set.of(".region"),
+          Set.of(".region", ".liveness"),
           Set.of(".pd", ".rowcache", ".snapshot"),
           Set.of(".read", ".transport"),
           Set.of(".apply"),

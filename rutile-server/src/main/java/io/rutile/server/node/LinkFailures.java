@@ -1,0 +1,26 @@
+package io.rutile.server.node;
+
+import io.rutile.store.Store;
+import io.rutile.store.transport.GrpcRaftTransport;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Passes the transport's failures on to the store, once that serves. Safe for any thread. */
+record LinkFailures(AtomicReference<@Nullable Store> serving)
+    implements GrpcRaftTransport.Listener {
+  @Override
+  public void onUnreachable(long storeId) {
+    Store store = serving.get();
+    if (store != null) {
+      store.onStoreUnreachable(storeId);
+    }
+  }
+
+  @Override
+  public void onHeartbeatsUnsupported(long storeId) {
+    Store store = serving.get();
+    if (store != null) {
+      store.liveness().onUnsupported(storeId);
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package io.rutile.store.liveness;
+
+import io.rutile.proto.livenesspb.SupportGrant;
+import io.rutile.proto.livenesspb.SupportRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This store's support for one neighbor. It is withdrawn only when the promise has run out or the
+ * neighbor has released it, and a withdrawn epoch never comes back.
+ *
+ * <p>Owned by: the liveness thread.
+ */
+final class GrantedSupport {
+  private final RunningTime time;
+  private final SupportEpochs epochs;
+  private @Nullable SupportGrant grant;
+  private long promisedAt;
+  private long promisedNanos;
+  private boolean everWithdrawn;
+  private long withdrawnAt;
+
+  GrantedSupport(RunningTime time, SupportEpochs epochs) {
+    this.time = time;
+    this.epochs = epochs;
+  }
+
+  /** Null while there is no support. */
+  @Nullable SupportGrant grant() {
+    return grant;
+  }
+
+  /** 0 while there is no support. */
+  long epoch() {
+    return grant == null ? 0 : grant.getEpoch();
+  }
+
+  /**
+   * Renews the promise, or begins an epoch. Another incarnation of the neighbor waits for the
+   * promise to run out: the request may be a late one from a process that is gone.
+   */
+  void onRequest(SupportRequest request, long timeoutNanos) {
+    if (grant != null && grant.getRequest().getIncarnation() != request.getIncarnation()) {
+      return;
+    }
+    long epoch = grant == null ? epochs.next() : grant.getEpoch();
+    grant = SupportGrant.newBuilder().setEpoch(epoch).setRequest(request).build();
+    promisedAt = time.now();
+    promisedNanos = timeoutNanos;
+  }
+
+  void onReleased(long epoch) {
+    if (grant != null && grant.getEpoch() == epoch) {
+      withdraw();
+    }
+  }
+
+  void tick() {
+    if (grant != null && time.hasPassed(promisedAt, promisedNanos)) {
+      withdraw();
+    }
+  }
+
+  private void withdraw() {
+    grant = null;
+    everWithdrawn = true;
+    withdrawnAt = time.now();
+  }
+
+  boolean wasWithdrawnWithin(long nanos) {
+    return everWithdrawn && !time.hasPassed(withdrawnAt, nanos);
+  }
+}

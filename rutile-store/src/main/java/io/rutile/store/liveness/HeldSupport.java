@@ -1,0 +1,65 @@
+package io.rutile.store.liveness;
+
+import io.rutile.proto.livenesspb.SupportGrant;
+
+/**
+ * One neighbor's support for this store. A promise counts from the time the request was sent, and
+ * for a tenth less than its length, because the neighbor's clock may run faster.
+ *
+ * <p>Owned by: the liveness thread.
+ */
+final class HeldSupport {
+  private final long incarnation;
+  private boolean held;
+  private long epoch;
+  private long releasedEpoch;
+  private long untilNanos;
+
+  /** Grants that answer requests up to this time are outdated. */
+  private long answeredNanos;
+
+  HeldSupport(long incarnation, long nowNanos) {
+    this.incarnation = incarnation;
+    this.answeredNanos = nowNanos - 1;
+  }
+
+  /** Whether there is an epoch that has not been released; its promise may have run out. */
+  boolean isHeld() {
+    return held;
+  }
+
+  /** The current or last epoch, 0 for none. */
+  long epoch() {
+    return epoch;
+  }
+
+  long releasedEpoch() {
+    return releasedEpoch;
+  }
+
+  long untilNanos() {
+    return untilNanos;
+  }
+
+  /** Returns whether the grant renewed the support. */
+  boolean onGrant(SupportGrant grant, long timeoutNanos) {
+    long sentNanos = grant.getRequest().getSentNanos();
+    if (grant.getRequest().getIncarnation() != incarnation || sentNanos - answeredNanos <= 0) {
+      return false;
+    }
+    held = true;
+    epoch = grant.getEpoch();
+    answeredNanos = sentNanos;
+    untilNanos = sentNanos + timeoutNanos / 10 * 9;
+    return true;
+  }
+
+  /** Gives the epoch up for good: the neighbor may withdraw it as soon as it is told. */
+  void release(long nowNanos) {
+    if (held) {
+      held = false;
+      releasedEpoch = epoch;
+      answeredNanos = nowNanos;
+    }
+  }
+}

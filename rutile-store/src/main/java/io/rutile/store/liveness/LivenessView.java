@@ -1,0 +1,131 @@
+package io.rutile.store.liveness;
+
+import io.rutile.raft.core.LeaseBound;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.agrona.collections.Long2ObjectHashMap;
+
+/**
+ * What a store knows about its neighbors. Immutable, except that the deadline of {@link #bound}
+ * moves. A new view is published only when something else changes, so readers compare by identity.
+ */
+public final class LivenessView {
+  /** How a neighbor stands toward this store. */
+  public enum State {
+    /** Just met: it has not had the time to answer. */
+    PENDING,
+    /** It does not take part: TiKV, an earlier release, or a store with liveness turned off. */
+    LEGACY,
+    /** It supports this store. */
+    SUPPORTING,
+    /** No round trip has succeeded for the liveness timeout. */
+    DOWN
+  }
+
+  /**
+   * @param heldEpoch of the neighbor's current or last support for this store, 0 for none
+   * @param grantedEpoch of this store's support for the neighbor, 0 while there is none
+   * @param suspects stores whose leaders the neighbor has given up on
+   * @param downSinceNanos the last round trip of a neighbor that is down
+   */
+  record Standing(
+      State state,
+      long heldEpoch,
+      long grantedEpoch,
+      boolean unfit,
+      List<Long> suspects,
+      long downSinceNanos) {}
+
+  private static final Standing STRANGER = new Standing(State.PENDING, 0, 0, false, List.of(), 0);
+
+  private final long incarnation;
+  private final Long2ObjectHashMap<Standing> neighbors;
+  private final LeaseBound bound;
+  private final boolean standingDown;
+
+  LivenessView(
+      long incarnation,
+      Long2ObjectHashMap<Standing> neighbors,
+      LeaseBound bound,
+      boolean standingDown) {
+    this.incarnation = incarnation;
+    this.neighbors = neighbors;
+    this.bound = bound;
+    this.standingDown = standingDown;
+  }
+
+  Standing of(long storeId) {
+    return neighbors.getOrDefault(storeId, STRANGER);
+  }
+
+  boolean shows(Long2ObjectHashMap<Standing> standings) {
+    return neighbors.equals(standings);
+  }
+
+  boolean knows(long storeId) {
+    return neighbors.containsKey(storeId);
+  }
+
+  /**
+   * The earliest end of a promise among the stores that are {@link State#SUPPORTING}. It ends for
+   * good when one of them leaves, joins or begins another epoch.
+   */
+  public LeaseBound bound() {
+    return bound;
+  }
+
+  /** Whether this store is unfit and leaves its regions to the others. */
+  public boolean isStandingDown() {
+    return standingDown;
+  }
+
+  public State state(long storeId) {
+    return of(storeId).state();
+  }
+
+  /** The epoch that leaders stamp on their messages to a store, 0 for none. */
+  public long heldEpoch(long storeId) {
+    return of(storeId).heldEpoch();
+  }
+
+  /** Whether this process granted the epoch, and so will notice when its holder fails. */
+  public boolean hasGranted(long epoch) {
+    return SupportEpochs.isIssuedBy(incarnation, epoch);
+  }
+
+  /** Whether no lease on {@code storeId} can rely on the epoch any more. */
+  public boolean hasWithdrawn(long storeId, long epoch) {
+    return hasGranted(epoch) && of(storeId).grantedEpoch() != epoch;
+  }
+
+  /** Whether a store is reachable in both directions and able to store a vote. */
+  public boolean canVote(long storeId) {
+    Standing standing = of(storeId);
+    return standing.state() == State.SUPPORTING && !standing.unfit();
+  }
+
+  /** Whether {@code storeId} says that it has given up on the leaders of {@code suspectId}. */
+  public boolean suspects(long storeId, long suspectId) {
+    return of(storeId).suspects().contains(suspectId);
+  }
+
+  /** Zero for a store that is not {@link State#DOWN}. */
+  public Duration downFor(long storeId, long nowNanos) {
+    Standing standing = of(storeId);
+    return standing.state() == State.DOWN
+        ? Duration.ofNanos(nowNanos - standing.downSinceNanos())
+        : Duration.ZERO;
+  }
+
+  public Set<Long> downStores() {
+    Set<Long> down = new TreeSet<>();
+    neighbors.forEachLong((storeId, standing) -> {
+      if (standing.state() == State.DOWN) {
+        down.add(storeId);
+      }
+    });
+    return down;
+  }
+}

@@ -1,0 +1,138 @@
+package io.rutile.store.liveness;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.proto.livenesspb.Heartbeat;
+import io.rutile.proto.livenesspb.SupportGrant;
+import io.rutile.store.liveness.LivenessView.State;
+import java.util.List;
+
+/**
+ * Another store that shares regions with this one, and the support in both directions.
+ *
+ * <p>Support is renewed only by a round trip over the connections of both stores, so a link that
+ * works in one direction fails like a dead one. The store that hears nothing releases its support,
+ * which tells the one that still hears it.
+ *
+ * <p>Owned by: the liveness thread.
+ */
+final class Neighbor {
+  /** Timeouts for which a withdrawal is reported: long enough to fail over every region. */
+  private static final int SUSPECTED_TIMEOUTS = 10;
+
+  private final Clock clock;
+  private final RunningTime time;
+  private final long ownTimeoutNanos;
+  private final GrantedSupport granted;
+  private final HeldSupport held;
+  private long timeoutNanos;
+  private long heardAt;
+  private long renewedAt;
+  private long renewedNanos;
+  private boolean legacy;
+  private boolean unfit;
+  private List<Long> suspects = List.of();
+
+  Neighbor(Clock clock, RunningTime time, long timeoutNanos, SupportEpochs epochs) {
+    this.clock = clock;
+    this.time = time;
+    this.ownTimeoutNanos = timeoutNanos;
+    this.timeoutNanos = timeoutNanos;
+    this.granted = new GrantedSupport(time, epochs);
+    this.held = new HeldSupport(epochs.incarnation(), clock.monotonicNanos());
+    this.heardAt = time.now();
+    noteRenewal();
+  }
+
+  /**
+   * @param standingDown whether this store wants no support
+   */
+  void onHeartbeat(Heartbeat heartbeat, boolean standingDown) {
+    timeoutNanos = Math.max(ownTimeoutNanos, heartbeat.getTimeoutNanos());
+    heardAt = time.now();
+    unfit = heartbeat.getUnfit();
+    suspects = heartbeat.getSuspectedStoreIdsList();
+    granted.onReleased(heartbeat.getReleasedEpoch());
+    if (heartbeat.hasRequest()) {
+      granted.onRequest(heartbeat.getRequest(), timeoutNanos);
+    }
+    if (standingDown) {
+      noteRenewal(); // no grant is expected, so being heard is enough not to be down
+    } else if (heartbeat.hasGrant() && held.onGrant(heartbeat.getGrant(), timeoutNanos)) {
+      legacy = false;
+      noteRenewal();
+    }
+  }
+
+  private void noteRenewal() {
+    renewedAt = time.now();
+    renewedNanos = clock.monotonicNanos();
+  }
+
+  /** The neighbor does not serve heartbeats. */
+  void onUnsupported() {
+    legacy = true;
+    release();
+  }
+
+  void tick() {
+    granted.tick();
+    if (time.hasPassed(renewedAt, timeoutNanos)) {
+      release();
+    }
+  }
+
+  void release() {
+    held.release(clock.monotonicNanos());
+  }
+
+  HeldSupport held() {
+    return held;
+  }
+
+  State state() {
+    if (held.isHeld()) {
+      return State.SUPPORTING;
+    }
+    if (legacy) {
+      return State.LEGACY;
+    }
+    return time.hasPassed(renewedAt, timeoutNanos) ? State.DOWN : State.PENDING;
+  }
+
+  /** Whether the neighbor could take over from this store. */
+  boolean isFit() {
+    return !unfit && !time.hasPassed(heardAt, timeoutNanos);
+  }
+
+  /** Whether leaders on the neighbor may have lost this store's support. */
+  boolean isSuspected() {
+    return state() == State.DOWN
+        || granted.wasWithdrawnWithin(SUSPECTED_TIMEOUTS * timeoutNanos)
+        || (unfit && granted.epoch() == 0);
+  }
+
+  /** Whether no promise binds either store. */
+  boolean isDetached() {
+    return !held.isHeld() && granted.epoch() == 0;
+  }
+
+  LivenessView.Standing standing() {
+    State state = state();
+    return new LivenessView.Standing(
+        state,
+        held.epoch(),
+        granted.epoch(),
+        unfit,
+        suspects,
+        state == State.DOWN ? renewedNanos : 0);
+  }
+
+  /** Fills in the fields that are about this neighbor. */
+  void describe(Heartbeat.Builder heartbeat) {
+    heartbeat.setReleasedEpoch(held.releasedEpoch());
+    SupportGrant grant = granted.grant();
+    if (grant != null) {
+      heartbeat.setGrant(grant);
+    }
+  }
+}

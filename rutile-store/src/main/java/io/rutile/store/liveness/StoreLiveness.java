@@ -1,0 +1,319 @@
+package io.rutile.store.liveness;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.proto.livenesspb.Heartbeat;
+import io.rutile.proto.livenesspb.SupportRequest;
+import io.rutile.raft.core.LeaseBound;
+import io.rutile.store.agent.Agent;
+import io.rutile.store.agent.Mailbox;
+import io.rutile.store.liveness.LivenessView.Standing;
+import io.rutile.store.liveness.LivenessView.State;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.agrona.collections.Long2ObjectHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Exchanges heartbeats with the stores that share regions with this one, and publishes the result
+ * as a {@link LivenessView}. It has its own thread and touches no disk, so neither a busy store
+ * loop nor a hung write delays a heartbeat.
+ *
+ * <p>The order within a turn keeps leases safe: end the lease bound, publish the view, and only
+ * then send heartbeats. A neighbor therefore hears of a release only after every lease that relied
+ * on it has ended, and of a grant only after peers here can see it.
+ *
+ * <p>Owned by: the liveness thread. Public methods other than {@link Agent}'s are for any thread.
+ */
+public final class StoreLiveness implements Agent {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreLiveness.class);
+
+  /** Three in a row may be lost before leases lapse, and four before support is withdrawn. */
+  private static final int HEARTBEATS_PER_TIMEOUT = 5;
+
+  private static final Duration FORGET_INTERVAL = Duration.ofMinutes(1);
+
+  /** The rest of the store. Called on the liveness thread; must not block. */
+  public interface Host {
+    void send(Heartbeat heartbeat);
+
+    /** A new view has been published. */
+    void onViewChanged();
+
+    /** The stores that hold replicas of this store's regions. */
+    Set<Long> replicaStores();
+  }
+
+  /**
+   * @param incarnation random, and different after every restart
+   * @param timeout zero when the store does not take part
+   */
+  public record Identity(long clusterId, long storeId, long incarnation, Duration timeout) {}
+
+  private sealed interface Input {
+    record Received(Heartbeat heartbeat) implements Input {}
+
+    record Unsupported(long storeId) implements Input {}
+
+    record Watch(long storeId) implements Input {}
+
+    record Fitness(boolean unfit) implements Input {}
+  }
+
+  private final Identity self;
+  private final Clock clock;
+  private final RunningTime time;
+  private final SupportEpochs epochs;
+  private final Mailbox<Input> mailbox = new Mailbox<>();
+  private final Map<Long, Neighbor> neighbors = new TreeMap<>();
+  private @Nullable Host host;
+  private volatile LivenessView view;
+  private boolean unfit;
+  private long forgottenAt;
+
+  public StoreLiveness(Identity self, Clock clock) {
+    this.self = self;
+    this.clock = clock;
+    this.time = new RunningTime(clock, self.timeout().dividedBy(HEARTBEATS_PER_TIMEOUT));
+    this.epochs = new SupportEpochs(self.incarnation());
+    this.view = new LivenessView(self.incarnation(), newStandings(), new LeaseBound(), false);
+  }
+
+  /** Connects it to the rest of the store, which needs it to be built. Before the first turn. */
+  public void attach(Host store) {
+    host = store;
+  }
+
+  private Host host() {
+    return Objects.requireNonNull(host);
+  }
+
+  public boolean isEnabled() {
+    return !self.timeout().isZero();
+  }
+
+  public Duration timeout() {
+    return self.timeout();
+  }
+
+  public LivenessView view() {
+    return view;
+  }
+
+  /** Whether the heartbeat is from another store of this cluster and for this store. */
+  public boolean accepts(Heartbeat heartbeat) {
+    return heartbeat.getClusterId() == self.clusterId()
+        && heartbeat.getToStoreId() == self.storeId()
+        && heartbeat.getFromStoreId() != self.storeId();
+  }
+
+  public void onHeartbeat(Heartbeat heartbeat) {
+    if (accepts(heartbeat)) {
+      offer(new Input.Received(heartbeat));
+    }
+  }
+
+  /** A store has refused heartbeats as unimplemented. */
+  public void onUnsupported(long storeId) {
+    offer(new Input.Unsupported(storeId));
+  }
+
+  /** A store holds a replica of a region of this store. */
+  public void watch(long storeId) {
+    if (storeId != self.storeId() && !view.knows(storeId)) {
+      offer(new Input.Watch(storeId));
+    }
+  }
+
+  /**
+   * Says whether this store's disk hangs. An unfit store stands down: it releases all support, so
+   * its leases end and its regions elect other leaders at once. It does so only while a majority of
+   * the stores is fit, because otherwise no other store could take over, and it can still serve
+   * reads.
+   */
+  public void setUnfit(boolean unfit) {
+    offer(new Input.Fitness(unfit));
+  }
+
+  private void offer(Input input) {
+    if (isEnabled()) {
+      mailbox.offer(input);
+    }
+  }
+
+  @Override
+  public String name() {
+    return "store-liveness";
+  }
+
+  @Override
+  public Mailbox<?> mailbox() {
+    return mailbox;
+  }
+
+  @Override
+  public long nextTurnNanos() {
+    return neighbors.isEmpty() ? Long.MAX_VALUE : time.nextTickNanos();
+  }
+
+  @Override
+  public boolean turn() {
+    boolean received = false;
+    boolean changed = false;
+    for (Input input = mailbox.poll(); input != null; input = mailbox.poll()) {
+      received = true;
+      changed |= handle(input);
+    }
+    boolean ticked = !neighbors.isEmpty() && time.tick();
+    if (ticked) {
+      neighbors.values().forEach(Neighbor::tick);
+      forgetStrangers();
+    }
+    boolean news = (changed || ticked) && publish();
+    if (received) {
+      extend(view.bound());
+    }
+    if (ticked || news) {
+      sendHeartbeats();
+    }
+    return received || ticked;
+  }
+
+  /** Returns whether the view may be outdated. */
+  private boolean handle(Input input) {
+    switch (input) {
+      case Input.Received(Heartbeat heartbeat) -> {
+        Neighbor sender = neighbor(heartbeat.getFromStoreId());
+        sender.onHeartbeat(heartbeat, view.isStandingDown());
+        return !sender.standing().equals(view.of(heartbeat.getFromStoreId()));
+      }
+      case Input.Unsupported(long storeId) -> neighbor(storeId).onUnsupported();
+      case Input.Watch(long storeId) -> neighbor(storeId);
+      case Input.Fitness fitness -> unfit = fitness.unfit();
+    }
+    return true;
+  }
+
+  private Neighbor neighbor(long storeId) {
+    return neighbors.computeIfAbsent(
+        storeId, _ -> new Neighbor(clock, time, self.timeout().toNanos(), epochs));
+  }
+
+  /** Stops sending to stores that do not answer and share no region any more. */
+  private void forgetStrangers() {
+    if (!time.hasPassed(forgottenAt, FORGET_INTERVAL.toNanos())) {
+      return;
+    }
+    forgottenAt = time.now();
+    if (neighbors.values().stream().anyMatch(Neighbor::isDetached)) {
+      Set<Long> shared = host().replicaStores();
+      neighbors.entrySet().removeIf(e -> e.getValue().isDetached() && !shared.contains(e.getKey()));
+    }
+  }
+
+  /**
+   * Publishes a view if anything has changed. Returns whether the neighbors should hear at once.
+   */
+  private boolean publish() {
+    LivenessView old = view;
+    boolean standingDown = unfit && isMajorityFit();
+    if (standingDown) {
+      neighbors.values().forEach(Neighbor::release);
+    }
+    Long2ObjectHashMap<Standing> standings = newStandings();
+    neighbors.forEach((storeId, neighbor) -> standings.put(storeId, neighbor.standing()));
+    boolean news = standingDown != old.isStandingDown();
+    if (!news && old.shows(standings)) {
+      return false;
+    }
+    boolean supportChanged = false;
+    for (long storeId : neighbors.keySet()) {
+      Standing before = old.of(storeId);
+      Standing after = standings.getOrDefault(storeId, before);
+      supportChanged |= countedEpoch(before) != countedEpoch(after);
+      news |= before.grantedEpoch() != after.grantedEpoch() || !old.knows(storeId);
+      log(storeId, before.state(), after.state());
+    }
+    LeaseBound bound = old.bound();
+    if (supportChanged) {
+      bound.end();
+      bound = new LeaseBound();
+      extend(bound);
+    }
+    view = new LivenessView(self.incarnation(), standings, bound, standingDown);
+    if (standingDown != old.isStandingDown()) {
+      LOG.warn(standingDown ? "store is unfit, giving up its leaders" : "store may lead again");
+    }
+    host().onViewChanged();
+    return news || supportChanged;
+  }
+
+  private static long countedEpoch(Standing standing) {
+    return standing.state() == State.SUPPORTING ? standing.heldEpoch() : 0;
+  }
+
+  private static Long2ObjectHashMap<Standing> newStandings() {
+    return new Long2ObjectHashMap<>(8, 0.65f, false); // no cached iterators: many threads read it
+  }
+
+  private boolean isMajorityFit() {
+    return 2 * neighbors.values().stream().filter(Neighbor::isFit).count() > neighbors.size() + 1;
+  }
+
+  private void extend(LeaseBound bound) {
+    HeldSupport earliest = null;
+    for (Neighbor neighbor : neighbors.values()) {
+      HeldSupport held = neighbor.held();
+      if (held.isHeld() && (earliest == null || held.untilNanos() - earliest.untilNanos() < 0)) {
+        earliest = held;
+      }
+    }
+    if (earliest != null) {
+      bound.extendTo(earliest.untilNanos());
+    }
+  }
+
+  private void sendHeartbeats() {
+    Heartbeat.Builder common =
+        Heartbeat.newBuilder()
+            .setClusterId(self.clusterId())
+            .setFromStoreId(self.storeId())
+            .setTimeoutNanos(self.timeout().toNanos())
+            .setUnfit(unfit);
+    if (!view.isStandingDown()) {
+      common.setRequest(
+          SupportRequest.newBuilder()
+              .setIncarnation(self.incarnation())
+              .setSentNanos(clock.monotonicNanos()));
+    }
+    neighbors.forEach((storeId, neighbor) -> {
+      if (neighbor.isSuspected()) {
+        common.addSuspectedStoreIds(storeId);
+      }
+    });
+    neighbors.forEach((storeId, neighbor) -> {
+      Heartbeat.Builder heartbeat = common.clone().setToStoreId(storeId);
+      neighbor.describe(heartbeat);
+      host().send(heartbeat.build());
+    });
+  }
+
+  private static void log(long storeId, State before, State after) {
+    if (before == after) {
+      return;
+    }
+    switch (after) {
+      case DOWN -> LOG.atWarn().addKeyValue("store_id", storeId).log("store is down");
+      case SUPPORTING -> LOG.atInfo().addKeyValue("store_id", storeId).log("store is up");
+      case LEGACY ->
+          LOG.atInfo()
+              .addKeyValue("store_id", storeId)
+              .log("store does not serve liveness heartbeats, its regions use Raft's timers");
+      case PENDING -> {}
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.rutile.store.loop;
+
+import io.rutile.store.peer.Failover;
+import io.rutile.store.peer.Peer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+
+/**
+ * Paces the elections that follow a store's failure. Thousands at once would delay each other past
+ * their timeouts, and client requests with them. A peer is in the queue at most once.
+ *
+ * <p>Owned by: the store loop.
+ */
+final class FailoverQueue {
+  /** Enough to share log syncs and frames, few enough to finish in milliseconds. */
+  private static final int ELECTIONS_MAX = 128;
+
+  private record Attempt(long dueNanos, Failover failover) {}
+
+  private final PriorityQueue<Attempt> waiting =
+      new PriorityQueue<>(Comparator.comparingLong(Attempt::dueNanos));
+
+  /** Elections in flight, each with the time at which it is given up. */
+  private final List<Attempt> electing = new ArrayList<>();
+
+  void onLivenessChanged(Collection<Peer> peers) {
+    for (Peer peer : peers) {
+      long due = peer.failover().schedule();
+      if (due != Failover.NEVER) {
+        waiting.add(new Attempt(due, peer.failover()));
+      }
+    }
+  }
+
+  /** Starts the elections that are due, as far as the limit allows. */
+  void run(long nowNanos) {
+    if (waiting.isEmpty() && electing.isEmpty()) {
+      return;
+    }
+    electing.removeIf(
+        attempt -> attempt.dueNanos() <= nowNanos || !attempt.failover().isElecting());
+    while (electing.size() < ELECTIONS_MAX
+        && !waiting.isEmpty()
+        && waiting.element().dueNanos() <= nowNanos) {
+      Failover failover = waiting.remove().failover();
+      Attempt retry = new Attempt(failover.attempt(), failover);
+      if (retry.dueNanos() != Failover.NEVER) {
+        waiting.add(retry);
+        if (failover.isElecting()) {
+          electing.add(retry);
+        }
+      }
+    }
+  }
+
+  /** When {@link #run} has work even if no message arrives. */
+  long nextNanos() {
+    if (electing.size() >= ELECTIONS_MAX) {
+      return electing.stream().mapToLong(Attempt::dueNanos).min().orElseThrow();
+    }
+    return waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().dueNanos();
+  }
+}

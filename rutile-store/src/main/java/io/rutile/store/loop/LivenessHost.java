@@ -1,0 +1,35 @@
+package io.rutile.store.loop;
+
+import io.rutile.proto.livenesspb.Heartbeat;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.store.agent.Mailbox;
+import io.rutile.store.liveness.StoreLiveness;
+import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.transport.RaftTransport;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Connects store liveness to the transport and the store loops. Stateless. */
+record LivenessHost(
+    RaftTransport transport, List<Mailbox<StoreCommand>> loops, RegionDirectory directory)
+    implements StoreLiveness.Host {
+  @Override
+  public void send(Heartbeat heartbeat) {
+    transport.sendHeartbeat(heartbeat);
+  }
+
+  @Override
+  public void onViewChanged() {
+    loops.forEach(loop -> loop.offer(new StoreCommand.LivenessChanged()));
+  }
+
+  @Override
+  public Set<Long> replicaStores() {
+    return directory.images().stream()
+        .flatMap(image -> image.region().getPeersList().stream())
+        .map(Peer::getStoreId)
+        .collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,252 @@
+package io.rutile.store.peer;
+
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.store.liveness.LivenessView;
+import io.rutile.store.liveness.LivenessView.State;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.List;
+import org.agrona.collections.Hashing;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The follower's side of store liveness: elects a new leader without waiting for Raft's timers,
+ * which keep running as the fallback. Owned by: store loop.
+ *
+ * <p>A peer may vote as soon as its store has withdrawn the support that the leader's lease rests
+ * on. It campaigns only when enough other stores say the same to make a quorum, so a store that is
+ * cut off or was paused starts no elections. Voters take turns, in an order that differs by region,
+ * which avoids split votes and spreads the new leaders. One skips the line when a client is waiting
+ * for it, or when it has refused a candidate whose log is behind.
+ *
+ * <p>The store loop schedules {@link #attempt}s, to limit the number of concurrent elections.
+ */
+public final class Failover {
+  /** No attempt is needed. */
+  public static final long NEVER = Long.MAX_VALUE;
+
+  /** The pause doubles after each campaign; together they last about as long as Raft's timeout. */
+  private static final int CAMPAIGNS_MAX = 5;
+
+  private final Replica replica;
+  private final RaftNode node;
+  private final Leadership leadership;
+  private final WriteQueue writes;
+  private final LeaderStamp stamp = new LeaderStamp();
+
+  /** Until then a leader may rely on what this peer acknowledged before it was restarted. */
+  private final long restartEmbargoNanos;
+
+  private @Nullable RegionImage watched;
+  private boolean scheduled;
+  private boolean closed;
+  private int campaigns;
+
+  /** An election is in flight until then, and another campaign would only disturb it. */
+  private long waitUntilNanos;
+
+  Failover(Replica replica, Leadership leadership, WriteQueue writes, boolean mayOweLease) {
+    this.leadership = leadership;
+    this.replica = replica;
+    this.node = replica.node();
+    this.writes = writes;
+    long now = replica.store().clock().monotonicNanos();
+    long embargo = mayOweLease ? replica.store().config().election().timeout().toNanos() : 0;
+    this.restartEmbargoNanos = now + embargo;
+    this.waitUntilNanos = restartEmbargoNanos;
+  }
+
+  /** A tick of a peer that is awake. */
+  void tick() {
+    if (watched != replica.image()) {
+      watched = replica.image();
+      for (Peer member : watched.region().getPeersList()) {
+        replica.store().liveness().watch(member.getStoreId());
+      }
+    }
+    node.holdCampaigns(view().isStandingDown());
+  }
+
+  /** Passes a message to the Raft node, minding what it says about leaders and candidates. */
+  void step(RaftMessage envelope, Message message) {
+    MessageType type = message.getMsgType();
+    if (type == MessageType.MsgRequestVote || type == MessageType.MsgRequestPreVote) {
+      stepVoteRequest(message);
+      return;
+    }
+    node.step(message);
+    if (PeerLinks.isFromLeader(type) && message.getTerm() == node.term()) {
+      stamp.onLeaderMessage(envelope);
+    }
+  }
+
+  private void stepVoteRequest(Message request) {
+    boolean free = releaseVote();
+    node.step(request);
+    if (!node.outranks(request)) {
+      waitFor(turnNanos());
+    } else if (free && !isWaiting()) {
+      campaign();
+    }
+  }
+
+  /** The peer is destroyed; an attempt may still be scheduled. */
+  void close() {
+    closed = true;
+  }
+
+  /** A client has asked this peer for something that only a leader can do. */
+  void onTakenForLeader() {
+    if (scheduled && isAbandoned(view()) && rank() >= 0 && releaseVote() && !isWaiting()) {
+      campaign();
+    }
+  }
+
+  /**
+   * Whether store liveness notices the failures that matter to this peer, even if it hibernates.
+   */
+  boolean isWatched() {
+    return leadership.leading() ? leadership.support().isCovered() : stamp.isWatched(view());
+  }
+
+  /**
+   * The store's liveness view has changed.
+   *
+   * @return when to call {@link #attempt}; {@link #NEVER} also when a call is already scheduled
+   */
+  public long schedule() {
+    node.holdCampaigns(view().isStandingDown());
+    if (leadership.leading()) {
+      leadership.refreshSupport();
+      replica.markDirty();
+    }
+    campaigns = 0;
+    int rank = rank();
+    if (scheduled || (rank < 0 && !hasStrandedWrites())) {
+      return NEVER;
+    }
+    scheduled = true;
+    // With no failed leader to blame, an election may be in flight: it goes first.
+    int turns = rank >= 0 && isAbandoned(view()) ? rank : Math.max(rank, 0) + 1;
+    // Among regions whose turn has come, the busy ones go first.
+    return now() + turns * turnNanos() - (node.isQuiesced() ? 0 : 1);
+  }
+
+  /** Campaigns if the region still needs it. Returns when to call again, or {@link #NEVER}. */
+  public long attempt() {
+    scheduled = campaigns < CAMPAIGNS_MAX && rank() >= 0;
+    if (!scheduled && hasStrandedWrites()) {
+      writes.abandonInFlight(replica.regionId());
+    }
+    if (scheduled && !isWaiting()) {
+      releaseVote();
+      campaign();
+    }
+    return scheduled ? waitUntilNanos : NEVER;
+  }
+
+  /** Whether this peer has started an election that is still undecided. */
+  public boolean isElecting() {
+    return campaigns > 0 && node.leaderId() == 0 && isWaiting() && !closed;
+  }
+
+  /**
+   * Whether a former leader holds writes whose outcome it will not learn soon. They may still be
+   * committed, so their clients must not be told NotLeader.
+   */
+  private boolean hasStrandedWrites() {
+    return writes.hasInFlight()
+        && !node.isLeader()
+        && (node.leaderId() == 0 || view().isStandingDown());
+  }
+
+  /** Lifts the vote embargo if no lease depends on it any more; returns whether that is so. */
+  private boolean releaseVote() {
+    boolean free = isAbandoned(view()) && !owesRestartEmbargo();
+    if (free) {
+      node.forgetLeader();
+      replica.wake();
+    }
+    return free;
+  }
+
+  /**
+   * Whether this store has withdrawn its support from the last leader, if that was another peer.
+   */
+  private boolean isAbandoned(LivenessView view) {
+    return !node.isLeader() && stamp.term() > leadership.term() && stamp.isWithdrawn(view);
+  }
+
+  private boolean owesRestartEmbargo() {
+    return now() - restartEmbargoNanos < 0;
+  }
+
+  private void campaign() {
+    waitFor(turnNanos() << Math.min(campaigns++, CAMPAIGNS_MAX));
+    node.campaign();
+    replica.markDirty();
+  }
+
+  /** This peer's place among the voters that can elect a leader; -1 if it should not campaign. */
+  private int rank() {
+    LivenessView view = view();
+    boolean abandoned = isAbandoned(view);
+    if (node.isLeader() || !(abandoned || isLeaderless(view)) || !mayCampaign(view)) {
+      return -1;
+    }
+    List<Long> ready = new ArrayList<>();
+    for (Peer member : replica.image().region().getPeersList()) {
+      long storeId = member.getStoreId();
+      boolean agrees =
+          view.canVote(storeId) && (!abandoned || view.suspects(storeId, stamp.storeId()));
+      if (RegionImage.isVoter(member) && (member.getId() == replica.peerId() || agrees)) {
+        ready.add(member.getId());
+      }
+    }
+    if (!ready.contains(replica.peerId()) || !node.isQuorum(ready::contains)) {
+      return -1;
+    }
+    int first = Math.floorMod(Hashing.hash(replica.regionId()), ready.size());
+    return Math.floorMod(ready.indexOf(replica.peerId()) - first, ready.size());
+  }
+
+  /** The leader stepped down, or a candidate failed in mid-election. */
+  private boolean isLeaderless(LivenessView view) {
+    return node.leaderId() == 0
+        && !node.withholdsVote()
+        && replica.image().region().getPeersList().stream()
+            .noneMatch(member -> view.state(member.getStoreId()) == State.LEGACY);
+  }
+
+  private boolean mayCampaign(LivenessView view) {
+    return node.promotable() && !view.isStandingDown() && !replica.isFrozen() && !closed;
+  }
+
+  private boolean isWaiting() {
+    return now() - waitUntilNanos < 0;
+  }
+
+  private void waitFor(long nanos) {
+    long until = now() + nanos;
+    if (until - waitUntilNanos > 0) {
+      waitUntilNanos = until;
+    }
+  }
+
+  /** The time that one voter gets to win before the next one tries. */
+  private long turnNanos() {
+    return replica.store().liveness().timeout().toNanos() / 2;
+  }
+
+  private long now() {
+    return replica.host().turnNanos();
+  }
+
+  private LivenessView view() {
+    return replica.store().liveness().view();
+  }
+}

@@ -1,0 +1,140 @@
+package io.rutile.store.peer;
+
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.raft.core.LeaderLease;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.store.liveness.LivenessView;
+import io.rutile.store.liveness.LivenessView.State;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leader's side of store liveness. Owned by: store loop.
+ *
+ * <p>A leader is <em>covered</em> when all stores of its region take part in liveness and a quorum
+ * of them supports its store. Then its lease is bounded by that support and extended only by
+ * supporters, its messages are stamped with the epoch of the recipient's support, and it steps down
+ * when the quorum is gone. A leader that is not covered relies on Raft's timers alone.
+ *
+ * <p>Any change voids the lease and raises the revision on the stamps. So a lease rests only on
+ * messages with the current stamps, and a follower can tell those from older ones.
+ */
+final class LeaderSupport {
+  private final Replica replica;
+  private LivenessView view;
+  private RegionImage image;
+  private boolean covered;
+  private long revision;
+
+  /** Members whose stores are down; empty unless covered. */
+  private List<Long> down = List.of();
+
+  LeaderSupport(Replica replica) {
+    this.replica = replica;
+    this.view = replica.store().liveness().view();
+    this.image = replica.image();
+  }
+
+  boolean isCovered() {
+    return covered;
+  }
+
+  boolean isDown(long peerId) {
+    return down.contains(peerId);
+  }
+
+  /** A term of leadership begins, before any of its messages is sent. */
+  void begin(LeaderLease lease) {
+    view = replica.store().liveness().view();
+    image = replica.image();
+    revision = 0;
+    covered = takesPart() && hasQuorum();
+    down = downMembers();
+    if (covered) {
+      bind(lease, replica.host().turnNanos());
+    }
+  }
+
+  /** Catches up with changes of the store's support and of the region's members. */
+  void refresh(LeaderLease lease) {
+    LivenessView current = replica.store().liveness().view();
+    if ((current != view || replica.image() != image) && replica.node().isLeader()) {
+      follow(current, lease);
+    }
+  }
+
+  private void follow(LivenessView current, LeaderLease lease) {
+    RaftNode node = replica.node();
+    LivenessView before = view;
+    boolean wasCovered = covered;
+    List<Long> wasDown = down;
+    view = current;
+    image = replica.image();
+    if (wasCovered && !hasQuorum() && !hasMember(State.LEGACY)) {
+      node.stepDown();
+      return;
+    }
+    covered = takesPart() && hasQuorum();
+    down = downMembers();
+    if (covered != wasCovered
+        || (covered && (view.bound() != before.bound() || !down.equals(wasDown)))) {
+      // Messages of this turn may have left with the old stamps.
+      bind(lease, replica.host().turnNanos() + 1);
+    }
+    if (covered != wasCovered || (covered && hasNewEpoch(before))) {
+      node.ping(); // followers need the new stamps, and one that is back has to catch up
+    }
+    if (isDown(node.leaderTransferee())) {
+      node.abortTransfer();
+    }
+  }
+
+  private void bind(LeaderLease lease, long fromNanos) {
+    revision++;
+    lease.restOn(covered ? view.bound() : null, down, fromNanos);
+  }
+
+  /** Marks a message that imposes a vote embargo on its recipient. */
+  void stamp(RaftMessage.Builder message, long toStoreId) {
+    message.setSupportRevision(revision).setSupportEpoch(covered ? view.heldEpoch(toStoreId) : 0);
+  }
+
+  private boolean takesPart() {
+    return !replica.node().isOnlyVoter() && !hasMember(State.LEGACY) && !hasMember(State.PENDING);
+  }
+
+  private boolean hasQuorum() {
+    return replica.node().isQuorum(id -> id == replica.peerId() || supports(image.peer(id)));
+  }
+
+  private boolean supports(@Nullable Peer member) {
+    return member != null && view.state(member.getStoreId()) == State.SUPPORTING;
+  }
+
+  private boolean hasMember(State state) {
+    return !members(state).isEmpty();
+  }
+
+  private List<Long> downMembers() {
+    return covered ? members(State.DOWN) : List.of();
+  }
+
+  private List<Long> members(State state) {
+    List<Long> found = new ArrayList<>();
+    for (Peer member : image.region().getPeersList()) {
+      if (member.getId() != replica.peerId() && view.state(member.getStoreId()) == state) {
+        found.add(member.getId());
+      }
+    }
+    return found;
+  }
+
+  private boolean hasNewEpoch(LivenessView before) {
+    return image.region().getPeersList().stream()
+        .mapToLong(Peer::getStoreId)
+        .anyMatch(storeId -> view.heldEpoch(storeId) != before.heldEpoch(storeId));
+  }
+}

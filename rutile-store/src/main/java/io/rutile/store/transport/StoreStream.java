@@ -1,0 +1,250 @@
+package io.rutile.store.transport;
+
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ClientResponseObserver;
+import io.rutile.base.clock.Timers;
+import io.rutile.proto.metapb.Store;
+import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.store.pd.PdGateway;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A long-lived stream of frames to one store. It is opened on demand, with the address from PD each
+ * time, since a store may move. After a failure it backs off, exponentially while the outage lasts,
+ * unless the store is heard from.
+ *
+ * <p>State, a subclass's too, is guarded by {@code this}; nothing blocks under the lock.
+ *
+ * @param <F> the frames
+ * @param <R> the response that ends the stream
+ */
+abstract class StoreStream<F, R> {
+  /** The shortest backoff, and the time for which a stream must last to end an outage. */
+  private static final long STEP_NANOS = 200_000_000L;
+
+  private static final int BACKOFF_STEPS_MAX = 16;
+
+  /** What streams need to connect; all of it belongs to the caller. */
+  record Dialer(ChannelPool channels, PdGateway pd, Timers timers) {}
+
+  private enum State {
+    IDLE,
+    CONNECTING,
+    OPEN,
+    BACKING_OFF,
+    CLOSED
+  }
+
+  final long storeId;
+  private final Dialer dialer;
+  private final MethodDescriptor<F, R> method;
+  private final int connection;
+  private State state = State.IDLE;
+  private @Nullable Call call;
+
+  /** Length of the last backoff; 0 outside an outage. */
+  private int backoffSteps;
+
+  private volatile int stepsLeft;
+
+  /**
+   * @param connection which of the pool's connections to the store carries the stream
+   */
+  StoreStream(long storeId, Dialer dialer, MethodDescriptor<F, R> method, int connection) {
+    this.storeId = storeId;
+    this.dialer = dialer;
+    this.method = method;
+    this.connection = connection;
+  }
+
+  /** The stream is about to carry its first frame to this store. Called under the lock. */
+  void onOpened(Store store) {}
+
+  /** The next frame to send, null for none. Called under the lock. */
+  abstract @Nullable F nextFrame();
+
+  /** Drops what has not been sent. Called under the lock. */
+  abstract void discard();
+
+  /**
+   * The stream could not be opened, or broke.
+   *
+   * @param first whether this failure begins an outage
+   */
+  abstract void onFailed(Status status, boolean first);
+
+  /** An outage is over. */
+  void onRestored() {}
+
+  /** Whether frames can be sent now or once the stream is open. */
+  final synchronized boolean isUsable() {
+    return state != State.CLOSED && state != State.BACKING_OFF;
+  }
+
+  /** Sends frames as far as the stream takes them; the rest goes when it is ready again. */
+  final synchronized void flush() {
+    if (state == State.IDLE) {
+      connect();
+    }
+    Call open = call;
+    while (open != null && open == call && open.requests().isReady()) {
+      F frame = nextFrame();
+      if (frame == null) {
+        return;
+      }
+      open.requests().onNext(frame);
+    }
+  }
+
+  /** The store is alive, so a backoff ends with its current step. */
+  final void onHeard() {
+    if (stepsLeft > 1) {
+      synchronized (this) {
+        stepsLeft = Math.min(stepsLeft, 1);
+      }
+    }
+  }
+
+  /** The store as PD knows it now. */
+  final CompletableFuture<Store> store() {
+    return dialer.pd().store(storeId).toCompletableFuture();
+  }
+
+  /** Where a store listens to others. */
+  static String addressOf(Store store) {
+    return store.getPeerAddress().isEmpty() ? store.getAddress() : store.getPeerAddress();
+  }
+
+  final synchronized void close() {
+    state = State.CLOSED;
+    discard();
+    Call open = call;
+    call = null;
+    if (open != null) {
+      open.requests().cancel("store is shutting down", null);
+    }
+  }
+
+  private void connect() {
+    state = State.CONNECTING;
+    store()
+        .whenComplete((store, failure) -> {
+          if (failure == null) {
+            open(store);
+          } else {
+            fail(
+                Status.UNAVAILABLE.withDescription(
+                    "failed to resolve the store address through PD: " + failure.getMessage()));
+          }
+        });
+  }
+
+  private void open(Store store) {
+    Call opened = new Call(addressOf(store));
+    ClientCalls.asyncClientStreamingCall(
+        dialer.channels().channel(opened.address, connection).newCall(method, CallOptions.DEFAULT),
+        opened);
+    synchronized (this) {
+      if (opened.ended || state != State.CONNECTING) {
+        return;
+      }
+      call = opened;
+      state = State.OPEN;
+      onOpened(store);
+      onReady(opened);
+    }
+  }
+
+  private synchronized void onReady(Call ready) {
+    if (call != ready || !ready.requests().isReady()) {
+      return;
+    }
+    if (backoffSteps > 0) {
+      dialer.timers().after(STEP_NANOS, () -> endOutage(ready));
+    }
+    flush();
+  }
+
+  /** A store that is starting accepts a stream and refuses it at once, so it has to last. */
+  private synchronized void endOutage(Call lasting) {
+    if (backoffSteps > 0 && call == lasting) {
+      backoffSteps = 0;
+      onRestored();
+    }
+  }
+
+  private void fail(Status status) {
+    boolean first;
+    synchronized (this) {
+      if (state == State.CLOSED) {
+        return;
+      }
+      call = null;
+      discard();
+      state = State.BACKING_OFF;
+      first = backoffSteps == 0;
+      backoffSteps = Math.clamp(2L * backoffSteps, 1, BACKOFF_STEPS_MAX);
+      stepsLeft = backoffSteps;
+    }
+    onFailed(status, first);
+    dialer.timers().after(STEP_NANOS, this::backOff);
+  }
+
+  private synchronized void backOff() {
+    if (state != State.BACKING_OFF) {
+      return;
+    }
+    int left = stepsLeft - 1;
+    stepsLeft = left;
+    if (left > 0) {
+      dialer.timers().after(STEP_NANOS, this::backOff);
+    } else {
+      state = State.IDLE;
+    }
+  }
+
+  /** One attempt at the stream. */
+  private final class Call implements ClientResponseObserver<F, R> {
+    private final String address;
+    private @Nullable ClientCallStreamObserver<F> requests;
+    volatile boolean ended;
+
+    Call(String address) {
+      this.address = address;
+    }
+
+    @Override
+    public void beforeStart(ClientCallStreamObserver<F> stream) {
+      requests = stream;
+      stream.setOnReadyHandler(() -> onReady(this));
+    }
+
+    ClientCallStreamObserver<F> requests() {
+      ClientCallStreamObserver<F> started = requests;
+      if (started == null) {
+        throw new IllegalStateException("the stream to " + address + " is not started");
+      }
+      return started;
+    }
+
+    @Override
+    public void onNext(R response) {}
+
+    @Override
+    public void onError(Throwable failure) {
+      ended = true;
+      fail(Status.fromThrowable(failure).withDescription(address + ": " + failure.getMessage()));
+    }
+
+    @Override
+    public void onCompleted() {
+      ended = true;
+      fail(Status.UNAVAILABLE.withDescription(address + " closed the stream"));
+    }
+  }
+}

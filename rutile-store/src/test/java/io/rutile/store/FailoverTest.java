@@ -1,0 +1,327 @@
+package io.rutile.store;
+
+import static io.rutile.store.ReplicationTest.awaitEqualReplicas;
+import static io.rutile.store.ReplicationTest.isolate;
+import static io.rutile.store.ReplicationTest.replicate;
+import static io.rutile.store.ReplicationTest.where;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionErrorException;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Store liveness in a simulated cluster. Store 0 leads at first. */
+class FailoverTest {
+  private static final long SECOND = SimClient.SECOND;
+  private static final long MILLI = SECOND / 1000;
+  private static final long FAILOVER_NANOS = 1_500 * MILLI;
+  private static final String TIMEOUT = "raftstore.store-liveness-timeout";
+  private static final RaftstoreConfig DEFAULTS = RaftstoreConfig.defaults();
+
+  enum Fault {
+    CRASH,
+    QUICK_RESTART,
+    PAUSE,
+    PARTITION,
+    DEAF,
+    MUTE,
+    UNFIT
+  }
+
+  @TempDir Path directory;
+  private SimCluster cluster;
+  private SimClient client;
+
+  private void start(int stores, RaftstoreConfig config) {
+    cluster = new SimCluster(41, stores, config, directory);
+    client = new SimClient(cluster);
+    client.put("a", "1");
+    replicate(cluster, "a");
+    cluster.runNanos(3 * SECOND);
+    assertThat(leader()).isZero();
+  }
+
+  @AfterEach
+  void stop() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anotherStoreLeadsWithinASecondAndAHalf(Fault fault) {
+    start(3, DEFAULTS);
+    client.put("b", "2");
+    long term = term();
+    inflict(fault);
+    assertThat(nanosToNextLeader()).isLessThan(fault == Fault.UNFIT ? 50 * MILLI : FAILOVER_NANOS);
+    assertThat(term()).isEqualTo(term + 1);
+    client.put("c", "3");
+    assertThat(client.get("b")).isEqualTo("2");
+  }
+
+  private void inflict(Fault fault) {
+    switch (fault) {
+      case CRASH -> cluster.crash(0);
+      case QUICK_RESTART -> restart(0, DEFAULTS);
+      case PAUSE -> cluster.pause(0);
+      case PARTITION -> isolate(cluster, 0);
+      case DEAF -> others(i -> cluster.network().cut(cluster.storeId(i), cluster.storeId(0)));
+      case MUTE -> others(i -> cluster.network().cut(cluster.storeId(0), cluster.storeId(i)));
+      case UNFIT -> cluster.store(0).liveness().setUnfit(true);
+    }
+  }
+
+  @Test
+  @Tag("night")
+  void hibernatingRegionsFailOverInOneElectionEachAndSleepAgain() {
+    start(3, DEFAULTS);
+    int regions = 400;
+    Region whole = where(cluster, "a").getRegion();
+    List<byte[]> keys =
+        IntStream.range(1, regions)
+            .mapToObj(i -> KeyCodec.encode(SimClient.bytes("k" + (1000 + i))))
+            .toList();
+    cluster.store(0).splitRegion(whole.getId(), whole.getRegionEpoch(), keys);
+    await(() -> leaders(0) == regions && sleeps(0) && sleeps(1) && sleeps(2), 60 * SECOND);
+    long terms = termsOn(1);
+
+    cluster.crash(0);
+    cluster.runNanos(FAILOVER_NANOS);
+    assertThat(leaders(1) + leaders(2)).isEqualTo(regions);
+    assertThat(termsOn(1)).isEqualTo(terms + regions);
+    assertThat(leaders(1)).isBetween(regions * 2L / 5, regions * 3L / 5);
+
+    cluster.runNanos(20 * SECOND);
+    assertThat(sleeps(1) && sleeps(2)).as("asleep despite the down peer").isTrue();
+  }
+
+  @Test
+  void aFollowersDeathWakesNoRegionAndItsReturnCatchesItUp() {
+    start(3, DEFAULTS);
+    await(() -> sleeps(0) && sleeps(1) && sleeps(2), 60 * SECOND);
+    long sent = cluster.network().sentCount();
+    cluster.crash(2);
+    cluster.store(0).onStoreUnreachable(cluster.storeId(2));
+    cluster.runNanos(5 * SECOND);
+    assertThat(cluster.network().sentCount()).isEqualTo(sent);
+    assertThat(cluster.store(0).liveness().view().downStores()).containsExactly(cluster.storeId(2));
+
+    client.put("b", "2");
+    await(() -> !sleeps(0), 2 * SECOND);
+    await(() -> sleeps(0) && sleeps(1), 60 * SECOND);
+    cluster.start(2);
+    await(() -> ReplicationTest.dump(cluster, 2).size() == 2, 3 * SECOND);
+    awaitEqualReplicas(cluster);
+  }
+
+  @Test
+  void theLeaseIsRenewedWithoutADeadFollower() {
+    start(3, DEFAULTS);
+    cluster.crash(2);
+    cluster.runNanos(FAILOVER_NANOS);
+    assertThat(client.get("a")).isEqualTo("1");
+    assertThat(cluster.leased(0, region())).isTrue();
+  }
+
+  @Test
+  void theFollowerWithTheLongerLogWinsWithoutWaitingForItsTurn() {
+    for (int behind = 1; behind <= 2; behind++) {
+      stop();
+      start(3, DEFAULTS);
+      cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(behind));
+      client.put("b", "2");
+      cluster.crash(0);
+      assertThat(nanosToNextLeader()).isLessThan(1_300 * MILLI);
+      assertThat(leader()).isEqualTo(3 - behind);
+    }
+  }
+
+  @Test
+  void fiveReplicasSurviveTwoDeaths() {
+    start(5, DEFAULTS);
+    cluster.crash(0);
+    cluster.crash(3);
+    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
+  }
+
+  @Test
+  void anIsolatedLeaderAnswersItsClientsInsteadOfHoldingThem() {
+    start(3, DEFAULTS);
+    RegionHeartbeatRequest old = where(cluster, "a");
+    isolate(cluster, 0);
+    CompletableFuture<?> write = client.tryPut("b", "2");
+    await(() -> !cluster.leased(0, region()), SECOND);
+    CompletableFuture<?> read =
+        cluster.store(0).snapshot(SimClient.context(old), ReadGuard.LEADER).toCompletableFuture();
+    cluster.runNanos(1_200 * MILLI);
+    assertThat(((RegionErrorException) read.exceptionNow()).error().hasNotLeader()).isTrue();
+    assertThat(((RegionErrorException) write.exceptionNow()).error().hasUndeterminedResult())
+        .isTrue();
+  }
+
+  @Test
+  void aPausedFollowerAccusesNoOtherStore() {
+    start(3, DEFAULTS);
+    long term = term();
+    cluster.pause(2);
+    cluster.runNanos(5 * SECOND);
+    cluster.resume(2);
+    assertStableLeader(term);
+  }
+
+  @Test
+  void aPauseOfAllStoresCausesNoElection() {
+    start(3, DEFAULTS);
+    long term = term();
+    IntStream.range(0, 3).forEach(cluster::pause);
+    long end = cluster.clock().monotonicNanos() + 5 * SECOND;
+    while (cluster.clock().monotonicNanos() < end) {
+      cluster.step(end);
+    }
+    IntStream.range(0, 3).forEach(cluster::resume);
+    assertStableLeader(term);
+  }
+
+  @Test
+  void oneBrokenLinkCausesNoElection() {
+    start(3, DEFAULTS);
+    long term = term();
+    cluster.network().cutBoth(cluster.storeId(0), cluster.storeId(1));
+    assertStableLeader(term);
+  }
+
+  @Test
+  void anUnfitStoreKeepsItsLeadersWhenNoOtherCouldTakeThem() {
+    start(3, DEFAULTS);
+    long term = term();
+    cluster.crash(2);
+    cluster.runNanos(2 * SECOND);
+    cluster.store(0).liveness().setUnfit(true);
+    assertStableLeader(term);
+  }
+
+  @Test
+  void aLeaderThatLostItsQuorumLeadsAgainSoonAfterItIsBack() {
+    start(3, DEFAULTS);
+    cluster.crash(2);
+    cluster.pause(1);
+    await(() -> leaders(0) == 0, FAILOVER_NANOS);
+    cluster.runNanos(SECOND);
+    cluster.resume(1);
+    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
+  }
+
+  @Test
+  void aRegionWithAReplicaWithoutLivenessKeepsRaftsTimers() {
+    start(3, DEFAULTS);
+    restart(2, DEFAULTS.with(TIMEOUT, "0s"));
+    cluster.runNanos(11 * SECOND);
+    client.put("b", "2");
+    isolate(cluster, 0);
+    cluster.runNanos(5 * SECOND);
+    assertThat(cluster.leased(0, region())).isTrue();
+    assertThat(nanosToNextLeader()).isGreaterThan(4 * SECOND);
+  }
+
+  @Test
+  void aRestartedVoterWaitsOutThePromisesThatItHasForgotten() {
+    start(3, DEFAULTS);
+    restart(2, DEFAULTS);
+    cluster.runNanos(3 * SECOND);
+    cluster.crash(0);
+    assertThat(nanosToNextLeader()).isBetween(6 * SECOND, 8 * SECOND);
+  }
+
+  @Test
+  void storesWithDifferentTimeoutsUseTheLongerOne() {
+    start(3, DEFAULTS);
+    restart(2, DEFAULTS.with(TIMEOUT, "5s"));
+    assertStableLeader(term());
+    assertThat(cluster.store(0).liveness().view().downStores()).isEmpty();
+    cluster.crash(0);
+    assertThat(nanosToNextLeader()).isBetween(4_500 * MILLI, 6_500 * MILLI);
+  }
+
+  @Test
+  void tunedRaftTimersTurnLivenessOffUnlessItIsSetToo() {
+    RaftstoreConfig tuned = DEFAULTS.with("raftstore.raft-election-timeout-ticks", 30);
+    assertThat(DEFAULTS.election().livenessTimeout()).isEqualTo(Duration.ofSeconds(1));
+    assertThat(tuned.election().livenessTimeout()).isZero();
+    assertThat(tuned.with(TIMEOUT, "3s").election().livenessTimeout()).hasSeconds(3);
+    assertThatThrownBy(() -> DEFAULTS.with(TIMEOUT, "5ms")).hasMessageContaining("at least 100ms");
+  }
+
+  /** Runs until PD hears of a later term, and checks that the old lease has ended by then. */
+  private long nanosToNextLeader() {
+    long began = cluster.clock().monotonicNanos();
+    long term = term();
+    await(() -> term() > term, 30 * SECOND);
+    assertThat(leader() != 0 && cluster.leased(0, region())).isFalse();
+    return cluster.clock().monotonicNanos() - began;
+  }
+
+  private void assertStableLeader(long term) {
+    cluster.runNanos(30 * SECOND);
+    assertThat(client.get("a")).isEqualTo("1");
+    assertThat(termsOn(0)).isEqualTo(term);
+    assertThat(leaders(0)).isOne();
+  }
+
+  private void restart(int store, RaftstoreConfig config) {
+    cluster.crash(store);
+    cluster.configure(store, config);
+    cluster.start(store);
+  }
+
+  private void others(IntConsumer action) {
+    IntStream.range(1, cluster.size()).forEach(action);
+  }
+
+  private void await(BooleanSupplier condition, long nanos) {
+    assertThat(cluster.runUntil(condition, nanos)).isTrue();
+  }
+
+  private long region() {
+    return where(cluster, "a").getRegion().getId();
+  }
+
+  private long term() {
+    return where(cluster, "a").getTerm();
+  }
+
+  private int leader() {
+    return cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
+  }
+
+  private long leaders(int store) {
+    return cluster.store(store).regions().stream().filter(RegionStatus::isLeader).count();
+  }
+
+  private long termsOn(int store) {
+    return cluster.store(store).regions().stream().mapToLong(RegionStatus::term).sum();
+  }
+
+  private boolean sleeps(int store) {
+    return cluster.store(store).regions().stream().allMatch(RegionStatus::hibernating);
+  }
+}
