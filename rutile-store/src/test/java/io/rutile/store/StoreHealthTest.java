@@ -116,6 +116,63 @@ class StoreHealthTest {
     assertThat(nanosToPut("1")).isGreaterThanOrEqualTo(400 * MILLI);
   }
 
+  /** Also bounds the entries that wait for the log. */
+  private static RaftstoreConfig withTinyCache() {
+    return RaftstoreConfig.defaults().with("raftstore.entry-cache-bytes", 4_096);
+  }
+
+  @Test
+  void entriesThatWaitForTheLeadersLogAreBoundedByBytes() {
+    start(3, withTinyCache().with("raftstore.disk-stall-timeout", "0s"));
+    cluster.latency(leader).set(Io.LOG, SimLatency.HUNG);
+    client.put(KEY, "x".repeat(5_000));
+    CompletableFuture<Applied> held = client.tryPut(KEY, "held");
+    assertThat(cluster.runUntil(held::isDone, SECOND)).isFalse();
+    cluster.latency(leader).heal();
+    assertThat(cluster.runUntil(held::isDone, SECOND)).isTrue();
+  }
+
+  @Test
+  void aStalledFollowerDropsEntriesAndGetsThemLater() {
+    start(3, withTinyCache());
+    int stalled = follower(1);
+    cluster.latency(stalled).set(Io.LOG, SimLatency.HUNG);
+    client.put(KEY, "x".repeat(5_000));
+    cluster.runNanos(2 * SECOND);
+    long buffered = status(leader).appliedIndex();
+    writeFor(SECOND);
+
+    cluster.network().cut(cluster.storeId(leader), cluster.storeId(stalled));
+    cluster.latency(stalled).heal();
+    cluster.runNanos(100 * MILLI);
+    assertThat(cluster.log(stalled).lastIndex(regionId)).isEqualTo(buffered);
+    cluster.network().heal();
+    assertThat(cluster.runUntil(() -> hasCaughtUp(stalled), 10 * SECOND)).isTrue();
+  }
+
+  private boolean hasCaughtUp(int store) {
+    return status(store).appliedIndex() == status(leader).appliedIndex();
+  }
+
+  @Test
+  void oldEntriesForAFollowerAreReadWhileTheLeaderServes() {
+    start(3, withTinyCache().with("raftstore.disk-stall-timeout", "0s"));
+    int back = follower(1);
+    cluster.stop(back);
+    long missing = status(leader).appliedIndex() + 1;
+    for (int i = 0; i < 20; i++) {
+      client.put(KEY, "x".repeat(1_000));
+    }
+    cluster.latency(leader).set(Io.LOG, 8 * SECOND);
+    cluster.start(back);
+    cluster.runNanos(5 * SECOND);
+    assertThat(cluster.log(back).lastIndex(regionId)).as("still being read").isLessThan(missing);
+    assertThat(client.get(KEY)).hasSize(1_000);
+
+    cluster.latency(leader).heal();
+    assertThat(cluster.runUntil(() -> hasCaughtUp(back), 5 * SECOND)).isTrue();
+  }
+
   @Test
   void aSplitWaitsForTheLeadersLog() {
     start(3);

@@ -18,7 +18,9 @@ import io.rutile.store.rowcache.RowCachingEngine;
 import io.rutile.txn.gc.VersionFilter;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a store keeps on disk.
@@ -36,7 +38,7 @@ record StoreData(
   private static final int FLUSH_NEEDS = 2;
 
   /**
-   * Opens the engine and the Raft log.
+   * Opens the engine and the Raft log, which recover at the same time.
    *
    * @param owner receives each as soon as it is open, and closes it, even if a later step fails
    */
@@ -50,6 +52,9 @@ record StoreData(
     TikvConfig config = live.current();
     SpaceReserve.free(directory);
     FileKeys keys = FileEncryption.prepare(config, clock);
+    Opening<Optional<SegmentRaftLog>> replay =
+        new Opening<>("open-raft-log", logOwner -> openExistingLog(config, keys, logOwner));
+    owner.accept(replay);
     RowCache rows = new RowCache(MemoryPlan.hotRowBytes(Runtime.getRuntime().maxMemory()));
     VersionFilter filter = new VersionFilter();
     RocksKvEngine rocks = RocksKvEngine.open(config.engineDir(), config.rocks(), filter, keys);
@@ -60,8 +65,7 @@ record StoreData(
         .gauge("rutile_row_cache_bytes", "Memory used by the row cache, in bytes")
         .labels()
         .callback(rows::sizeBytes);
-    SegmentRaftLog log = StoreDirectories.openRaftLog(config, engine, keys);
-    owner.accept(log);
+    SegmentRaftLog log = replay.await().orElseGet(() -> createLog(config, engine, keys, owner));
     SpaceReserve.hold(directory, config.storage().reservedBytes());
     FileDiskSpace space =
         new FileDiskSpace(
@@ -77,5 +81,25 @@ record StoreData(
     owner.accept(timers);
     space.keepFresh(timers);
     return new StoreData(engine, filter, log, space, new StoredFiles(config.importDir()));
+  }
+
+  private static Optional<SegmentRaftLog> openExistingLog(
+      TikvConfig config, @Nullable FileKeys keys, Consumer<AutoCloseable> owner) {
+    return SegmentRaftLog.exists(config.raftLogDir())
+        ? Optional.of(openLog(config, keys, owner))
+        : Optional.empty();
+  }
+
+  private static SegmentRaftLog createLog(
+      TikvConfig config, KvEngine engine, @Nullable FileKeys keys, Consumer<AutoCloseable> owner) {
+    StoreDirectories.requireNewStore(config, engine);
+    return openLog(config, keys, owner);
+  }
+
+  private static SegmentRaftLog openLog(
+      TikvConfig config, @Nullable FileKeys keys, Consumer<AutoCloseable> owner) {
+    SegmentRaftLog log = SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys);
+    owner.accept(log);
+    return log;
   }
 }

@@ -2,7 +2,6 @@ package io.rutile.server.node;
 
 import io.rutile.base.file.TempDirectory;
 import io.rutile.engine.api.KvEngine;
-import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.EngineDirectory;
 import io.rutile.server.config.TikvConfig;
@@ -12,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that a store's directories are all there before anything is written to them. They may be
@@ -57,19 +55,18 @@ final class StoreDirectories {
   }
 
   /**
-   * Opens the Raft log, which is created only for a store that has not joined a cluster yet.
+   * A Raft log is created only for a store that has not joined a cluster yet.
    *
-   * @throws StoreRefusedException if a store that has joined one has no log
+   * @throws StoreRefusedException if this one has
    */
-  static SegmentRaftLog openRaftLog(TikvConfig config, KvEngine engine, @Nullable FileKeys keys) {
-    if (Store.isMember(engine) && !SegmentRaftLog.exists(config.raftLogDir())) {
+  static void requireNewStore(TikvConfig config, KvEngine engine) {
+    if (Store.isMember(engine)) {
       throw incomplete(
           config.raftLogDir()
               + " holds no Raft log, but "
               + config.engineDir()
               + " holds the data of a store");
     }
-    return SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys);
   }
 
   private static StoreRefusedException incomplete(String what) {

@@ -76,10 +76,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Start order, each part standing on those before it: ports (so that the addresses to register
  * are known; calls are UNIMPLEMENTED and health is NOT_SERVING until the end), PD client, data
- * engine and Raft log, store, transactions, services, status pages. Stop is the reverse: other
- * stores take over the regions that are led here, new calls are refused, calls under way are
- * answered, then the layers below close, so that nothing is acknowledged that is not durable, and
- * no thread is left.
+ * engine and Raft log (these three at the same time), store, transactions, services, status pages.
+ * Stop is the reverse: other stores take over the regions that are led here, new calls are refused,
+ * calls under way are answered, then the layers below close, so that nothing is acknowledged that
+ * is not durable, and no thread is left.
  *
  * <p>{@link #start} and {@link #close} are called by one thread.
  */
@@ -172,13 +172,17 @@ public final class StoreNode implements AutoCloseable {
     openStatusPort(wire, readiness, dashboard);
     readiness.require("store_serving", () -> serving.get() != null);
 
+    Opening<StoreData> recovery =
+        opened(
+            new Opening<>(
+                "open-data", owner -> StoreData.open(directory, live, metrics, clock, owner)));
     PdClient pd = opened(connectToPd(wire));
     if (wire.tls() != null) {
       opened(PolicyWatch.start(pd, access, clock, wire.timers()));
     }
     ClientPdGateway gateway = opened(new ClientPdGateway(pd, new PdMetrics(metrics, clock)));
     StoreAddresses addresses = new StoreAddresses(gateway);
-    StoreData data = StoreData.open(directory, live, metrics, clock, started::push);
+    StoreData data = recovery.await();
     meetCluster(wire, gateway, Store.isMember(data.engine()));
     live.onChange(changed -> metrics.setBrief(changed.server().simplifyMetrics()));
     metrics.setBrief(config.server().simplifyMetrics());
@@ -562,13 +566,7 @@ public final class StoreNode implements AutoCloseable {
       return;
     }
     LOG.atInfo().addKeyValue("store_id", storeId).log("stopping store");
-    while (!started.isEmpty()) {
-      try {
-        started.pop().close();
-      } catch (Exception e) {
-        LOG.warn("failed to stop a store component cleanly", e);
-      }
-    }
+    Opening.closeAll(started);
     LOG.atInfo().addKeyValue("store_id", storeId).log("store stopped");
   }
 }

@@ -344,6 +344,9 @@ public final class Peer {
       }
       return;
     }
+    if (readies.overflows(inner)) {
+      return;
+    }
     failover.step(message, inner);
     readies.awaitLog();
     MessageType type = inner.getMsgType();

@@ -14,7 +14,6 @@ import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.PendingWrite;
 import io.rutile.store.region.RegionHandle;
-import io.rutile.store.settings.RaftstoreConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -144,9 +143,8 @@ final class ReadyHandler {
     appendedBytes += append.bytes();
     // Entries stay in memory until they are durable, so a hung disk must stop the writes in the
     // end.
-    RaftstoreConfig.Log config = replica.store().config().log();
-    boolean backlogged = replica.host().unpersistedBytes() > config.entryCacheBytes();
-    replica.node().setApplyAheadLimit(backlogged ? 0 : config.maxApplyUnpersistedLogLimit());
+    long limit = replica.store().config().log().maxApplyUnpersistedLogLimit();
+    replica.node().setApplyAheadLimit(isBacklogged() ? 0 : limit);
     if (replica.node().isLeader() && replica.node().decidesAlone()) {
       append.await();
     }
@@ -159,6 +157,18 @@ final class ReadyHandler {
     if (!snapshots.hold(append)) {
       replica.host().append(append);
     }
+  }
+
+  private boolean isBacklogged() {
+    return replica.host().unpersistedBytes() > replica.store().config().log().entryCacheBytes();
+  }
+
+  /** Whether a message brings entries that would only pile up in front of a stalled disk. */
+  boolean overflows(Message message) {
+    return replica.store().health().condition().isDiskStalled()
+        && message.getMsgType() == MessageType.MsgAppend
+        && message.getEntriesCount() > 0
+        && isBacklogged();
   }
 
   /** Tells the node what has become durable and what was applied since the last call. */

@@ -2,6 +2,7 @@ package io.rutile.store.testing;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.store.agent.Agent;
+import io.rutile.store.agent.Worker;
 import io.rutile.store.apply.ApplyWorker;
 import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.DiskActivity.Io;
@@ -94,7 +95,9 @@ public final class SimLatency {
       case LogWriter _ -> Io.LOG;
       case StoreLoop _ -> loopsWriteLog ? Io.LOG : null;
       case ApplyWorker _ -> Io.DATA;
-      default -> agent.name().startsWith("background") ? Io.DATA_SYNC : null;
+      case Worker worker when worker.name().startsWith("log-fetch") -> Io.LOG;
+      case Worker worker when worker.name().startsWith("background") -> Io.DATA_SYNC;
+      default -> null;
     };
   }
 }

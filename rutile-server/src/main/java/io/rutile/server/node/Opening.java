@@ -1,0 +1,74 @@
+package io.rutile.server.node;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A step of a store's start that runs on its own thread, beside the others. It owns what the step
+ * opens, whether or not the step or the start succeeds. Used by the thread that starts the store.
+ */
+final class Opening<T> implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Opening.class);
+
+  interface Step<T> {
+    /**
+     * @param owner receives each resource as soon as it is open
+     */
+    T open(Consumer<AutoCloseable> owner) throws IOException;
+  }
+
+  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  private final CompletableFuture<T> result;
+
+  Opening(String threadName, Step<T> step) {
+    this.result =
+        CompletableFuture.supplyAsync(
+            () -> run(step), task -> Thread.ofPlatform().name(threadName).start(task));
+  }
+
+  private T run(Step<T> step) {
+    try {
+      return step.open(opened::push);
+    } catch (IOException e) {
+      throw new CompletionException(e);
+    }
+  }
+
+  /** Waits for the step, and throws what it threw. */
+  T await() throws IOException {
+    try {
+      return result.join();
+    } catch (CompletionException e) {
+      switch (e.getCause()) {
+        case IOException failure -> throw failure;
+        case RuntimeException failure -> throw failure;
+        case Error failure -> throw failure;
+        case null, default -> throw e;
+      }
+    }
+  }
+
+  /** Waits for the step, then closes what it opened, in reverse order. */
+  @Override
+  public void close() {
+    result.handle((_, _) -> true).join();
+    closeAll(opened);
+  }
+
+  /** Closes the parts, last opened first; one that fails does not keep the others open. */
+  static void closeAll(Deque<AutoCloseable> parts) {
+    while (!parts.isEmpty()) {
+      try {
+        parts.pop().close();
+      } catch (Exception e) {
+        LOG.warn("failed to stop a store component cleanly", e);
+      }
+    }
+  }
+}
