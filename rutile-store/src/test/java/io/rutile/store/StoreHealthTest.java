@@ -239,8 +239,8 @@ class StoreHealthTest {
     cluster.runNanos(SECOND);
     assertThat(stats(leader).getIsBusy()).isTrue();
     assertThat(stats(leader).getSlowScore()).isEqualTo(80);
-    cluster.runNanos(5 * SECOND);
-    assertThat(stats(leader).getSlowScore()).isEqualTo(100);
+    cluster.runNanos(30 * SECOND);
+    assertThat(stats(leader).getSlowScore()).as("no reason for a long eviction").isEqualTo(80);
 
     cluster.latency(leader).heal();
     assertThat(cluster.runUntil(() -> !stats(leader).getIsBusy(), 5 * SECOND)).isTrue();

@@ -8,9 +8,6 @@ public final class StoreHealth {
   /** PD and clients avoid a store from this slow score on. */
   private static final int SLOW = 80;
 
-  /** PD evicts the leaders of a store with this slow score. */
-  private static final int WORST = 100;
-
   /** From best to worst. Any but the first declines leader transfers. */
   public enum Condition {
     FIT,
@@ -47,12 +44,11 @@ public final class StoreHealth {
     condition = changed;
   }
 
-  /** From 1 (healthy) to 100. A stall shows at once. */
+  /**
+   * From 1 (healthy) to 100. A stall shows at once, but only lasting trouble reaches 100, at which
+   * PD keeps leaders away from the store for half an hour.
+   */
   public int slowScore() {
-    return switch (condition) {
-      case FIT, RETURNING, WITHOUT_PD -> disk.slowScore();
-      case STALLED -> Math.max(SLOW, disk.slowScore());
-      case HUNG -> WORST;
-    };
+    return Math.max(condition.isDiskStalled() ? SLOW : 1, disk.slowScore());
   }
 }
