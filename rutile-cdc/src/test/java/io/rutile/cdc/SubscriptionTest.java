@@ -12,6 +12,7 @@ import static io.rutile.proto.cdcpb.Event.LogType.ROLLBACK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.cdc.CdcFixture.Client;
 import io.rutile.proto.cdcpb.Error;
 import io.rutile.proto.cdcpb.Event.Row;
@@ -38,6 +39,20 @@ class SubscriptionTest {
     cdc.apply(prewrite("b", 1, 6, 0), false);
 
     assertThat(client.read().rows(PREWRITE)).extracting(Row::getStartTs).containsExactly(5L, 6L);
+  }
+
+  @Test
+  void theStatusShowsUnreadRowsAndTheResolvedTs() {
+    Client client = cdc.subscribe(1).read();
+    cdc.apply(prewrite("a", 100, 5, 0), false);
+    cdc.feeds.onResolved(REGION, TimeStamp.compose(9_000, 0));
+
+    FeedStatus status = cdc.feeds.status().getFirst();
+    assertThat(status)
+        .isEqualTo(new FeedStatus(1, 1, 0, 9_000, REGION.getId(), status.bufferedBytes()));
+    assertThat(status.bufferedBytes()).isGreaterThan(100);
+    client.read();
+    assertThat(cdc.feeds.status().getFirst().bufferedBytes()).isZero();
   }
 
   @Test

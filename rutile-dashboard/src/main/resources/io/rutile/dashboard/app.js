@@ -1,29 +1,39 @@
 // The frame of the page: who answers, which section is shown, and what went wrong.
 import { h, update } from './dom.js';
 import { get } from './server.js';
+import { showBackups } from './backups.js';
+import { showEvents } from './events.js';
+import { showFeeds } from './feeds.js';
+import { watchHealth } from './health.js';
 import { showHotSpots } from './hot.js';
-import { watchLogBackup } from './logbackup.js';
 import { showLogs } from './logs.js';
 import { showOperators } from './operators.js';
+import { showOverview } from './overview.js';
 import { showProfile } from './profile.js';
 import { showRegions } from './regions.js';
 import { showSettings } from './settings.js';
+import { showSlowRequests } from './slow.js';
 import { showStore } from './store.js';
-import { showStores } from './stores.js';
 
 /** Sections by the kind of server: path after #/, title, and what shows it. */
 const SECTIONS = {
   pd: [
-    ['', 'Overview', showStores],
+    ['', 'Overview', showOverview],
+    ['events', 'Events', showEvents],
     ['hot', 'Hotspots', showHotSpots],
     ['regions', 'Regions', showRegions],
     ['operators', 'Operators', showOperators],
+    ['slow', 'Slow requests', showSlowRequests],
+    ['backups', 'Backups', showBackups],
+    ['feeds', 'Changefeeds', showFeeds],
     ['settings', 'Settings', showSettings],
     ['logs', 'Logs', showLogs],
     ['profile', 'Flame graph', showProfile],
   ],
   store: [
     ['', 'Overview', showStore],
+    ['slow', 'Slow requests', showSlowRequests],
+    ['feeds', 'Changefeeds', showFeeds],
     ['settings', 'Settings', showSettings],
     ['logs', 'Logs', showLogs],
     ['profile', 'Flame graph', showProfile],
@@ -67,6 +77,7 @@ function open() {
   leave.abort();
   leave = new AbortController();
   tell(null);
+  document.body.dataset.section = name || 'overview';
   document.title = `${title} · Rutile`;
   update(document.getElementById('tabs'), sections.map(([known, text]) =>
     h('a', { href: `#/${known}`, 'aria-current': known === name && 'page' }, text)));
@@ -97,7 +108,7 @@ async function start() {
   }
   document.getElementById('whose').textContent =
     about.kind === 'pd' ? `${about.name} · cluster ${about.cluster_id} · ${about.release}` : `store ${about.id} · ${about.address} · ${about.release}`;
-  if (about.kind === 'pd') watchLogBackup(document.getElementById('alerts'));
+  if (about.kind === 'pd') watchHealth(document.getElementById('alerts'), document.getElementById('status'));
   window.addEventListener('hashchange', () => {
     open();
     main.focus();

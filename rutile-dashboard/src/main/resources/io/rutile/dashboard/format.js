@@ -32,6 +32,11 @@ export function count(value) {
   return Number(value).toLocaleString('en');
 }
 
+/** "1 region", "2 regions". */
+export function plural(number, noun) {
+  return `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
+}
+
 /** 12300 is "12.3 k". */
 export function short(value) {
   if (value >= 1e9) return `${digits(value / 1e9)} G`;

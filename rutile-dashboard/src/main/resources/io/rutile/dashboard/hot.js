@@ -4,9 +4,12 @@ import { bytes, short, time } from './format.js';
 import { keyText } from './keys.js';
 import { get, poll } from './server.js';
 import { Table } from './table.js';
+import { isDark, select } from './widgets.js';
 
 const SECONDS = 30;
 const HEIGHT = 420;
+const LABELS = 16;
+const LABEL_CHARS = 26;
 const BUSIEST = 10;
 /** Shorter spans have seconds on their axis. */
 const EXACT_MILLIS = 300_000;
@@ -17,10 +20,20 @@ const SPANS = [[60, 'last hour'], [180, 'last 3 hours'], [1440, 'last day'], [28
 const LIGHT = [[255, 255, 255], [252, 226, 196], [244, 165, 104], [206, 83, 52], [110, 22, 48]];
 const DARK = [[30, 33, 37], [74, 34, 62], [163, 52, 66], [236, 120, 70], [253, 226, 150]];
 
-function palette() {
-  const theme = document.documentElement.dataset.theme;
-  const dark = theme === 'dark' || (theme === 'auto' && matchMedia('(prefers-color-scheme: dark)').matches);
-  return dark ? DARK : LIGHT;
+/** Keeps both ends of a long key: neighbours share the start, and differ at the end. */
+function shortened(text) {
+  return text.length <= LABEL_CHARS ? text : `${text.slice(0, 8)}…${text.slice(9 - LABEL_CHARS)}`;
+}
+
+/** Labels for the start keys of evenly spaced rows, each at the top edge of its row. */
+function keyLabels(keys) {
+  const step = Math.ceil(keys.length / LABELS);
+  return keys.flatMap((key, row) => {
+    if (row % step) return [];
+    const label = h('code', { title: keyText(key) }, shortened(keyText(key)));
+    label.style.top = `${(100 * row) / keys.length}%`;
+    return [label];
+  });
 }
 
 /** The colour of a share from 0 to 1. */
@@ -41,7 +54,8 @@ export class HeatMap {
     this.axis = h('div', { class: 'times quiet', 'aria-hidden': 'true' });
     this.told = h('output', { class: 'told' });
     this.legend = h('div', { class: 'legend quiet', 'aria-hidden': 'true' });
-    this.element = h('figure', { class: 'card' }, this.canvas, this.axis, h('figcaption', {}, this.told, this.legend));
+    this.keys = h('div', { class: 'keys quiet', role: 'group', 'aria-label': 'Start keys' });
+    this.element = h('figure', { class: 'card' }, h('div', { class: 'map' }, this.keys, this.canvas, h('span'), this.axis), h('figcaption', {}, this.told, this.legend));
     this.cursor = null;
     this.canvas.addEventListener('pointermove', (event) => this.point(event));
     this.canvas.addEventListener('pointerdown', (event) => this.point(event));
@@ -60,7 +74,8 @@ export class HeatMap {
     this.unit = map.kind.endsWith('bytes') ? (value) => `${bytes(value)}/s` : (value) => `${short(value)} keys/s`;
     this.canvas.setAttribute('aria-label',
       `Heat map: ${map.start_keys.length} key ranges, ${map.end_millis.length} points in time, peak ${this.unit(this.most)}. Use the arrow keys to read each cell.`);
-    if (this.cursor && this.cursor.column >= map.end_millis.length) this.cursor = null;
+    if (this.cursor && (this.cursor.column >= map.end_millis.length || this.cursor.range >= map.start_keys.length)) this.cursor = null;
+    update(this.keys, keyLabels(map.start_keys));
     this.draw();
   }
 
@@ -86,7 +101,7 @@ export class HeatMap {
     this.canvas.width = width * ratio;
     this.canvas.height = HEIGHT * ratio;
     const picture = this.canvas.getContext('2d');
-    const colours = palette();
+    const colours = isDark() ? DARK : LIGHT;
     const edges = this.edges().map((edge) => Math.round(edge * this.canvas.width));
     const row = (at) => Math.round((at * this.canvas.height) / keys.length);
     values.forEach((column, x) => column.forEach((value, y) => {
@@ -153,10 +168,6 @@ function busiest({ start_keys: keys, values }) {
     .filter(({ mean }) => mean > 0)
     .sort((a, b) => b.mean - a.mean)
     .slice(0, BUSIEST);
-}
-
-function select(label, options) {
-  return h('select', { 'aria-label': label }, options.map(([value, text]) => h('option', { value }, text)));
 }
 
 export function showHotSpots(section, visit) {

@@ -1,10 +1,9 @@
 // Lines of the logs, newest first, of one server or of all at once.
 import { field, h } from './dom.js';
-import { time } from './format.js';
 import { get } from './server.js';
 import { allServers } from './servers.js';
-import { badge } from './stores.js';
 import { Table } from './table.js';
+import { badge, timeOfDay } from './widgets.js';
 
 const MINUTE = 60_000;
 const SPANS = [[60, 'last hour'], [10, 'last 10 minutes'], [1440, 'last day'], [10080, 'last week']];
@@ -18,7 +17,7 @@ export async function showLogs(section, visit) {
   const span = h('select', { 'aria-label': 'Time range' }, SPANS.map(([minutes, title]) => h('option', { value: minutes }, title)));
   const silent = h('p', { class: 'quiet', role: 'status' });
   const table = new Table('Log lines', [
-    { title: 'Time', cell: (line) => h('span', { class: 'whole' }, time(line.time)) },
+    { title: 'Time', cell: (line) => timeOfDay(line.time) },
     { title: 'Server', cell: (line) => h('span', { class: 'whole' }, line.server) },
     { title: 'Level', cell: (line) => badge(line.level, MOODS[line.level]) },
     { title: 'Message', cell: (line) => h('code', {}, line.message) },
@@ -29,7 +28,7 @@ export async function showLogs(section, visit) {
     const failures = new Map();
     const found = await Promise.all(servers.map(([server, path]) =>
       get(`${path}/logs?${query}`).then((lines) => lines.map((line) => ({ server, ...line })), (failure) => {
-        const why = failure.message.replace(/^\S+ answered \d+: /, '');
+        const why = failure.message.replace(/^\S+ returned \d+: /, '');
         failures.set(why, [...(failures.get(why) || []), server]);
         return [];
       })));

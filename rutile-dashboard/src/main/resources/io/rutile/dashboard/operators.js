@@ -1,9 +1,9 @@
-// What PD moves, splits and merges: under way, and lately.
+// What PD moves, splits and merges: running and recent operators.
 import { h } from './dom.js';
 import { seconds } from './format.js';
 import { get, poll } from './server.js';
-import { badge } from './stores.js';
 import { Table } from './table.js';
+import { badge, timeOfDay } from './widgets.js';
 
 const SECONDS = 5;
 const RECORDS = 100;
@@ -19,11 +19,11 @@ const COLUMNS = [
 
 export function showOperators(section, visit) {
   const running = new Table('Running operators', COLUMNS, 'No operators are running.');
-  const ended = new Table('Recently finished operators', [...COLUMNS, { title: 'Reason', cell: (operator) => operator.end_reason || '–' }], 'No operators have finished recently.');
+  const ended = new Table('Recently finished operators', [{ title: 'Finished', sort: (operator) => operator.end_time_ms, cell: (operator) => timeOfDay(operator.end_time_ms) }, ...COLUMNS, { title: 'Reason', cell: (operator) => operator.end_reason || '–' }], 'No operators have finished recently.');
   section.append(h('h2', {}, 'Running'), running.element, h('h2', {}, 'Recently finished'), ended.element);
   poll(SECONDS, visit.signal, () => visit.attempt(async () => {
     const [now, before] = await Promise.all([get('/pd/api/v1/operators?object'), get('/pd/api/v1/operators/records')]);
     running.show(now);
-    ended.show(before.slice(0, RECORDS));
+    ended.show(before.sort((a, b) => b.end_time_ms - a.end_time_ms).slice(0, RECORDS));
   }));
 }

@@ -1,19 +1,23 @@
 // Regions: in key order, the busiest, those that lack something, or one that is looked for.
 import { field, h } from './dom.js';
 import { bytes, count, digits } from './format.js';
+import { health, isLost } from './health.js';
 import { keyText, typedKey } from './keys.js';
 import { get } from './server.js';
-import { badge } from './stores.js';
 import { Table } from './table.js';
+import { badge } from './widgets.js';
 
 const PAGE = 50;
 const MIB = 1024 * 1024;
 const REGIONS = '/pd/api/v1/regions';
 const REGION = '/pd/api/v1/region';
 
-/** Path below the regions' pages, and what it shows. */
+/** A path below PD's region API or a kind of finding, and what it shows. */
 const CHOICES = [
   ['key', 'in key order'],
+  ['regions-unavailable', 'unavailable'],
+  ['regions-electing', 'waiting for a leader'],
+  ['regions-under-replicated', 'under-replicated'],
   ['writeflow', 'top write flow'],
   ['readflow', 'top read flow'],
   ['size', 'largest'],
@@ -29,10 +33,11 @@ function leaderOf(region) {
 function replicas(region) {
   const down = (region.down_peers || []).map(({ peer }) => peer.id);
   const pending = (region.pending_peers || []).map((peer) => peer.id);
+  const failed = region.peers.filter((peer) => isLost(peer.store_id));
   return h('span', { class: 'peers' }, region.peers.map((peer) => {
     const leads = peer.store_id === leaderOf(region);
-    const note = down.includes(peer.id) ? 'down' : pending.includes(peer.id) ? 'pending' : peer.is_learner ? 'learner' : leads ? 'leader' : '';
-    const mood = note === 'down' ? 'bad' : note === 'pending' ? 'busy' : leads ? 'good' : 'quiet';
+    const note = isLost(peer.store_id) || down.includes(peer.id) ? 'down' : pending.includes(peer.id) ? 'pending' : peer.is_learner ? 'learner' : leads ? 'leader' : '';
+    const mood = note === 'down' ? 'bad' : note === 'pending' ? 'busy' : leads && !failed.length ? 'good' : 'quiet';
     return badge(note ? `${peer.store_id} · ${note}` : `${peer.store_id}`, mood);
   }));
 }
@@ -80,7 +85,7 @@ export function showRegions(section, visit) {
       more.hidden = true;
     } else {
       const query = choice.value === 'key' ? `?format=hex&limit=${PAGE}&key=${from}` : `?limit=${PAGE}`;
-      const { regions } = await get(`${REGIONS}/${choice.value}${query}`);
+      const { regions } = await get(choice.value.startsWith('regions-') ? `/dashboard/api/findings/${choice.value}/regions` : `${REGIONS}/${choice.value}${query}`);
       rows = from ? rows.concat(regions) : regions;
       more.hidden = choice.value !== 'key' || regions.length < PAGE || !regions.at(-1).end_key;
     }
@@ -103,6 +108,7 @@ export function showRegions(section, visit) {
     field('Show', choice), field('Find', wanted), h('button', { type: 'submit' }, 'Find')),
     h('p', { class: 'quiet' }, 'Traffic is taken from the latest region heartbeat, which usually covers one minute.'),
     table.element, more);
+  health.addEventListener('change', () => rows.length && table.show(rows), { signal: visit.signal });
   const at = visit.parameters.get('at');
   load(at || '');
 }

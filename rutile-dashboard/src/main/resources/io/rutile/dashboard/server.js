@@ -1,18 +1,24 @@
 // What the page asks of the server that it came from.
 
-const PATIENCE_MILLIS = 60_000;
+const TIMEOUT_MILLIS = 60_000;
+/** Browsers open six connections to a server. Requests that wait for a frozen store must leave some to the health poll. */
+const CONCURRENT = 4;
+
+const waiting = [];
+let running = 0;
 
 /** A failure whose message says what was tried. */
 export class Failure extends Error {}
 
-async function ask(path, options) {
+async function ask(path, timeoutMillis) {
   let answer;
+  let text;
   try {
-    answer = await fetch(path, { signal: AbortSignal.timeout(PATIENCE_MILLIS), ...options });
+    answer = await fetch(path, { signal: AbortSignal.timeout(timeoutMillis) });
+    text = await answer.text();
   } catch (cause) {
     throw new Failure(`No response from ${location.origin}${path.split('?')[0]}: is the server running?`, { cause });
   }
-  const text = await answer.text();
   if (!answer.ok) {
     throw new Failure(`${path.split('?')[0]} returned ${answer.status}: ${text.trim().slice(0, 300)}`);
   }
@@ -20,11 +26,29 @@ async function ask(path, options) {
 }
 
 /** The JSON of a page. Whole numbers that JavaScript cannot hold, as ids of clusters are, stay texts. */
-export async function get(path) {
-  return JSON.parse(await ask(path), (name, value, context) =>
+export async function getAtOnce(path, timeoutMillis) {
+  return JSON.parse(await ask(path, timeoutMillis), (name, value, context) =>
     typeof value === 'number' && context && /^\d+$/.test(context.source) && !Number.isSafeInteger(value)
       ? context.source
       : value);
+}
+
+/** Like `getAtOnce`, after the requests that came first. */
+export async function get(path) {
+  if (running < CONCURRENT) {
+    running++;
+  } else {
+    await new Promise((resume) => waiting.push(resume));
+  }
+  try {
+    return await getAtOnce(path, TIMEOUT_MILLIS);
+  } finally {
+    if (waiting.length) {
+      waiting.shift()();
+    } else {
+      running--;
+    }
+  }
 }
 
 /**

@@ -1,5 +1,6 @@
 // Which server a section is about: this one, or on PD's page any store too.
 import { field, h } from './dom.js';
+import { health } from './health.js';
 import { get } from './server.js';
 
 const API = '/dashboard/api';
@@ -20,8 +21,31 @@ export async function allServers(about) {
 }
 
 /** Where a store's JSON is on PD's page. */
-export function pathOfStore(id) {
+function pathOfStore(id) {
   return `${API}/stores/${id}`;
+}
+
+/** The rows of one JSON page from every store, or on a store's own dashboard from that store. */
+export class StoreRows {
+  constructor(about, page) {
+    this.about = about;
+    this.page = page;
+    /** Names the stores whose rows are missing. */
+    this.problems = h('p', { class: 'missing', role: 'status', hidden: true });
+  }
+
+  async fetch() {
+    const servers = this.about.kind === 'store' ? [['this store', API, this.about.id]] : await stores();
+    const missing = [];
+    const rows = await Promise.all(servers.map(async ([name, path, store]) => {
+      const found = health.stores[store] === 'down' ? null : await get(`${path}/${this.page}`).catch(() => null);
+      if (!found) missing.push(name);
+      return (found || []).map((row) => ({ store, ...row }));
+    }));
+    this.problems.hidden = !missing.length;
+    this.problems.textContent = `Incomplete: no data from ${missing.sort().join(', ')}.`;
+    return rows.flat();
+  }
 }
 
 /**

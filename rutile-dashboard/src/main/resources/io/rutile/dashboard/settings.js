@@ -2,8 +2,8 @@
 import { field, h } from './dom.js';
 import { get } from './server.js';
 import { chooseServer } from './servers.js';
-import { badge } from './stores.js';
 import { Table } from './table.js';
+import { badge } from './widgets.js';
 
 const COLUMNS = [
   { title: 'Setting', sort: ({ key }) => key, cell: ({ key }) => h('code', {}, key) },

@@ -46,6 +46,7 @@ import io.rutile.pd.http.LeadershipRoutes;
 import io.rutile.pd.http.Leading;
 import io.rutile.pd.http.MemberMetrics;
 import io.rutile.pd.http.MemberRoutes;
+import io.rutile.pd.http.MonitorRoutes;
 import io.rutile.pd.http.OperatorRoutes;
 import io.rutile.pd.http.PersistFileRoutes;
 import io.rutile.pd.http.ProfileRoutes;
@@ -67,6 +68,8 @@ import io.rutile.pd.member.MemberDirectory;
 import io.rutile.pd.member.MemberFiles;
 import io.rutile.pd.member.MemberPublisher;
 import io.rutile.pd.member.MemberSetup;
+import io.rutile.pd.monitor.Monitor;
+import io.rutile.pd.monitor.Servers;
 import io.rutile.pd.schedule.hot.HotHistory;
 import io.rutile.pd.schedule.operator.OperatorJournal;
 import io.rutile.pd.service.Gate;
@@ -423,7 +426,7 @@ public final class PdServer implements AutoCloseable {
     new RuleRoutes(leading).addTo(router);
     new RegionLabelRoutes(leading).addTo(router);
     new SchedulerRoutes(leading).addTo(router);
-    new OperatorRoutes(leading).addTo(router);
+    new OperatorRoutes(leading, clock).addTo(router);
     new HotRoutes(leading).addTo(router);
     new ResourceRoutes(leading).addTo(router);
     new AdminRoutes(leading).addTo(router);
@@ -434,11 +437,21 @@ public final class PdServer implements AutoCloseable {
     new TrendRoutes(leading, clock).addTo(router);
     new HotHistoryRoutes(hotHistory, clock).addTo(router);
     new PersistFileRoutes(drState).addTo(router);
-    ServerPages pages = new ServerPages(redirect, members, tls == null ? "http" : "https");
-    new DashboardRoutes(cycle, leading, clock, pages, config.name()).addTo(router);
+    addDashboard(router, leading, redirect, members);
     opened(new ProfileRoutes(cycle, config.config(), config.name())).addTo(router);
     httpRoutes = router.describe();
     return router;
+  }
+
+  private void addDashboard(
+      Router router, Leading leading, LeaderRedirect redirect, MemberDirectory members) {
+    String scheme = tls == null ? "http" : "https";
+    ServerPages pages = new ServerPages(redirect, members, scheme);
+    new DashboardRoutes(cycle, leading, clock, pages, config.name()).addTo(router);
+    Servers servers = new Servers(redirect::fetch, scheme, config.name(), members::members);
+    Monitor monitor = opened(new Monitor(cycle::session, servers, clock));
+    monitor.start();
+    new MonitorRoutes(leading, monitor, meta, clock).addTo(router);
   }
 
   /** Waits until this member leads and clients can learn of it. */

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeoutException;
 import org.awaitility.Awaitility;
 
 /** Members of one PD group in this process, over real sockets. Used by one test thread. */
-final class PdGroup implements AutoCloseable {
+public final class PdGroup implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   private final Path directory;
@@ -47,7 +47,7 @@ final class PdGroup implements AutoCloseable {
   }
 
   /** Starts founders {@code pd1 .. pdN} and waits for a leader that everybody knows. */
-  static PdGroup start(Path directory, int members) {
+  public static PdGroup start(Path directory, int members) {
     PdGroup group = new PdGroup(directory);
     List<String> initial = new ArrayList<>();
     for (int i = 1; i <= members; i++) {
@@ -110,11 +110,11 @@ final class PdGroup implements AutoCloseable {
     return start(name);
   }
 
-  void stop(String name) {
+  public void stop(String name) {
     running.remove(name).close();
   }
 
-  Collection<PdServer> members() {
+  public Collection<PdServer> members() {
     return running.values();
   }
 
@@ -146,7 +146,7 @@ final class PdGroup implements AutoCloseable {
         .orElseThrow();
   }
 
-  PdServer follower() {
+  public PdServer follower() {
     PdServer leader = leader();
     return running.values().stream().filter(member -> member != leader).findFirst().orElseThrow();
   }

@@ -1,6 +1,7 @@
 package io.rutile.pd.gc;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.text.Texts;
 import io.rutile.meta.MetaKv;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -198,7 +200,21 @@ public final class GcStates {
     }
   }
 
-  private record Hold(long ts, String blocker, String id) {}
+  /**
+   * A barrier or a running transaction that a safe point cannot pass.
+   *
+   * @param blocker as PD's API describes it
+   */
+  public record Hold(long ts, String blocker, String id) {}
+
+  public Optional<Hold> oldestHold(GcScope scope) {
+    return Optional.of(lowestHold(scope, TimeStamp.MAX)).filter(hold -> !hold.id.isEmpty());
+  }
+
+  /** Whether a TiDB server, which runs GC itself, reports its transactions in this scope. */
+  public boolean hasTidb(GcScope scope) {
+    return !meta.prefix(scope.minStartTsPrefix()).isEmpty();
+  }
 
   private Hold lowestHold(GcScope scope, long target) {
     Hold lowest = new Hold(target, "", "");

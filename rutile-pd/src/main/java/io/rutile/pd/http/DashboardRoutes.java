@@ -64,7 +64,6 @@ public final class DashboardRoutes {
     router
         .get(API + "/about", this::about)
         .get(API + "/health", leading.handler(DashboardRoutes::health))
-        .get(API + "/log-backup", leading.handler(LogBackupPage::of))
         .get(API + "/heat", leading.handler(this::heat))
         .get(API + "/settings", leading.handler(DashboardRoutes::settings))
         // Not a method reference, which would load Logback in programs that bring another one.

@@ -2,6 +2,7 @@ package io.rutile.pd.http;
 
 import io.rutile.base.text.Causes;
 import io.rutile.pd.member.MemberDirectory;
+import io.rutile.pd.monitor.Fetcher;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.rpc.access.CallerChain;
 import io.rutile.rpc.http.HttpException;
@@ -17,6 +18,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +36,6 @@ public final class LeaderRedirect implements AutoCloseable {
   /** Marks a request that another member handed on. */
   static final String REDIRECTED = "pd-redirector";
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long MAX_SECONDS = 600;
 
   /** What a request takes along: {@code accept} chooses the form of a profile. */
@@ -44,6 +46,9 @@ public final class LeaderRedirect implements AutoCloseable {
       List.of("content-type", "content-disposition", "content-security-policy");
 
   private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
+
+  private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(5);
+  private static final long FETCH_BYTES_MAX = 8 << 20;
 
   private final MemberDirectory members;
   private final Supplier<HttpClient> newClient;
@@ -78,11 +83,12 @@ public final class LeaderRedirect implements AutoCloseable {
       made = client;
     }
     if (made != null) {
+      made.shutdownNow(); // or closing would wait for the probe of a frozen store
       made.close();
     }
   }
 
-  HttpResponse forward(HttpRequest request) throws InterruptedException {
+  HttpResponse forward(HttpRequest request, Duration timeout) throws InterruptedException {
     Member leader = members.leader();
     if (leader == null || leader.getMemberId() == members.selfId()) {
       throw new HttpException(503, "no leader");
@@ -94,7 +100,7 @@ public final class LeaderRedirect implements AutoCloseable {
     java.net.http.HttpRequest.Builder onward =
         java.net.http.HttpRequest.newBuilder(
                 URI.create(leader.getClientUrls(0) + (target == null ? request.path() : target)))
-            .timeout(TIMEOUT.plusSeconds(seconds(request)))
+            .timeout(timeout.plusSeconds(seconds(request)))
             .header(REDIRECTED, members.selfName())
             .method(request.method(), BodyPublishers.ofByteArray(request.body()));
     HANDED_ON.forEach(name -> {
@@ -136,6 +142,24 @@ public final class LeaderRedirect implements AutoCloseable {
             body.transferTo(out);
           }
         });
+  }
+
+  /** The monitor's {@link Fetcher}. */
+  public CompletableFuture<Fetcher.Reply> fetch(String url) {
+    try {
+      var request = java.net.http.HttpRequest.newBuilder(URI.create(url)).build();
+      var exchange =
+          client()
+              .sendAsync(
+                  request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), FETCH_BYTES_MAX));
+      // A request's own timeout would not cover a server that freezes within the body.
+      return exchange
+          .thenApply(answer -> new Fetcher.Reply(answer.statusCode(), answer.body()))
+          .orTimeout(FETCH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+          .whenComplete((_, _) -> exchange.cancel(true));
+    } catch (IOException | IllegalArgumentException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /** Whether the member answers. */

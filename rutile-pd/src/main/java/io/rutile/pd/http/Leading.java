@@ -9,12 +9,15 @@ import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpHandler;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
+import java.time.Duration;
 
 /**
  * Handlers that only the leader can run, and PD's refusals as HTTP statuses. Another member hands
  * the request on to the leader.
  */
 public final class Leading {
+  private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
+
   private final LeaderCycle cycle;
   private final LeaderRedirect redirect;
 
@@ -30,10 +33,17 @@ public final class Leading {
   }
 
   HttpHandler handler(Call call) {
+    return handler(call, FORWARD_TIMEOUT);
+  }
+
+  /**
+   * @param timeout how long another member waits for the leader
+   */
+  HttpHandler handler(Call call, Duration timeout) {
     return request -> {
       LeaderSession session = cycle.session();
       if (session == null) {
-        return redirect.forward(request);
+        return redirect.forward(request, timeout);
       }
       try {
         return call.answer(session, request);

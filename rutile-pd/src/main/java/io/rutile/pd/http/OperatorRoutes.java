@@ -1,5 +1,6 @@
 package io.rutile.pd.http;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.pd.cluster.Cluster;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
@@ -15,6 +16,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** Pages of operators: those under way, those that ended lately, and new ones by hand. */
@@ -22,9 +24,11 @@ public final class OperatorRoutes {
   private static final String OPERATORS = "/pd/api/v1/operators";
 
   private final Leading leading;
+  private final Clock clock;
 
-  public OperatorRoutes(Leading leading) {
+  public OperatorRoutes(Leading leading, Clock clock) {
     this.leading = leading;
+    this.clock = clock;
   }
 
   public void addTo(Router router) {
@@ -32,7 +36,7 @@ public final class OperatorRoutes {
         .get(OPERATORS, leading.handler(OperatorRoutes::all))
         .post(OPERATORS, leading.handler(OperatorRoutes::add))
         .delete(OPERATORS, leading.handler(OperatorRoutes::removeAll))
-        .get(OPERATORS + "/records", leading.handler(OperatorRoutes::records))
+        .get(OPERATORS + "/records", leading.handler(this::records))
         .get(OPERATORS + "/{region}", leading.handler(OperatorRoutes::one))
         .delete(OPERATORS + "/{region}", leading.handler(OperatorRoutes::remove));
   }
@@ -81,13 +85,16 @@ public final class OperatorRoutes {
                 .toList()));
   }
 
-  private static HttpResponse records(LeaderSession session, HttpRequest request) {
+  private HttpResponse records(LeaderSession session, HttpRequest request) {
     Cluster cluster = session.cluster();
     return HttpResponse.json(
         cluster.schedule(coordinator -> {
           List<Object> records = new ArrayList<>();
           for (Operator operator : coordinator.operators().ended()) {
-            records.add(object(operator, cluster.image().nowNanos()));
+            Map<String, Object> json = object(operator, cluster.image().nowNanos());
+            long agoNanos = clock.monotonicNanos() - operator.endNanos();
+            json.put("end_time_ms", clock.wallMillis() - TimeUnit.NANOSECONDS.toMillis(agoNanos));
+            records.add(json);
           }
           return records;
         }));

@@ -29,6 +29,9 @@ public final class ServerPages {
   private static final Map<String, String> OF_STORES =
       Map.of(
           "about", "/dashboard/api/about",
+          "backups", "/dashboard/api/backups",
+          "feeds", "/dashboard/api/feeds",
+          "slow-requests", "/dashboard/api/slow-requests",
           "load", "/dashboard/api/load",
           "logs", "/dashboard/api/logs",
           "settings", "/dashboard/api/settings",

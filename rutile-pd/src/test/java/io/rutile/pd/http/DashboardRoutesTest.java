@@ -4,6 +4,7 @@ import static io.rutile.pd.PdHarness.healthy;
 import static io.rutile.pd.PdHarness.region;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
@@ -53,6 +54,24 @@ class DashboardRoutesTest {
     assertThat(health.get("regions").intValue()).isEqualTo(2);
     assertThat(health.get("miss_peer").intValue()).isEqualTo(1);
     assertThat(health.get("down_peer").intValue()).isZero();
+  }
+
+  @Test
+  void findingsAndTheirRegionsAreJsonForScripts() {
+    await()
+        .untilAsserted(() ->
+            assertThat(pd.get("/dashboard/api/findings").get("findings"))
+                .anySatisfy(finding -> {
+                  assertThat(finding.get("kind").stringValue())
+                      .isEqualTo("regions-under-replicated");
+                  assertThat(finding.get("severity").stringValue()).isEqualTo("warning");
+                  assertThat(finding.at("/ranges/0/start_key").stringValue())
+                      .isEqualTo("3C7363726970743E");
+                }));
+    JsonNode regions = pd.get("/dashboard/api/findings/regions-under-replicated/regions");
+    assertThat(regions.at("/regions/0/id").intValue()).isEqualTo(5);
+    assertThat(pd.send("GET", "/dashboard/api/findings/noise/regions", "").statusCode())
+        .isEqualTo(404);
   }
 
   @Test

@@ -44,7 +44,11 @@ public final class VitalsSource implements Supplier<Vitals> {
   @Override
   public Vitals get() {
     return new Vitals(
-        store.storeId(), slowWriteMillis(), leaderlessRegions(), logLagLimit.get().toMillis());
+        store.storeId(),
+        slowWriteMillis(),
+        TimeUnit.NANOSECONDS.toMillis(store.diskStallNanos()),
+        leaderlessRegions(),
+        logLagLimit.get().toMillis());
   }
 
   /** Counts each write as the middle of its histogram bucket. */

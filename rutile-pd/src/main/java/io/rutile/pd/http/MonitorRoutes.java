@@ -1,0 +1,100 @@
+package io.rutile.pd.http;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.dashboard.DashboardFiles;
+import io.rutile.dashboard.DashboardJson;
+import io.rutile.dashboard.LoadHistory;
+import io.rutile.meta.MetaKv;
+import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.RegionImage;
+import io.rutile.pd.monitor.Diagnosis;
+import io.rutile.pd.monitor.Finding;
+import io.rutile.pd.monitor.LogBackupTask;
+import io.rutile.pd.monitor.Monitor;
+import io.rutile.pd.monitor.Timeline;
+import io.rutile.rpc.http.HttpException;
+import io.rutile.rpc.http.HttpHandler;
+import io.rutile.rpc.http.HttpRequest;
+import io.rutile.rpc.http.HttpResponse;
+import io.rutile.rpc.http.Router;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+
+/** The monitor's findings and history as JSON, for the dashboard and for scripts. */
+public final class MonitorRoutes {
+  private static final String API = DashboardFiles.ROOT + "/api";
+
+  /** The leader answers from memory, so one that takes longer is frozen or cut off. */
+  private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final long EVENTS_DEFAULT = 200;
+
+  private final Leading leading;
+  private final Monitor monitor;
+  private final MetaKv meta;
+  private final Clock clock;
+
+  public MonitorRoutes(Leading leading, Monitor monitor, MetaKv meta, Clock clock) {
+    this.leading = leading;
+    this.monitor = monitor;
+    this.meta = meta;
+    this.clock = clock;
+  }
+
+  public void addTo(Router router) {
+    router
+        .get(API + "/findings", findings())
+        .get(API + "/findings/{kind}/regions", leading.handler(this::regions))
+        .get(API + "/events", this::events)
+        .get(
+            LoadHistory.PATH,
+            leading.handler(
+                (session, request) -> monitor.history(session).page(request, clock.wallMillis())))
+        .get(
+            API + "/log-backup",
+            leading.handler(
+                (session, _) -> DashboardJson.response(LogBackupTask.readAll(session.meta()))));
+  }
+
+  /** The lack of a leader is a finding too, not an error. */
+  private HttpHandler findings() {
+    HttpHandler fromLeader =
+        leading.handler(
+            (session, _) -> DashboardJson.response(monitor.diagnosis(session)), LEADER_TIMEOUT);
+    return request -> {
+      try {
+        return fromLeader.handle(request);
+      } catch (HttpException e) {
+        String reason = "This member reports: " + e.getMessage();
+        return DashboardJson.response(Diagnosis.withoutLeader(clock.wallMillis(), reason));
+      }
+    };
+  }
+
+  private HttpResponse regions(LeaderSession session, HttpRequest request) {
+    String name = request.pathParameter("kind");
+    Finding.Kind kind =
+        Arrays.stream(Finding.Kind.values())
+            .filter(known -> known.toString().equals(name))
+            .findAny()
+            .orElseThrow(() -> new HttpException(404, "unknown kind of finding: " + name));
+    RegionImage regions = session.cluster().image().regions();
+    return Json.regions(
+        monitor.regionIds(session, kind).stream()
+            .map(regions::region)
+            .filter(Objects::nonNull)
+            .toList());
+  }
+
+  /** {@code ?type=election&type=start&limit=200}, newest first. */
+  private HttpResponse events(HttpRequest request) {
+    List<String> types = request.query().getOrDefault("type", List.of());
+    return DashboardJson.response(
+        Timeline.read(meta).stream()
+            .filter(event -> types.isEmpty() || types.contains(event.type()))
+            .limit(Math.max(0, request.longQueryParameter("limit", EVENTS_DEFAULT)))
+            .toList());
+  }
+}

@@ -1,0 +1,12 @@
+package io.rutile.pd.monitor;
+
+import java.util.concurrent.CompletableFuture;
+
+/** Gets a small page from a store or another member without blocking. */
+@FunctionalInterface
+public interface Fetcher {
+  record Reply(int status, byte[] body) {}
+
+  /** Completes within a few seconds, exceptionally if the server does not answer. */
+  CompletableFuture<Reply> get(String url);
+}

@@ -1,0 +1,94 @@
+package io.rutile.pd.monitor;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * One problem, with what to do about it. The JSON of this record is a public API.
+ *
+ * @param subject tells findings of one kind apart: a store ID, a member or a task; may be empty
+ * @param advice marks commands and settings with backticks; it contains no text from users
+ * @param details further lines, such as errors that stores reported
+ * @param regions the number of affected regions
+ * @param ranges the first few affected key ranges
+ * @param sinceMillis when this PD leader first saw the problem
+ */
+public record Finding(
+    Kind kind,
+    Severity severity,
+    String subject,
+    String summary,
+    String advice,
+    List<String> details,
+    int regions,
+    List<Range> ranges,
+    long sinceMillis) {
+  static final Comparator<Finding> WORST_FIRST =
+      Comparator.comparing(Finding::severity).thenComparing(Finding::kind);
+
+  /** In the order in which findings of one severity are listed. */
+  public enum Kind {
+    PD_NO_LEADER,
+    REGIONS_UNAVAILABLE,
+    STORE_DOWN,
+    STORE_STARTING,
+    DISK_STALLED,
+    DISK_FULL,
+    DISK_SLOW,
+    REGIONS_ELECTING,
+    REGIONS_UNDER_REPLICATED,
+    PD_MEMBER_DOWN,
+    STORE_NO_HEARTBEAT,
+    LOG_BACKUP,
+    GC_STALLED,
+    STATUS_PORT_UNREACHABLE,
+    UNKNOWN;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+  }
+
+  /** Worst first. */
+  public enum Severity {
+    /** Requests fail, or recent writes are not being backed up. */
+    CRITICAL,
+    /** The cluster serves, but needs attention. */
+    WARNING,
+    NOTICE;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** Adjacent regions. The keys are hexadecimal, as elsewhere in PD's API. */
+  public record Range(String startKey, String endKey, int regions) {}
+
+  static Finding of(Kind kind, Severity severity, Object subject, String summary, String advice) {
+    return new Finding(
+        kind, severity, subject.toString(), summary, advice, List.of(), 0, List.of(), 0);
+  }
+
+  /** The same for as long as the problem lasts, although its summary may change. */
+  String identity() {
+    return kind + "/" + severity + "/" + subject;
+  }
+
+  Finding withDetails(List<String> lines) {
+    return new Finding(
+        kind, severity, subject, summary, advice, lines, regions, ranges, sinceMillis);
+  }
+
+  Finding withRegions(int count, List<Range> affected) {
+    return new Finding(
+        kind, severity, subject, summary, advice, details, count, affected, sinceMillis);
+  }
+
+  Finding since(long millis) {
+    return new Finding(kind, severity, subject, summary, advice, details, regions, ranges, millis);
+  }
+}

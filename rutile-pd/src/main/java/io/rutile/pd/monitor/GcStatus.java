@@ -1,0 +1,75 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.text.Texts;
+import io.rutile.pd.gc.GcStates;
+import io.rutile.pd.monitor.Finding.Kind;
+import io.rutile.pd.monitor.Finding.Severity;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether GC makes progress. The age of the safe point does not tell, because it trails by a
+ * retention that PD may not know, and a cluster without transactions needs no GC at all.
+ *
+ * @param safePointMillis the newest GC safe point of any keyspace; 0 if GC has never run
+ * @param blocker the oldest hold that a safe point has run into
+ * @param hasTidb whether a TiDB server is registered
+ */
+record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean hasTidb) {
+  /** Six of TiDB's GC rounds. */
+  static final long STALL_MILLIS = TimeUnit.HOURS.toMillis(1);
+
+  private static final int NAME_CHARS = 200;
+
+  static GcStatus read(GcStates gc) {
+    List<GcStates.State> states = gc.allStates();
+    return new GcStatus(
+        TimeStamp.physicalMillis(
+            states.stream().mapToLong(GcStates.State::gcSafePoint).max().orElse(0)),
+        states.stream()
+            .flatMap(state ->
+                gc
+                    .oldestHold(state.scope())
+                    .filter(hold -> state.txnSafePoint() == 0 || hold.ts() <= state.txnSafePoint())
+                    .stream())
+            .min(Comparator.comparingLong(GcStates.Hold::ts))
+            .orElse(null),
+        states.stream().anyMatch(state -> gc.hasTidb(state.scope())));
+  }
+
+  /**
+   * @param garbageSinceMillis the first transactional write since the safe point last advanced; 0
+   *     for none
+   */
+  Optional<Finding> finding(long garbageSinceMillis, long nowMillis) {
+    long heldMillis = blocker == null ? 0 : nowMillis - TimeStamp.physicalMillis(blocker.ts());
+    if (blocker != null && heldMillis > STALL_MILLIS) {
+      return Optional.of(
+          stalled(
+                  "GC is held back by " + Words.duration(heldMillis),
+                  "Old versions pile up and slow down scans. Resume or remove the backup, changefeed"
+                      + " or transaction that holds it; `pd-ctl service-gc-safepoint` lists the"
+                      + " services.")
+              .withDetails(List.of("Held by " + Texts.abbreviate(blocker.id(), NAME_CHARS))));
+    }
+    if (garbageSinceMillis == 0 || nowMillis - garbageSinceMillis <= STALL_MILLIS) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        stalled(
+            "GC has not advanced for " + Words.duration(nowMillis - garbageSinceMillis),
+            "Old versions pile up and slow down scans. "
+                + (hasTidb
+                    ? "Check `tidb_gc_enable`, `tidb_gc_life_time` and the log of TiDB's GC worker."
+                    : "No TiDB is running GC, so let PD do it: `pd-ctl config set gc.retention"
+                        + " 10m`, or as long as your oldest reads need.")));
+  }
+
+  private static Finding stalled(String summary, String advice) {
+    return Finding.of(Kind.GC_STALLED, Severity.WARNING, "", summary, advice);
+  }
+}

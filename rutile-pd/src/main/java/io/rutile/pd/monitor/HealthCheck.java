@@ -1,0 +1,184 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
+import io.rutile.dashboard.Vitals;
+import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.monitor.Finding.Kind;
+import io.rutile.pd.monitor.Finding.Severity;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Produces a {@link Diagnosis} every {@link Probe#TICK}, during one leadership. It waits for no
+ * server and no disk, and its cost does not depend on how many pages are open.
+ *
+ * <p>Owned by: its thread. Any thread may read the results.
+ */
+final class HealthCheck {
+  /** The region map and the GC state are large, so they are read only this often. */
+  private static final int SURVEY_TICKS = 4;
+
+  /** For stores that report no vitals: what TiKV's default flush interval explains. */
+  private static final long LOG_LAG_LIMIT_MILLIS = 385_000;
+
+  private final LeaderSession session;
+  private final Servers servers;
+  private final Clock clock;
+  private final OpenFindings open;
+  private final LongSupplier garbageSinceMillis;
+  private final MemberWatch members;
+  private Map<Long, StoreWatch> stores = Map.of();
+  private List<Finding> gcFindings = List.of();
+  private long ticks;
+  private volatile @Nullable RegionSurvey survey;
+  private volatile Diagnosis diagnosis;
+
+  /**
+   * @param garbageSinceMillis see {@link GcStatus#finding}
+   */
+  HealthCheck(
+      LeaderSession session,
+      Servers servers,
+      Clock clock,
+      OpenFindings open,
+      LongSupplier garbageSinceMillis) {
+    this.session = session;
+    this.servers = servers;
+    this.clock = clock;
+    this.open = open;
+    this.garbageSinceMillis = garbageSinceMillis;
+    this.members = new MemberWatch(servers);
+    this.diagnosis = Diagnosis.pending(clock.wallMillis());
+  }
+
+  Diagnosis diagnosis() {
+    return diagnosis;
+  }
+
+  Optional<RegionSurvey> survey() {
+    return Optional.ofNullable(survey);
+  }
+
+  void tick() {
+    long now = clock.wallMillis();
+    List<Finding> findings = members.tick();
+    Map<Long, StoreCondition> conditions = new TreeMap<>();
+    int regions = 0;
+    if (session.isBootstrapped()) {
+      boolean due = ticks++ % SURVEY_TICKS == 0;
+      ClusterImage image = session.cluster().image();
+      regions = image.regions().size();
+      findings.addAll(checkStores(image, conditions));
+      findings.addAll(checkRegions(image, outages(conditions), due));
+      findings.addAll(guarded("log backup", () -> checkLogBackup(now)));
+      if (due) {
+        gcFindings = guarded("GC", () -> checkGc(now));
+      }
+      findings.addAll(gcFindings);
+    } else {
+      findings.add(
+          Finding.of(
+              Kind.UNKNOWN,
+              Severity.NOTICE,
+              "",
+              "The cluster has no stores yet",
+              "Start one with `rutile tikv-server --pd` and this PD's address."));
+    }
+    diagnosis = Diagnosis.of(now, open.update(findings, now), conditions, regions);
+  }
+
+  private List<Finding> checkStores(ClusterImage image, Map<Long, StoreCondition> conditions) {
+    Map<Long, StoreWatch> current = new TreeMap<>();
+    for (StoreInfo store : image.liveStores()) {
+      String url = servers.statusUrl(store);
+      StoreWatch watch = stores.get(store.id());
+      if (watch == null || !servers.statusUrl(watch.store()).equals(url)) {
+        watch = new StoreWatch(store, servers.fetcher(), url);
+      }
+      watch.tick(store);
+      current.put(store.id(), watch);
+    }
+    stores = current;
+    boolean probesWork = current.values().stream().anyMatch(StoreWatch::hasAnswered);
+    List<Finding> findings = new ArrayList<>();
+    current.forEach((id, watch) -> {
+      StoreCondition condition = watch.condition(probesWork);
+      conditions.put(id, condition);
+      findings.addAll(StoreFindings.of(watch, condition, image));
+    });
+    return findings;
+  }
+
+  private RegionSurvey.Outages outages(Map<Long, StoreCondition> conditions) {
+    Set<Long> lost = new HashSet<>();
+    conditions.forEach((id, condition) -> {
+      if (condition.isLost()) {
+        lost.add(id);
+      }
+    });
+    Map<Long, Set<Long>> leaderless = new HashMap<>();
+    stores.forEach((id, watch) ->
+        watch
+            .vitals()
+            .map(Vitals::leaderlessRegions)
+            .filter(regions -> !regions.isEmpty())
+            .ifPresent(regions -> leaderless.put(id, Set.copyOf(regions))));
+    return new RegionSurvey.Outages(lost, leaderless);
+  }
+
+  private List<Finding> checkRegions(
+      ClusterImage image, RegionSurvey.Outages outages, boolean due) {
+    RegionSurvey latest = survey;
+    if (due || latest == null || !latest.outages().equals(outages)) {
+      latest = new RegionSurvey(image, session.cluster().placement().current(), outages);
+      survey = latest;
+    }
+    return latest.findings();
+  }
+
+  private List<Finding> checkLogBackup(long now) {
+    long lagLimitMillis =
+        stores.values().stream()
+            .flatMap(watch -> watch.vitals().stream())
+            .mapToLong(Vitals::logLagLimitMillis)
+            .filter(millis -> millis > 0)
+            .max()
+            .orElse(LOG_LAG_LIMIT_MILLIS);
+    return LogBackupTask.readAll(session.meta()).stream()
+        .flatMap(task -> task.finding(lagLimitMillis, now).stream())
+        .toList();
+  }
+
+  private List<Finding> checkGc(long now) {
+    return GcStatus.read(session.gc()).finding(garbageSinceMillis.getAsLong(), now).stream()
+        .toList();
+  }
+
+  /** Clients write the keys that these checks read. A corrupt one must not hide other findings. */
+  private static List<Finding> guarded(String what, Supplier<List<Finding>> check) {
+    try {
+      return check.get();
+    } catch (RutileException e) {
+      Finding failed =
+          Finding.of(
+              Kind.UNKNOWN,
+              Severity.WARNING,
+              what,
+              "The state of " + what + " cannot be read",
+              "Repair or delete the key in PD's etcd API.");
+      return List.of(failed.withDetails(List.of(String.valueOf(e.getMessage()))));
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package io.rutile.pd.monitor;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.text.Texts;
+import io.rutile.meta.MetaKv;
+import io.rutile.pd.monitor.Finding.Kind;
+import io.rutile.pd.monitor.Finding.Severity;
+import io.rutile.proto.backup.StreamBackupError;
+import io.rutile.proto.backup.StreamBackupTaskInfo;
+import io.rutile.proto.mvccpb.KeyValue;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The state of a log backup task, from the keys that stores and BR keep in PD. Of the task's
+ * definition, which holds credentials, only the start ts is used.
+ *
+ * @param checkpointMillis how far a restore can go; 0 before the first checkpoint
+ */
+public record LogBackupTask(
+    String name, boolean paused, long startMillis, long checkpointMillis, List<StoreError> errors) {
+  private static final String ROOT = "/tidb/br-stream/";
+  private static final String INFO = ROOT + "info/";
+  private static final String LAGGING = "KV:LogBackup:Lagging";
+  private static final String GC_PASSED = "KV:LogBackup:GcPassedCheckpoint";
+  private static final int DETAILS_MAX = 5;
+  private static final int DETAIL_CHARS = 500;
+
+  public record StoreError(long storeId, String code, String message) {}
+
+  public static List<LogBackupTask> readAll(MetaKv meta) {
+    return meta.prefix(INFO).stream().map(info -> read(meta, info)).toList();
+  }
+
+  private static LogBackupTask read(MetaKv meta, KeyValue info) {
+    String name = info.getKey().toStringUtf8().substring(INFO.length());
+    long checkpointMillis = TimeStamp.physicalMillis(checkpoint(meta, name));
+    boolean paused = meta.get(ROOT + "pause/" + name) != null;
+    List<StoreError> errors =
+        meta.prefix(ROOT + "last-error/" + name + "/").stream()
+            .map(LogBackupTask::parseError)
+            .filter(error -> paused || error.getHappenAt() > checkpointMillis)
+            .map(error ->
+                new StoreError(error.getStoreId(), error.getErrorCode(), error.getErrorMessage()))
+            .toList();
+    return new LogBackupTask(name, paused, startMillis(info), checkpointMillis, errors);
+  }
+
+  /** The global checkpoint as it was last written to external storage. */
+  private static long checkpoint(MetaKv meta, String name) {
+    byte[] global = meta.get(ROOT + "checkpoint/" + name + "/central_global");
+    long stored =
+        meta.prefix(ROOT + "storage-checkpoint/" + name + "/").stream()
+            .mapToLong(pair -> MetaKv.number(pair.getValue().toByteArray()))
+            .max()
+            .orElse(0);
+    return global == null ? 0 : Math.min(stored, MetaKv.number(global));
+  }
+
+  /** 0 if the definition is corrupt. */
+  private static long startMillis(KeyValue info) {
+    try {
+      return TimeStamp.physicalMillis(StreamBackupTaskInfo.parseFrom(info.getValue()).getStartTs());
+    } catch (InvalidProtocolBufferException e) {
+      return 0;
+    }
+  }
+
+  private static StreamBackupError parseError(KeyValue pair) {
+    try {
+      return StreamBackupError.parseFrom(pair.getValue());
+    } catch (InvalidProtocolBufferException e) {
+      return StreamBackupError.newBuilder()
+          .setHappenAt(Long.MAX_VALUE)
+          .setErrorMessage(pair.getKey().toStringUtf8() + " is corrupt")
+          .build();
+    }
+  }
+
+  /**
+   * The lag is checked here as well as on the stores, since a store that is down reports nothing.
+   *
+   * @param lagLimitMillis the lag that regular flushes explain
+   */
+  Optional<Finding> finding(long lagLimitMillis, long nowMillis) {
+    if (errors.stream().anyMatch(error -> error.code.equals(GC_PASSED))) {
+      return finding(
+          Severity.CRITICAL,
+          "has stopped and cannot resume",
+          "Run `rutile log-backup stop`, start a new task in a new location, then take a full backup.");
+    }
+    if (paused) {
+      return finding(
+          errors.isEmpty() ? Severity.WARNING : Severity.CRITICAL,
+          "is paused",
+          "Run `br log resume` before GC passes the checkpoint.");
+    }
+    if (errors.stream().anyMatch(error -> !error.code.equals(LAGGING))) {
+      return finding(
+          Severity.CRITICAL,
+          "is failing",
+          "Fix the cause; the stores keep retrying, and GC is held back until then.");
+    }
+    long reachedMillis = Math.max(startMillis, checkpointMillis);
+    if (errors.isEmpty() && (reachedMillis == 0 || nowMillis - reachedMillis <= lagLimitMillis)) {
+      return Optional.empty();
+    }
+    return finding(
+        Severity.WARNING,
+        reachedMillis == 0
+            ? "is lagging"
+            : "is lagging by " + Words.duration(nowMillis - reachedMillis),
+        "Bring back any store that is down, and end long transactions; `rutile log-backup status`"
+            + " names the cause. GC is held back until the log catches up.");
+  }
+
+  private Optional<Finding> finding(Severity severity, String predicate, String advice) {
+    List<String> details =
+        errors.stream()
+            .limit(DETAILS_MAX)
+            .map(error ->
+                "Store " + error.storeId + ": " + Texts.abbreviate(error.message, DETAIL_CHARS))
+            .toList();
+    return Optional.of(
+        Finding.of(
+                Kind.LOG_BACKUP,
+                severity,
+                name,
+                "Log backup \"" + name + "\" " + predicate,
+                "Writes after its checkpoint cannot be restored. " + advice)
+            .withDetails(details));
+  }
+}

@@ -1,0 +1,151 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
+import io.rutile.dashboard.LoadHistory;
+import io.rutile.pd.cluster.LeaderSession;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a {@link HealthCheck} and a {@link Recorder}, each on a virtual thread, while this member
+ * leads. Any thread may ask for their results.
+ */
+public final class Monitor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Monitor.class);
+
+  /** A leader whose lease has lapsed may resume the same session, so its state is kept a while. */
+  private static final int LEASE_LAPSE_TICKS = 60;
+
+  private record Term(LeaderSession session, HealthCheck check, Recorder recorder) {}
+
+  private final Supplier<@Nullable LeaderSession> sessions;
+  private final Servers servers;
+  private final Clock clock;
+
+  /** Outlives a term: what a member could not write before it lost its lease, it writes later. */
+  private final Timeline timeline = new Timeline();
+
+  private final List<Thread> threads;
+  private volatile @Nullable Term term;
+
+  /** Owned by: the health check's thread. */
+  private int ticksWithoutSession;
+
+  /**
+   * @param sessions the current session, null while this member does not lead
+   */
+  public Monitor(Supplier<@Nullable LeaderSession> sessions, Servers servers, Clock clock) {
+    this.sessions = sessions;
+    this.servers = servers;
+    this.clock = clock;
+    this.threads =
+        List.of(
+            repeating("pd-health-check", Probe.TICK, this::check),
+            repeating("pd-recorder", LoadHistory.INTERVAL, this::record));
+  }
+
+  public void start() {
+    timeline.add(
+        new Event(clock.wallMillis(), "start", "PD member " + servers.self() + " started"));
+    threads.forEach(Thread::start);
+  }
+
+  public Diagnosis diagnosis(LeaderSession session) {
+    return termOf(session)
+        .map(current -> current.check.diagnosis())
+        .orElseGet(() -> Diagnosis.pending(clock.wallMillis()));
+  }
+
+  /** The first regions that a finding of this kind is about. */
+  public List<Long> regionIds(LeaderSession session, Finding.Kind kind) {
+    return termOf(session)
+        .flatMap(current -> current.check.survey())
+        .map(survey -> survey.regionIds(kind))
+        .orElse(List.of());
+  }
+
+  public LoadHistory history(LeaderSession session) {
+    return termOf(session)
+        .map(current -> current.recorder.history())
+        .orElseGet(() -> Recorder.storedHistory(session.meta()));
+  }
+
+  private Optional<Term> termOf(@Nullable LeaderSession session) {
+    return Optional.ofNullable(term).filter(current -> current.session == session);
+  }
+
+  private void check() {
+    LeaderSession session = sessions.get();
+    if (session == null) {
+      if (++ticksWithoutSession > LEASE_LAPSE_TICKS) {
+        term = null;
+      }
+    } else {
+      ticksWithoutSession = 0;
+      termOf(session).orElseGet(() -> begin(session)).check.tick();
+    }
+  }
+
+  private Term begin(LeaderSession session) {
+    String text = "PD member " + servers.self() + " became the leader in term " + session.term();
+    timeline.add(new Event(clock.wallMillis(), "election", text));
+    Recorder recorder = new Recorder(session, servers, clock, timeline);
+    OpenFindings open = new OpenFindings(timeline::add);
+    HealthCheck check =
+        new HealthCheck(session, servers, clock, open, recorder::garbageSinceMillis);
+    Term begun = new Term(session, check, recorder);
+    term = begun;
+    return begun;
+  }
+
+  private void record() {
+    termOf(sessions.get()).ifPresent(current -> current.recorder.record(current.check.survey()));
+  }
+
+  private static Thread repeating(String name, Duration pause, Runnable round) {
+    return Thread.ofVirtual()
+        .name(name)
+        .unstarted(() -> {
+          Semaphore never = new Semaphore(0);
+          try {
+            while (!never.tryAcquire(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+              runGuarded(round);
+            }
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  private static void runGuarded(Runnable round) {
+    try {
+      round.run();
+    } catch (RutileException | CancellationException e) {
+      // Expected when leadership ends during a round.
+      LOG.atInfo().addKeyValue("error", e.getMessage()).log("failed to record dashboard history");
+    } catch (RuntimeException e) {
+      LOG.error("unexpected error while monitoring the cluster", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    threads.forEach(Thread::interrupt);
+    try {
+      for (Thread thread : threads) {
+        thread.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.pd.monitor.Finding.Severity;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Remembers since when each finding has been open, and reports its start and end as events. Owned
+ * by: the health check's thread.
+ */
+final class OpenFindings {
+  private final Consumer<Event> events;
+  private Map<String, Finding> open = Map.of();
+
+  OpenFindings(Consumer<Event> events) {
+    this.events = events;
+  }
+
+  /** Returns the findings with their start times. */
+  List<Finding> update(List<Finding> findings, long nowMillis) {
+    Map<String, Finding> current = new LinkedHashMap<>();
+    for (Finding finding : findings) {
+      Finding known = open.get(finding.identity());
+      current.put(
+          finding.identity(), finding.since(known == null ? nowMillis : known.sinceMillis()));
+      if (known == null) {
+        report(finding, new Event(nowMillis, finding.severity().toString(), finding.summary()));
+      }
+    }
+    open.forEach((identity, finding) -> {
+      if (!current.containsKey(identity)) {
+        String lasted = Words.duration(nowMillis - finding.sinceMillis());
+        report(
+            finding, new Event(nowMillis, "ended", finding.summary() + " (lasted " + lasted + ")"));
+      }
+    });
+    open = current;
+    return List.copyOf(current.values());
+  }
+
+  private void report(Finding finding, Event event) {
+    if (finding.severity() != Severity.NOTICE) {
+      events.accept(event);
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.pd.monitor.Fetcher.Reply;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Polls one URL, with at most one request in flight.
+ *
+ * <p>Silence is counted in ticks, not read from a clock. When PD itself is paused or starved of CPU
+ * it does not tick, so it does not blame other servers for the time that it missed.
+ *
+ * <p>Owned by: the health check's thread.
+ */
+final class Probe {
+  static final Duration TICK = Duration.ofMillis(500);
+
+  /** Three seconds, of which a request has been waiting for at least two. */
+  static final int SILENT_TICKS = 6;
+
+  private static final String NO_ANSWER = "no answer";
+
+  private final Fetcher fetcher;
+  private final String url;
+  private @Nullable CompletableFuture<Reply> inFlight;
+  private long silentTicks;
+  private String failure = NO_ANSWER;
+
+  Probe(Fetcher fetcher, String url) {
+    this.fetcher = fetcher;
+    this.url = url;
+  }
+
+  /**
+   * Sends a request or collects its reply, so a healthy server is asked every other tick.
+   *
+   * @param receiver returns whether the reply came from the expected server
+   */
+  void tick(Predicate<Reply> receiver) {
+    silentTicks++;
+    CompletableFuture<Reply> request = inFlight;
+    if (request == null) {
+      inFlight = fetcher.get(url);
+    } else if (request.isDone()) {
+      inFlight = null;
+      if (request.isCompletedExceptionally()) {
+        failure = describe(request.exceptionNow());
+      } else if (receiver.test(request.resultNow())) {
+        silentTicks = 0;
+        failure = NO_ANSWER;
+      } else {
+        failure = "another server answers";
+      }
+    }
+  }
+
+  private static String describe(Throwable failure) {
+    return switch (failure) {
+      case TimeoutException _ -> NO_ANSWER;
+      case ConnectException _ -> "cannot connect";
+      default -> failure.toString();
+    };
+  }
+
+  long silentTicks() {
+    return silentTicks;
+  }
+
+  /** Why the server is silent. */
+  String failure() {
+    return "GET " + url + ": " + failure;
+  }
+}

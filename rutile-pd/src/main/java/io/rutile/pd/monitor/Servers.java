@@ -1,0 +1,20 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.proto.pdpb.Member;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * How the monitor reaches the other servers: only at the addresses that they registered.
+ *
+ * @param scheme of the stores' status ports, which have certificates when PD has
+ * @param self the name of this member
+ */
+public record Servers(Fetcher fetcher, String scheme, String self, Supplier<List<Member>> members) {
+  /** Empty for a store without a status port. */
+  String statusUrl(StoreInfo store) {
+    String address = store.meta().getStatusAddress();
+    return address.isEmpty() ? "" : scheme + "://" + address;
+  }
+}

@@ -1,0 +1,127 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.base.text.Texts;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.monitor.Finding.Kind;
+import io.rutile.pd.monitor.Finding.Severity;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Puts the problems of one store into words. */
+final class StoreFindings {
+  private final StoreWatch watch;
+  private final StoreInfo store;
+  private final ClusterImage image;
+
+  private StoreFindings(StoreWatch watch, ClusterImage image) {
+    this.watch = watch;
+    this.store = watch.store();
+    this.image = image;
+  }
+
+  static List<Finding> of(StoreWatch watch, StoreCondition condition, ClusterImage image) {
+    StoreFindings of = new StoreFindings(watch, image);
+    return switch (condition) {
+      case DOWN -> List.of(of.down());
+      case STARTING -> List.of(of.starting());
+      case UNKNOWN ->
+          List.of(of.finding(Kind.UNKNOWN, Severity.NOTICE, "has not reported yet", ""));
+      case DISK_STALLED -> List.of(of.stalled());
+      case DISK_SLOW -> of.whileServing(List.of(of.slow()));
+      case UP -> of.whileServing(List.of());
+    };
+  }
+
+  private Finding down() {
+    String advice =
+        store.isRemoving()
+            ? "It is being removed. PD is rebuilding its replicas on other stores."
+            : Texts.format(
+                "Check its host and log, and restart it. If it is lost for good, run `pd-ctl store"
+                    + " delete %d`; otherwise PD moves its replicas to spare stores after"
+                    + " %s (`max-store-down-time`).",
+                store.id(),
+                Words.duration(image.config().schedule().maxStoreDownTime().duration().toMillis()));
+    return finding(Kind.STORE_DOWN, Severity.WARNING, "is down", advice)
+        .withDetails(watch.probeFailure());
+  }
+
+  private Finding starting() {
+    return finding(
+        Kind.STORE_STARTING,
+        Severity.WARNING,
+        "is starting",
+        "It serves once it has opened its data. If that takes minutes, read its log.");
+  }
+
+  private Finding stalled() {
+    long millis = watch.vitals().orElseThrow().diskStallMillis();
+    return finding(
+            Kind.DISK_STALLED,
+            Severity.WARNING,
+            "has a stalled disk",
+            "Check the disk and the kernel log (`dmesg`). If it does not recover, stop the store so"
+                + " that the others take over.")
+        .withDetails(List.of("A write has been waiting for " + Words.duration(millis) + "."));
+  }
+
+  private Finding slow() {
+    return finding(
+            Kind.DISK_SLOW,
+            Severity.WARNING,
+            "has a slow disk",
+            Texts.format(
+                "Look for other load on the disk (`iostat -x 1`) or a throttled volume. To move its"
+                    + " leaders away, run `pd-ctl scheduler add evict-leader-scheduler %d`.",
+                store.id()))
+        .withDetails(
+            List.of(
+                watch.hasSlowWrites()
+                    ? "Raft log writes keep taking about 100 ms or more."
+                    : "Its slow score is " + store.stats().getSlowScore() + " out of 100."));
+  }
+
+  private List<Finding> whileServing(List<Finding> known) {
+    List<Finding> findings = new ArrayList<>(known);
+    double lowSpaceRatio = image.config().schedule().lowSpaceRatio();
+    if (store.isLowSpace(lowSpaceRatio, image.regions().onStore(store.id()))) {
+      findings.add(lowOnSpace());
+    }
+    if (watch.lacksHeartbeats()) {
+      findings.add(
+          finding(
+              Kind.STORE_NO_HEARTBEAT,
+              Severity.WARNING,
+              "is running but sends no heartbeats",
+              "PD treats it as disconnected. Check its log, and that it can reach PD."));
+    }
+    if (watch.isStatusPortBlocked()) {
+      findings.add(
+          finding(
+                  Kind.STATUS_PORT_UNREACHABLE,
+                  Severity.NOTICE,
+                  "has a status port that PD cannot reach",
+                  "Its load is not charted, and a failure takes 20 s to show. Check"
+                      + " `--advertise-status-addr` and the firewall.")
+              .withDetails(watch.probeFailure()));
+    }
+    return findings;
+  }
+
+  private Finding lowOnSpace() {
+    boolean full = store.stats().getAvailable() == 0;
+    return finding(
+        Kind.DISK_FULL,
+        full ? Severity.CRITICAL : Severity.WARNING,
+        full
+            ? "has a full disk and refuses writes"
+            : Texts.format("has only %d%% of its disk free", (int) (store.availableRatio() * 100)),
+        "Free or add disk space, or add a store. PD places no more replicas on this one.");
+  }
+
+  private Finding finding(Kind kind, Severity severity, String predicate, String advice) {
+    String summary = "Store " + store.id() + " (" + store.meta().getAddress() + ") " + predicate;
+    return Finding.of(kind, severity, store.id(), summary, advice);
+  }
+}

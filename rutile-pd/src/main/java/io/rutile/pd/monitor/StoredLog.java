@@ -1,0 +1,45 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.base.text.Texts;
+import io.rutile.dashboard.DashboardJson;
+import io.rutile.meta.MetaKv;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.mvccpb.KeyValue;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The newest records of one kind, in PD's replicated store, so that they survive restarts and
+ * leader changes and any member can read them. The keys are a ring of {@code capacity} slots, and a
+ * counter says which is next. Stateless; only the leader's recorder appends.
+ */
+record StoredLog<T>(String name, Class<T> type, int capacity) {
+  static final String ROOT = "/rutile/dashboard/";
+
+  /** Blocks until the record is replicated. */
+  void append(MetaKv meta, T record) {
+    long count = count(meta);
+    meta.commit(
+        TxnRequest.newBuilder()
+            .addSuccess(MetaKv.putOp(slot(count), DashboardJson.write(record)))
+            .addSuccess(MetaKv.putOp(ROOT + name, MetaKv.number(count + 1)))
+            .build());
+  }
+
+  /** Oldest first. A record that cannot be parsed is skipped: history is not worth failing for. */
+  List<T> read(MetaKv meta) {
+    return meta.prefix(ROOT + name + "/").stream()
+        .sorted(Comparator.comparingLong(KeyValue::getModRevision))
+        .flatMap(pair -> DashboardJson.read(pair.getValue().toByteArray(), type).stream())
+        .toList();
+  }
+
+  private long count(MetaKv meta) {
+    byte[] stored = meta.get(ROOT + name);
+    return stored == null ? 0 : MetaKv.number(stored);
+  }
+
+  private String slot(long number) {
+    return Texts.format("%s%s/%04d", ROOT, name, number % capacity);
+  }
+}

@@ -1,0 +1,45 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.meta.MetaKv;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.stream.Stream;
+
+/**
+ * The cluster's events. Operators have a log of their own, so that a rebalance does not push a
+ * restart out of the history.
+ *
+ * <p>Any thread may add an event; the recorder's thread flushes them.
+ */
+public final class Timeline {
+  private static final StoredLog<Event> CLUSTER = new StoredLog<>("events", Event.class, 1_000);
+  private static final StoredLog<Event> OPERATORS =
+      new StoredLog<>("operators", Event.class, 1_000);
+  private static final int PENDING_MAX = 256;
+
+  private final Queue<Event> pending = new ArrayBlockingQueue<>(PENDING_MAX);
+
+  Timeline() {}
+
+  /** Newest first, from this member's copy: it works without a leader. */
+  public static List<Event> read(MetaKv meta) {
+    return Stream.concat(CLUSTER.read(meta).stream(), OPERATORS.read(meta).stream())
+        .sorted(Comparator.comparingLong(Event::millis))
+        .toList()
+        .reversed();
+  }
+
+  /** Drops the event if too many are waiting to be written. */
+  void add(Event event) {
+    pending.offer(event);
+  }
+
+  void flush(MetaKv meta) {
+    for (Event event = pending.peek(); event != null; event = pending.peek()) {
+      (event.type().equals(Event.OPERATOR) ? OPERATORS : CLUSTER).append(meta, event);
+      pending.remove();
+    }
+  }
+}

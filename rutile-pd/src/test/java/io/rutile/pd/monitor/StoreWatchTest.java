@@ -1,0 +1,159 @@
+package io.rutile.pd.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.dashboard.DashboardJson;
+import io.rutile.dashboard.Vitals;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.monitor.Fetcher.Reply;
+import io.rutile.proto.metapb.Store;
+import io.rutile.proto.pdpb.StoreStats;
+import java.net.ConnectException;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A store with the default heartbeat interval of ten seconds, which is 20 ticks. */
+class StoreWatchTest {
+  private static final long ID = 4;
+  private static final int HEARTBEAT_TICKS = 20;
+  private static final int MINUTE = 120;
+  private static final Supplier<CompletableFuture<Reply>> FROZEN = CompletableFuture::new;
+  private static final Supplier<CompletableFuture<Reply>> REFUSED =
+      () -> CompletableFuture.failedFuture(new ConnectException());
+
+  private StoreInfo store = StoreInfo.of(Store.newBuilder().setId(ID).build(), 0, 0);
+  private Supplier<CompletableFuture<Reply>> port = () -> vitals(ID, 0, 0);
+  private final StoreWatch watch = new StoreWatch(store, _ -> port.get(), "http://store");
+  private boolean heartbeats = true;
+  private long ticks;
+
+  private static CompletableFuture<Reply> vitals(long id, long slowMillis, long stallMillis) {
+    Vitals vitals = new Vitals(id, slowMillis, stallMillis, List.of(), 0);
+    return CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(vitals)));
+  }
+
+  /** Returns every condition that the store was in. */
+  private Set<StoreCondition> run(int count) {
+    Set<StoreCondition> seen = EnumSet.noneOf(StoreCondition.class);
+    for (int i = 0; i < count; i++) {
+      if (ticks++ % HEARTBEAT_TICKS == 0 && heartbeats) {
+        store = store.withHeartbeat(StoreStats.newBuilder().setStoreId(ID).build(), 0, ticks);
+      }
+      watch.tick(store);
+      seen.add(condition());
+    }
+    return seen;
+  }
+
+  private StoreCondition condition() {
+    return watch.condition(true);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20, 21, 22, 23, 39})
+  void aFrozenStoreIsDownWithinThreeAndAHalfSeconds(int healthyTicks) {
+    assertThat(run(healthyTicks)).containsExactly(StoreCondition.UP);
+    port = FROZEN;
+    heartbeats = false;
+    run(7);
+    assertThat(condition()).isEqualTo(StoreCondition.DOWN);
+  }
+
+  @Test
+  void aKilledStoreIsDownThenStartingThenUp() {
+    run(10);
+    port = REFUSED;
+    heartbeats = false;
+    run(MINUTE);
+    assertThat(condition()).isEqualTo(StoreCondition.DOWN);
+    assertThat(watch.probeFailure()).singleElement().asString().endsWith("cannot connect");
+
+    port = () -> vitals(0, 0, 0);
+    run(2);
+    assertThat(condition()).isEqualTo(StoreCondition.STARTING);
+    port = () -> vitals(ID, 0, 0);
+    run(2);
+    assertThat(condition()).isEqualTo(StoreCondition.UP);
+    assertThat(watch.lacksHeartbeats()).as("it has had no time for one").isFalse();
+    run(MINUTE);
+    assertThat(watch.lacksHeartbeats()).isTrue();
+  }
+
+  @Test
+  void theFirstStartIsNotAnOutage() {
+    port = () -> vitals(0, 0, 0);
+    heartbeats = false;
+    assertThat(run(MINUTE)).containsExactly(StoreCondition.UNKNOWN);
+  }
+
+  @Test
+  void aBusyStoreThatTakesTwoSecondsToAnswerIsUp() {
+    for (int round = 0; round < 20; round++) {
+      CompletableFuture<Reply> late = new CompletableFuture<>();
+      port = () -> late;
+      assertThat(run(4)).containsExactly(StoreCondition.UP);
+      late.complete(vitals(ID, 0, 0).join());
+      assertThat(run(1)).containsExactly(StoreCondition.UP);
+    }
+  }
+
+  @Test
+  void behindAFirewallOnlyHeartbeatsCount() {
+    port = REFUSED;
+    assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
+    assertThat(watch.isStatusPortBlocked()).isTrue();
+
+    heartbeats = false;
+    run(2 * HEARTBEAT_TICKS);
+    assertThat(condition()).isEqualTo(StoreCondition.DOWN);
+  }
+
+  @Test
+  void theNextHeartbeatRefutesAProbeThatWasCutOff() {
+    run(10);
+    port = FROZEN;
+    run(HEARTBEAT_TICKS);
+    assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
+  }
+
+  @Test
+  void anotherStoreAtTheAddressDoesNotVouchForThisOne() {
+    port = () -> vitals(ID + 1, 0, 0);
+    heartbeats = false;
+    assertThat(run(6)).containsExactly(StoreCondition.UNKNOWN, StoreCondition.DOWN);
+  }
+
+  @Test
+  void aStoreWithoutVitalsIsUp() {
+    port = () -> CompletableFuture.completedFuture(new Reply(404, new byte[0]));
+    assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
+    assertThat(watch.isStatusPortBlocked()).isFalse();
+  }
+
+  @Test
+  void oneLongWriteIsNormalButRecurringOnesAreASlowDisk() {
+    run(10);
+    port = () -> vitals(ID, 1_900, 0);
+    assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
+
+    long start = ticks;
+    port = () -> vitals(ID, 1_900 + (ticks - start) * 450, 0);
+    run(8);
+    assertThat(condition()).isEqualTo(StoreCondition.DISK_SLOW);
+  }
+
+  @Test
+  void aWriteThatHangsIsAStalledDisk() {
+    run(10);
+    long start = ticks;
+    port = () -> vitals(ID, 0, (ticks - start) * 500);
+    run(8);
+    assertThat(condition()).isEqualTo(StoreCondition.DISK_STALLED);
+  }
+}
