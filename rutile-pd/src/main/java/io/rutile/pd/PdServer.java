@@ -128,7 +128,7 @@ public final class PdServer implements AutoCloseable {
   private static final long START_MILLIS = 30_000;
   private static final long RESIGN_MILLIS = 1_000;
   private static final long SHUTDOWN_GRACE_MILLIS = 500;
-  private static final RaftLogConfig LOG_CONFIG = new RaftLogConfig(4 << 20, 64 << 20, true);
+  private static final RaftLogConfig LOG_CONFIG = new RaftLogConfig(4 << 20, 64 << 20, true, 0);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   private final PdServerConfig config;

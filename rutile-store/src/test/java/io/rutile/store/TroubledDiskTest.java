@@ -193,7 +193,7 @@ class TroubledDiskTest {
   /** By its own limits no region would cut its log here. */
   @Test
   void regionsCutTheirLogsWhenAllTogetherTakeTooMuchOfTheDisk() {
-    RaftLogConfig tiny = new RaftLogConfig(4096, 64 << 10, true);
+    RaftLogConfig tiny = new RaftLogConfig(4096, 64 << 10, true, 0);
     RaftstoreConfig greedy =
         config(1)
             .with("raftstore.raft-log-gc-tick-interval", "1d")

@@ -1,5 +1,6 @@
 package io.rutile.backup.log;
 
+import io.rutile.engine.zstd.ZstdLibrary;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStream;

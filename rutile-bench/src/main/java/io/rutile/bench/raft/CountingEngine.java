@@ -96,6 +96,12 @@ final class CountingEngine extends ForwardingEngine {
   }
 
   @Override
+  public EngineIterator versions() {
+    settle();
+    return super.versions();
+  }
+
+  @Override
   public EngineSnapshot snapshot() {
     settle();
     return super.snapshot();

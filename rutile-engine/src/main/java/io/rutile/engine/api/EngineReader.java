@@ -64,4 +64,13 @@ public interface EngineReader {
   default EngineIterator nearby(Cf cf) {
     return iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT);
   }
+
+  /**
+   * A {@link #nearby} cursor over the write CF for the versions of single rows. It is moved only by
+   * {@link EngineIterator#seek(byte[], int)}, to a row's key with a timestamp, and by {@code next},
+   * and may end with that row. In return it skips the files whose Bloom filter lacks the row.
+   */
+  default EngineIterator versions() {
+    return nearby(Cf.WRITE);
+  }
 }

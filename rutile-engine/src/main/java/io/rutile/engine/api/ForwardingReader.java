@@ -38,4 +38,9 @@ public abstract class ForwardingReader implements EngineReader {
   public EngineIterator nearby(Cf cf) {
     return reader.nearby(cf);
   }
+
+  @Override
+  public EngineIterator versions() {
+    return reader.versions();
+  }
 }

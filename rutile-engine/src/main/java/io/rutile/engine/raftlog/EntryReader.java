@@ -32,9 +32,10 @@ final class EntryReader {
   byte @Nullable [] entry(GroupIndex group, long index) {
     Run run = new Run(group, index, 1);
     while (run.locate(Long.MAX_VALUE)) {
-      List<byte[]> found = new ArrayList<>(1);
-      if (run.read(segments, found)) {
-        return found.getFirst();
+      Found found = new Found(1, Long.MAX_VALUE);
+      run.read(segments, found);
+      if (!found.entries.isEmpty()) {
+        return found.entries.getFirst();
       }
     }
     return null;
@@ -42,12 +43,10 @@ final class EntryReader {
 
   /** Entries [low, high), at least one, until the size would pass {@code maxBytes}. */
   List<byte[]> entries(GroupIndex group, long low, long high, long maxBytes) {
-    List<byte[]> found = new ArrayList<>((int) Math.min(Math.max(high - low, 0), LOCATE_AT_ONCE));
-    long bytes = 0;
-    long next = low;
-    while (next < high && (bytes < maxBytes || found.isEmpty())) {
+    Found found = new Found(Math.clamp(high - low, 0, LOCATE_AT_ONCE), maxBytes);
+    for (long next = low; next < high && !found.full; next = low + found.entries.size()) {
       Run run = new Run(group, next, (int) Math.min(high - next, LOCATE_AT_ONCE));
-      if (!run.locate(maxBytes - bytes)) {
+      if (!run.locate(found.roomBytes)) {
         throw new CorruptionException(
             SegmentRaftLog.CORRUPTION_CODE,
             "raft log of group "
@@ -59,18 +58,37 @@ final class EntryReader {
                 + ".."
                 + group.last());
       }
-      if (!found.isEmpty() && bytes + run.lengths[0] > maxBytes) {
-        break;
-      }
-      int before = found.size();
-      if (run.read(segments, found)) {
-        for (int i = before; i < found.size(); i++) {
-          bytes += found.get(i).length;
-        }
-        next += found.size() - before;
+      if (found.mayFit(run.lengths[0])) {
+        run.read(segments, found);
       }
     }
-    return found;
+    return found.entries;
+  }
+
+  /** The entries read so far, bounded by their uncompressed size. */
+  private static final class Found {
+    final List<byte[]> entries;
+    long roomBytes;
+    boolean full;
+
+    Found(int expected, long maxBytes) {
+      this.entries = new ArrayList<>(expected);
+      this.roomBytes = maxBytes;
+    }
+
+    /** Whether there is room for that many bytes; after a refusal the result is complete. */
+    boolean mayFit(int bytes) {
+      full |= !entries.isEmpty() && bytes > roomBytes;
+      return !full;
+    }
+
+    void offer(byte[] entry) {
+      if (mayFit(entry.length)) {
+        entries.add(entry);
+        roomBytes -= entry.length;
+        full = roomBytes <= 0;
+      }
+    }
   }
 
   /** Consecutive entries of one group. */
@@ -94,13 +112,13 @@ final class EntryReader {
       return count > 0;
     }
 
-    /** Adds the entries that one read brings; false when they moved and must be located again. */
-    boolean read(Map<Long, Segment> segments, List<byte[]> into) {
+    /** Adds the entries that one read brings; none when they moved and must be located again. */
+    void read(Map<Long, Segment> segments, Found into) {
       Segment segment = segments.get(GroupIndex.segmentOf(locations[0]));
       int slot = segment == null ? -1 : segment.gate.tryEnter();
       if (segment == null || slot < 0) {
         requireMoved();
-        return false;
+        return;
       }
       try {
         int together = together();
@@ -114,10 +132,9 @@ final class EntryReader {
               EngineException.Kind.IO, segment.path + " at offset " + start + ": " + e, e);
         }
         CRC32C crc = new CRC32C();
-        for (int i = 0; i < together; i++) {
-          into.add(verified(segment, crc, bytes, start, i));
+        for (int i = 0; i < together && !into.full; i++) {
+          into.offer(verified(segment, crc, bytes, start, i));
         }
-        return true;
       } finally {
         segment.gate.exit(slot);
       }
@@ -145,7 +162,7 @@ final class EntryReader {
 
     private byte[] verified(Segment segment, CRC32C crc, byte[] bytes, long start, int i) {
       int header = (int) (GroupIndex.offsetOf(locations[i]) - start) - LogChange.ENTRY_HEADER_BYTES;
-      int stored = (int) LogBatch.INT.get(bytes, header + 4);
+      int stored = (int) LogBatch.INT.get(bytes, header + 4) ^ LogChange.entryFlag(bytes, header);
       int length = lengths[i];
       if (LogChange.entryLength(bytes, header) != length
           || LogBatch.entryCrc(

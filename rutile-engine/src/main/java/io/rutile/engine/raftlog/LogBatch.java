@@ -36,8 +36,24 @@ public final class LogBatch implements RaftLogBatch {
   private static final int MAX_BYTES = 1 << 30;
 
   private final CRC32C crc = new CRC32C();
+  private final EntryCompressor compressor;
   private byte[] buffer = new byte[INITIAL_BYTES];
   private int size = FRAME_HEADER_BYTES;
+  private int formatVersion = Segment.PLAIN_FORMAT;
+
+  /** A batch that compresses nothing. */
+  public LogBatch() {
+    this(EntryCompressor.NONE);
+  }
+
+  LogBatch(EntryCompressor compressor) {
+    this.compressor = compressor;
+  }
+
+  /** The oldest segment format that can hold this batch. */
+  int formatVersion() {
+    return formatVersion;
+  }
 
   @Override
   public <E> void append(
@@ -101,6 +117,7 @@ public final class LogBatch implements RaftLogBatch {
   @Override
   public void clear() {
     size = FRAME_HEADER_BYTES;
+    formatVersion = Segment.PLAIN_FORMAT;
     if (buffer.length > RETAINED_BYTES) {
       buffer = new byte[INITIAL_BYTES];
     }
@@ -163,9 +180,14 @@ public final class LogBatch implements RaftLogBatch {
       int length = encoder.size(entry);
       reserve(8L + length);
       encoder.write(entry, buffer, size + 8);
-      writeInt(length);
-      writeInt(entryCrc(crc, groupId, index++, buffer, size + 4, length));
-      size += length;
+      int stored = compressor.compress(buffer, size + 8, length);
+      if (stored < length) {
+        formatVersion = Segment.COMPRESSED_FORMAT;
+      }
+      int flag = stored < length ? LogChange.COMPRESSED : 0;
+      writeInt(stored | flag);
+      writeInt(entryCrc(crc, groupId, index++, buffer, size + 4, stored) ^ flag);
+      size += stored;
     }
   }
 

@@ -17,6 +17,9 @@ import java.util.Arrays;
  * TRIM
  * entries: count (4), then for each its length (4), checksum (4), bytes
  * </pre>
+ *
+ * <p>From format 2 on, the top bit of an entry's length says that its bytes are a zstd frame. That
+ * bit is XORed into the checksum.
  */
 public final class LogChange {
   static final byte APPEND = 1;
@@ -29,6 +32,8 @@ public final class LogChange {
 
   /** Bytes before an entry's bytes: length and checksum. */
   static final int ENTRY_HEADER_BYTES = 8;
+
+  static final int COMPRESSED = 1 << 31;
 
   private LogChange() {}
 
@@ -57,14 +62,23 @@ public final class LogChange {
   /** Where a run of entries is in a buffer. */
   record Entries(long firstIndex, int count, int offset) {}
 
+  /** The entry's length as it is stored. */
   static int entryLength(byte[] buffer, int entryOffset) {
-    return (int) LogBatch.INT.get(buffer, entryOffset);
+    return (int) LogBatch.INT.get(buffer, entryOffset) & ~COMPRESSED;
   }
 
   /** Copy of the entry whose header is at that offset. */
   public static byte[] entryBytes(byte[] buffer, int entryOffset) {
     int start = entryOffset + ENTRY_HEADER_BYTES;
-    return Arrays.copyOfRange(buffer, start, start + entryLength(buffer, entryOffset));
+    int length = entryLength(buffer, entryOffset);
+    return entryFlag(buffer, entryOffset) == COMPRESSED
+        ? EntryCompressor.decompress(buffer, start, length)
+        : Arrays.copyOfRange(buffer, start, start + length);
+  }
+
+  /** {@link #COMPRESSED} or 0. */
+  static int entryFlag(byte[] buffer, int entryOffset) {
+    return (int) LogBatch.INT.get(buffer, entryOffset) & COMPRESSED;
   }
 
   /** The offset of the entry after the one at {@code entryOffset}. */

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
  * Frees segments, oldest first. What still lives in the oldest is said again at the end of the log:
  * states and ranges always, since they are small, and entries when they are few.
  *
- * <p>Many entries are moved only when the log is far above its threshold and at least half of it is
- * dead, so that a pass writes less than it frees. Otherwise moving would only turn the log over:
- * then the groups are named whose entries are the oldest, so that they compact. A pass looks at no
- * segment that it has written itself, and so it ends.
+ * <p>Every region keeps its last few entries, so waiting for a segment to empty would let one idle
+ * region pin the whole log. Many entries are moved only when most of the log is dead, or when it is
+ * far above its threshold and half dead, so that a pass writes less than it frees. Otherwise the
+ * groups with the oldest entries are named, so that they compact. A pass never looks at a segment
+ * that it has written itself, so it ends.
  *
  * <p>Entries are moved a chunk at a time with the log's lock held for each chunk only, so that
  * writers wait for one small write at most. A chunk needs no sync of its own: the note that ends
@@ -41,7 +42,10 @@ final class LogPurger {
       return;
     }
     try {
-      long end = locked(() -> log.activeSegment().id);
+      long end = locked(() -> {
+        log.trimRecycled();
+        return log.activeSegment().id;
+      });
       Segment oldest = locked(() -> freeable(end));
       while (oldest != null) {
         moveRemains(oldest);
@@ -80,9 +84,12 @@ final class LogPurger {
     long live = oldest.liveBytes();
     long used = log.usedBytesLocked();
     long threshold = config.purgeThresholdBytes();
+    // Most of what is live in the newest closed segment is about to be truncated.
+    boolean settled = oldest.id + 1 < end || used > threshold;
     boolean worthWhile =
         live == 0
-            || used > threshold && live <= config.targetFileSizeBytes() / MOVABLE_SHARE
+            || settled && live <= config.targetFileSizeBytes() / MOVABLE_SHARE
+            || settled && log.liveBytesLocked() <= used / MOVABLE_SHARE
             || used > 2 * threshold && log.liveBytesLocked() <= used / 2;
     return worthWhile ? oldest : null;
   }
@@ -110,7 +117,7 @@ final class LogPurger {
   }
 
   private void moveRemains(Segment oldest) {
-    LogBatch chunk = new LogBatch();
+    LogBatch chunk = log.newBatch();
     for (GroupIndex group : log.groups().values()) {
       boolean more = true;
       while (more) {

@@ -12,7 +12,7 @@ public record RaftLogConfig(
     @Setting(
             key = "target-file-size",
             about = "Target size of a Raft log segment file.",
-            byDefault = "128MB",
+            byDefault = "64MB",
             min = "4KB",
             max = "1GB",
             bytes = true)
@@ -29,7 +29,14 @@ public record RaftLogConfig(
             key = "enable-log-recycle",
             about = "Whether to recycle Raft log segment files, which makes syncs cheaper.",
             byDefault = "true")
-        boolean recycle) {
+        boolean recycle,
+    @Setting(
+            key = "batch-compression-threshold",
+            about =
+                "Size from which Raft log entries are compressed with zstd; 0 disables compression.",
+            byDefault = "1KB",
+            bytes = true)
+        long compressionThresholdBytes) {
 
   public RaftLogConfig {
     if (purgeThresholdBytes < targetFileSizeBytes) {

@@ -17,22 +17,30 @@ import java.util.zip.CRC32C;
  *
  * <p>A fresh file grows by {@value #GROWTH_BYTES} zero bytes at a time, so that most syncs find the
  * blocks and the size in place and need no journal commit of the file system; a recycled file has
- * them from its earlier life.
+ * them from its earlier life. Large frames extend the file themselves: zeros would double their
+ * bytes to save a cost that is small beside theirs.
  *
  * <p>The writer appends; any thread reads between {@code gate.tryEnter} and {@code exit}, so that a
  * file is not recycled under a reader.
  */
 final class Segment {
   static final int HEADER_BYTES = 64;
-  static final int FORMAT_VERSION = 1;
+
+  /** Format 1, which every release reads. */
+  static final int PLAIN_FORMAT = 1;
+
+  /** Format 2, whose entries may be compressed. */
+  static final int COMPRESSED_FORMAT = 2;
 
   private static final long MAGIC = 0x527574696C654C67L;
   private static final int GROWTH_BYTES = 1 << 20;
+  private static final int LARGE_FRAME_BYTES = 32 << 10;
   private static final int STAGING_BYTES = 256 << 10;
   private static final int GATE_STRIPES = 4;
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 << 10).asReadOnlyBuffer();
 
   final long id;
+  final int formatVersion;
   final Path path;
   final long firstSequence;
   final long lowestNeeded;
@@ -46,6 +54,7 @@ final class Segment {
 
   Segment(Path path, SegmentFile file, Header header, long targetBytes) throws IOException {
     this.id = header.id;
+    this.formatVersion = header.formatVersion;
     this.path = path;
     this.file = file;
     this.firstSequence = header.firstSequence;
@@ -57,11 +66,11 @@ final class Segment {
   }
 
   /** What a segment says of itself. */
-  record Header(long id, long firstSequence, long lowestNeeded) {
+  record Header(int formatVersion, long id, long firstSequence, long lowestNeeded) {
     ByteBuffer encode() {
       byte[] bytes = new byte[HEADER_BYTES];
       ByteBuffer out = ByteBuffer.wrap(bytes);
-      out.putLong(MAGIC).putInt(FORMAT_VERSION).putInt(0);
+      out.putLong(MAGIC).putInt(formatVersion).putInt(0);
       out.putLong(id).putLong(firstSequence).putLong(lowestNeeded);
       out.putInt(12, crc(bytes));
       return out.clear();
@@ -76,12 +85,12 @@ final class Segment {
       if (in.getInt() != crc(bytes)) {
         throw corrupt(path, 0, "header checksum mismatch");
       }
-      if (version != FORMAT_VERSION) {
+      if (version < PLAIN_FORMAT || version > COMPRESSED_FORMAT) {
         throw new EngineException(
             EngineException.Kind.INVALID_ARGUMENT,
-            path + ": unsupported format version " + version + ", expected " + FORMAT_VERSION);
+            path + ": unsupported format version " + version + ", written by a later release");
       }
-      return new Header(in.getLong(), in.getLong(), in.getLong());
+      return new Header(version, in.getLong(), in.getLong(), in.getLong());
     }
 
     private static int crc(byte[] bytes) {
@@ -138,7 +147,9 @@ final class Segment {
       done += part;
     }
     long end = position + length;
-    if (end > allocated) {
+    if (end > allocated && length >= LARGE_FRAME_BYTES) {
+      allocated = end;
+    } else if (end > allocated) {
       long grown = Math.min((end + GROWTH_BYTES) & -GROWTH_BYTES, Math.max(targetBytes, end));
       zero(end, grown);
       allocated = grown;

@@ -30,13 +30,19 @@ final class SegmentDirectory {
   private static final Pattern SEGMENT = Pattern.compile("(\\d{20})\\.raftlog");
   private static final Pattern RECYCLED = Pattern.compile("(\\d{20})\\.recycled");
   private static final String FRESH = "fresh.tmp";
-  private static final int RECYCLED_MAX = 4;
+
+  /** Enough for what a busy log frees and needs again between two purges. */
+  private static final int RECYCLED_MAX = 8;
+
+  /** Purges in a row that found a second recycled file unused, after which one is deleted. */
+  static final int SPARE_PURGES = 8;
 
   private final Path path;
   private final RaftLogConfig config;
   private final DirectoryLock lock;
   private final @Nullable FileKeys keys;
   private final ArrayDeque<Path> recycled = new ArrayDeque<>();
+  private int sparePurges;
 
   private SegmentDirectory(
       Path path, RaftLogConfig config, DirectoryLock lock, @Nullable FileKeys keys) {
@@ -154,6 +160,9 @@ final class SegmentDirectory {
     }
     Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
     recycled.pollFirst();
+    if (recycled.size() <= 1) {
+      sparePurges = 0;
+    }
     Directories.force(path);
     return new Segment(
         target, SegmentFile.open(target, keys), header, config.targetFileSizeBytes());
@@ -171,6 +180,15 @@ final class SegmentDirectory {
       Files.delete(segment.path);
     }
     Directories.force(path);
+  }
+
+  /** Called once per purge: shrinks the recycled files to those that the write rate needs. */
+  void trimRecycled() throws IOException {
+    if (recycled.size() <= 1) {
+      sparePurges = 0;
+    } else if (++sparePurges >= SPARE_PURGES) {
+      Files.deleteIfExists(recycled.removeLast());
+    }
   }
 
   void close() throws IOException {

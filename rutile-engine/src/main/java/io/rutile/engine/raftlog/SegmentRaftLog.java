@@ -52,6 +52,7 @@ public final class SegmentRaftLog implements RaftLog {
   private final UseGate gate;
   private final EntryReader reader = new EntryReader(segments);
   private final LogPurger purger;
+  private final EntryCompressor compressor;
 
   private final ReentrantLock writeLock = new ReentrantLock();
   private final ByteBuffer staging = Segment.newStaging();
@@ -77,8 +78,9 @@ public final class SegmentRaftLog implements RaftLog {
       lowestNeeded = recovery.lowestNeeded();
       if (opened.isEmpty()) {
         lowestNeeded = 1;
-        opened.add(directory.create(new Segment.Header(1, 1, lowestNeeded)));
+        opened.add(directory.create(new Segment.Header(Segment.PLAIN_FORMAT, 1, 1, lowestNeeded)));
       }
+      compressor = new EntryCompressor(config.compressionThresholdBytes());
     } catch (RuntimeException | IOException e) {
       for (Segment segment : opened) {
         segment.close();
@@ -210,8 +212,8 @@ public final class SegmentRaftLog implements RaftLog {
   }
 
   @Override
-  public RaftLogBatch newBatch() {
-    return new LogBatch();
+  public LogBatch newBatch() {
+    return new LogBatch(compressor);
   }
 
   @Override
@@ -300,6 +302,7 @@ public final class SegmentRaftLog implements RaftLog {
     } catch (IOException e) {
       throw translated(directory.path() + ": failed to close the raft log", e);
     } finally {
+      compressor.close();
       writeLock.unlock();
     }
   }
@@ -370,8 +373,8 @@ public final class SegmentRaftLog implements RaftLog {
   void commit(LogBatch batch, boolean sync) {
     if (!batch.isEmpty()) {
       int frameBytes = batch.frameBytes();
-      if (!active.hasRoomFor(frameBytes)) {
-        rotate();
+      if (!active.hasRoomFor(frameBytes) || batch.formatVersion() > active.formatVersion) {
+        rotate(batch);
       }
       byte[] frame = batch.seal(lastSequence + 1, active.id, durableSequence);
       long offset = active.position();
@@ -406,6 +409,15 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
+  /** Deletes a recycled file if the log has not needed it for a while. */
+  void trimRecycled() {
+    try {
+      directory.trimRecycled();
+    } catch (IOException e) {
+      throw translated(directory.path() + ": failed to delete a recycled file", e);
+    }
+  }
+
   private void sync() {
     if (durableSequence == lastSequence) {
       return;
@@ -419,9 +431,11 @@ public final class SegmentRaftLog implements RaftLog {
     durablePosition = active.position();
   }
 
-  private void rotate() {
+  /** Starts the next segment; once compression is off, it has format 1 again. */
+  private void rotate(LogBatch first) {
     sync();
-    Segment.Header header = new Segment.Header(active.id + 1, lastSequence + 1, lowestNeeded);
+    int format = compressor.isEnabled() ? active.formatVersion : Segment.PLAIN_FORMAT;
+    Segment.Header header = new Segment.Header(Math.max(format, first.formatVersion()), active.id + 1, lastSequence + 1, lowestNeeded);
     try {
       active = directory.create(header);
     } catch (IOException e) {

@@ -41,7 +41,7 @@ public record CfConfig(
         long maxBytesForLevelBase,
     @Setting(
             about = "Target size of an SST file in the base level.",
-            byDefault = "8MB",
+            byDefault = "64MB",
             min = "64KB",
             bytes = true,
             online = true)
@@ -104,10 +104,18 @@ public record CfConfig(
             max = "64")
         int bloomBitsPerKey,
     @Setting(
-            about = "Compression algorithm for each of the seven LSM levels.",
-            byDefault = "no,no,lz4,lz4,lz4,zstd,zstd",
+            about = "Compression algorithm for L0, the base level and each of the five below it.",
+            byDefault = "lz4,lz4,lz4,lz4,lz4,zstd,zstd",
             oneOf = {"no", "lz4", "zstd", "snappy"})
         List<String> compressionPerLevel,
+    @Setting(
+            key = "bottommost-level-compression",
+            about =
+                "Compression algorithm for the bottommost level, which holds most of the data;"
+                    + " disable follows compression-per-level.",
+            byDefault = "zstd",
+            oneOf = {"disable", "no", "lz4", "lz4hc", "zstd", "snappy", "zlib", "bzip2"})
+        String bottommostCompression,
     @Setting(
             about = "Whether to disable automatic compactions.",
             byDefault = "false",

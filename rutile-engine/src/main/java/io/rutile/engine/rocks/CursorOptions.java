@@ -9,20 +9,35 @@ import org.rocksdb.Snapshot;
 
 /** Options of an iterator with the bounds that they point to. All live as long as the iterator. */
 final class CursorOptions {
+  /** What a cursor is for. */
+  enum Use {
+    /** Walks as far as it has to. */
+    RANGE,
+    /** Gives up on a move that passes over many deleted entries. */
+    NEARBY,
+    /** Stays within the row that it was sought to, and consults Bloom filters. */
+    ROW
+  }
+
+  /** Beyond this many deleted entries, it is cheaper to make a cursor that ends with the key. */
+  private static final int NEARBY_SKIPPED_MAX = 64;
+
   private final org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
   private final List<AutoCloseable> parts = new ArrayList<>(3);
 
   /**
    * @param lower empty for no bound, like {@code upper}
    * @param snapshot null for the current state
-   * @param skippedMax how many deleted entries a move may pass over before it gives up, 0 for any
-   *     number
    */
   CursorOptions(
-      byte[] lower, byte[] upper, ReadOptions how, @Nullable Snapshot snapshot, int skippedMax) {
+      byte[] lower, byte[] upper, ReadOptions how, @Nullable Snapshot snapshot, Use use) {
     parts.add(reads);
     reads.setFillCache(how.fillCache());
-    reads.setMaxSkippableInternalKeys(skippedMax);
+    if (use == Use.NEARBY) {
+reads.setMaxSkippableInternalKeys(NEARBY_SKIPPED_MAX);
+} else if (use == Use.ROW) {
+reads.setPrefixSameAsStart(true);
+}
     if (snapshot != null) {
       reads.setSnapshot(snapshot);
     }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class LentCursor implements EngineIterator {
   private final RocksSnapshot owner;
   private final Cf cf;
+  private final int pool;
   private @Nullable RocksCursor cursor;
   private @Nullable RocksCursor substitute;
 
@@ -25,9 +26,10 @@ final class LentCursor implements EngineIterator {
   private int prefix;
   private int steps;
 
-  LentCursor(RocksSnapshot owner, Cf cf, RocksCursor cursor) {
+  LentCursor(RocksSnapshot owner, Cf cf, int pool, RocksCursor cursor) {
     this.owner = owner;
     this.cf = cf;
+this.pool = pool;
     this.cursor = cursor;
   }
 
@@ -146,7 +148,7 @@ final class LentCursor implements EngineIterator {
     RocksCursor held = cursor;
     if (held != null) {
       cursor = null;
-      owner.giveBack(cf, held);
+      owner.giveBack(pool, held);
     }
   }
 }

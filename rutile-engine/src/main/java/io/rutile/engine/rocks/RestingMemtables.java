@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import java.util.concurrent.atomic.LongAdder;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDB;
@@ -8,9 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Flushes a large memtable when the writes that filled it have ended. RocksDB would keep it until
+ * Flushes memtables when the writes that filled them have ended. RocksDB would keep a memtable until
  * it is full, perhaps for days: it takes memory, a start has to replay it, and a scan pays a cache
- * miss for each of its entries. Called within the engine's gate.
+ * miss for each of its entries. Even a tiny one keeps every WAL file since its first write, so all
+ * are flushed once the engine as a whole has come to rest. Called within the engine's gate.
  */
 final class RestingMemtables {
   private static final Logger LOG = LoggerFactory.getLogger(RestingMemtables.class);
@@ -21,19 +23,53 @@ final class RestingMemtables {
   /** A memtable rests when it grows by no more than a hundredth over so many looks. */
   static final int LOOKS = 10;
 
+  /** Less WAL than this is not worth a file in every column family. */
+  static final long WAL_BYTES_MIN = 64L << 20;
+
+  /** The engine rests when a period of {@link #LOOKS} adds no more than this share to the WAL. */
+  private static final int WAL_REST_SHARE = 20;
+
   private final RocksDB database;
   private final ColumnFamilyHandle[] families;
   private final long[] entriesBefore;
   private final int[] quietLooks;
+  private final LongAdder writtenBytes = new LongAdder();
+  private final long maxWalBytes;
+  private long walBytes;
+  private long looks;
 
-  RestingMemtables(RocksDB database, ColumnFamilyHandle[] families) {
+  RestingMemtables(RocksDB database, ColumnFamilyHandle[] families, long maxWalBytes) {
+this.maxWalBytes = maxWalBytes;
     this.database = database;
     this.families = families;
     this.entriesBefore = new long[families.length];
     this.quietLooks = new int[families.length];
   }
 
+  /** Counts a write; any thread may call. */
+  void onWrite(long bytes) {
+    writtenBytes.add(bytes);
+  }
+
   synchronized void look() throws RocksDBException {
+    flushRestingFamilies();
+    if (++looks % LOOKS == 0) {
+      releaseWal();
+    }
+  }
+
+  private void releaseWal() {
+    long recent = writtenBytes.sumThenReset();
+    walBytes = Math.min(walBytes + recent, maxWalBytes);
+    if (walBytes >= WAL_BYTES_MIN && recent <= walBytes / WAL_REST_SHARE) {
+      walBytes = 0;
+      for (ColumnFamilyHandle family : families) {
+        beginFlush(family);
+      }
+    }
+  }
+
+  private void flushRestingFamilies() throws RocksDBException {
     for (int i = 0; i < families.length; i++) {
       long entries = database.getLongProperty(families[i], "rocksdb.num-entries-active-mem-table");
       if (Math.abs(entries - entriesBefore[i]) > entries / 100) {

@@ -83,7 +83,7 @@ public record RocksConfig(
     @Setting(
             key = "max-total-wal-size",
             about = "Total WAL size that forces a memtable flush.",
-            byDefault = "4GB",
+            byDefault = "512MB",
             min = "1MB",
             bytes = true,
             online = true)
@@ -112,10 +112,8 @@ public record RocksConfig(
             byDefault = "false",
             internal = true)
         boolean flowControl,
-    @Section(value = "defaultcf", defaults = "titan.blob-run-mode=normal") CfConfig defaultCf,
-    // No bloom filter: it is read by seeks for the newest version at or before a timestamp, and a
-    // filter over whole keys cannot answer those.
-    @Section(value = "writecf", defaults = "bloom-filter-bits-per-key=0") CfConfig writeCf,
+    @Section(value = "defaultcf", defaults = {"block-size=16KB", "titan.blob-run-mode=normal"}) CfConfig defaultCf,
+    @Section("writecf") CfConfig writeCf,
     @Section(
             value = "lockcf",
             defaults = {
@@ -123,7 +121,8 @@ public record RocksConfig(
               "write-buffer-size=32MB",
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
-              "compression-per-level=no,no,no,no,no,no,no"
+              "compression-per-level=no,no,no,no,no,no,no",
+"bottommost-level-compression=disable"
             })
         CfConfig lockCf,
     @Section(
@@ -132,7 +131,8 @@ public record RocksConfig(
               "block-size=16KB",
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
-              "compression-per-level=no,no,no,no,no,no,no"
+              "compression-per-level=no,no,no,no,no,no,no",
+"bottommost-level-compression=disable"
             })
         CfConfig raftCf) {
 

@@ -103,7 +103,7 @@ public final class RocksKvEngine implements KvEngine {
     this.metrics = new RocksMetrics(database, families, options);
     this.estimates = new RangeEstimates(database, metrics);
     this.live = new LiveOptions(database, families, options, config);
-    this.resting = new RestingMemtables(database, families);
+    this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =
         Map.of(Cf.DEFAULT, family(Cf.DEFAULT), Cf.WRITE, family(Cf.WRITE));
     this.blocks =
@@ -248,6 +248,7 @@ public final class RocksKvEngine implements KvEngine {
     int slot = gate.enter();
     try (org.rocksdb.WriteBatch changes = new org.rocksdb.WriteBatch(batch.encoded())) {
       database.write(how, changes);
+resting.onWrite(batch.sizeBytes());
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": write failed", e);
     } finally {
@@ -534,25 +535,19 @@ public final class RocksKvEngine implements KvEngine {
   /** Opens a cursor on the current state or on a snapshot that the caller holds open. */
   RocksCursor open(
       Cf cf, byte[] lower, byte[] upper, ReadOptions how, @Nullable Snapshot snapshot) {
-    return open(cf, lower, upper, how, snapshot, 0);
+    return open(cf, lower, upper, how, snapshot, CursorOptions.Use.RANGE);
   }
 
-  /**
-   * The same.
-   *
-   * @param skippedMax how many deleted entries a move may pass over before it gives up, 0 for any
-   *     number
-   */
   RocksCursor open(
       Cf cf,
       byte[] lower,
       byte[] upper,
       ReadOptions how,
       @Nullable Snapshot snapshot,
-      int skippedMax) {
+      CursorOptions.Use use) {
     int slot = gate.enter();
     try {
-      CursorOptions options = new CursorOptions(lower, upper, how, snapshot, skippedMax);
+      CursorOptions options = new CursorOptions(lower, upper, how, snapshot, use);
       RocksIterator iterator = database.newIterator(family(cf), options.reads());
       return adopt(RocksCursor.of(this, iterator, options.parts()));
     } finally {

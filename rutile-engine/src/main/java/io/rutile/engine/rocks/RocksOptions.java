@@ -1,5 +1,7 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.engine.rocks.ffi.RowPrefix;
+import org.rocksdb.CompressionOptions;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.crypt.FileKeys;
@@ -49,6 +51,10 @@ final class RocksOptions implements AutoCloseable {
   private static final long NO_RATE_LIMIT = 1L << 40;
   private static final long INFO_LOG_BYTES = 16L << 20;
   private static final long INFO_LOG_FILES = 4;
+
+  /** Within a few percent of zstd's default level in size, at half its CPU time. */
+  private static final int BOTTOMMOST_ZSTD_LEVEL = 1;
+
   private static final double BLOB_GC_AGE_CUTOFF = 0.25;
 
   private final ArrayDeque<AutoCloseable> owned = new ArrayDeque<>();
@@ -77,17 +83,13 @@ final class RocksOptions implements AutoCloseable {
                 RATE_FAIRNESS,
                 RateLimiterMode.WRITES_ONLY,
                 config.rateBytesPerSecond() > 0));
-    database = own(new DBOptions());
+    database = own(emptyDatabase());
     fillDatabase(config);
     if (environment != null) {
       environment.useFor(database);
     }
     for (Cf cf : Cf.values()) {
-      families.put(
-          cf,
-          cf == Cf.WRITE
-              ? family(config.of(cf), true, writeFilter)
-              : family(config.of(cf), false, null));
+      families.put(cf, family(config.of(cf), cf == Cf.WRITE, cf == Cf.WRITE ? writeFilter : null));
     }
   }
 
@@ -177,16 +179,25 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
-  private ColumnFamilyOptions emptyFamily(@Nullable CompactionFilter filter) {
-    ColumnFamilyOptions plain =
-        ColumnFamilyOptions.getColumnFamilyOptionsFromProps(withoutSetters());
-    if (filter == null) {
-      return plain;
-    }
-    try (plain;
+  private static DBOptions emptyDatabase() {
+    Properties options = new Properties();
+    // Only iterators that ask for it use the prefix extractor; all others see every key.
+    options.setProperty("prefix_seek_opt_in_only", "true");
+    return DBOptions.getDBOptionsFromProps(options);
+  }
+
+  /** With what only the C API can set, which knows no options of a column family alone. */
+  private ColumnFamilyOptions emptyFamily(boolean versioned, @Nullable CompactionFilter filter) {
+    try (ColumnFamilyOptions plain =
+            ColumnFamilyOptions.getColumnFamilyOptionsFromProps(withoutSetters());
         DBOptions any = new DBOptions();
         Options carrier = new Options(any, plain)) {
-      NativeCompactionFilters.install(carrier, filter);
+      if (versioned) {
+        RowPrefix.install(carrier);
+      }
+      if (filter != null) {
+        NativeCompactionFilters.install(carrier, filter);
+      }
       return new ColumnFamilyOptions(carrier);
     }
   }
@@ -214,7 +225,7 @@ final class RocksOptions implements AutoCloseable {
       table.setFilterPolicy(own(new BloomFilter(config.bloomBitsPerKey(), false)));
       table.setOptimizeFiltersForMemory(true);
     }
-    ColumnFamilyOptions options = own(emptyFamily(filter));
+    ColumnFamilyOptions options = own(emptyFamily(versioned, filter));
     BlockReader.pinOptions(options, table);
     options
         .setTableFormatConfig(table)
@@ -233,14 +244,16 @@ final class RocksOptions implements AutoCloseable {
         .setMaxBytesForLevelMultiplier(config.levelMultiplier())
         .setDisableAutoCompactions(config.disableAutoCompactions())
         .setCompressionPerLevel(compressions(config.compressionPerLevel()))
+        .setBottommostCompressionType(compression(config.bottommostCompression()))
+        // A lookup of a key that the memtable lacks is spared the search of its skip list.
+        .setMemtableWholeKeyFiltering(!versioned)
+        .setMemtablePrefixBloomSizeRatio(FILTER_SHARE_OF_MEMTABLE)
         // RocksDB's default writes every file anew after 30 days.
         .setTtl(0)
         .setPeriodicCompactionSeconds(0);
-    if (!versioned) {
-      // A get of a key that the memtable does not have is spared the search of its skip list.
-      options
-          .setMemtableWholeKeyFiltering(true)
-          .setMemtablePrefixBloomSizeRatio(FILTER_SHARE_OF_MEMTABLE);
+    if (config.bottommostCompression().equals("zstd")) {
+      options.setBottommostCompressionOptions(
+          own(new CompressionOptions()).setLevel(BOTTOMMOST_ZSTD_LEVEL).setEnabled(true));
     }
     TitanConfig titan = config.titan();
     if (titan.enabled()) {
@@ -270,9 +283,11 @@ final class RocksOptions implements AutoCloseable {
       case "lz4" -> CompressionType.LZ4_COMPRESSION;
       case "zstd" -> CompressionType.ZSTD_COMPRESSION;
       case "snappy" -> CompressionType.SNAPPY_COMPRESSION;
-      default ->
-          throw new IllegalArgumentException(
-              "compression must be one of no, lz4, zstd, snappy; got " + name);
+      case "lz4hc" -> CompressionType.LZ4HC_COMPRESSION;
+      case "zlib" -> CompressionType.ZLIB_COMPRESSION;
+      case "bzip2" -> CompressionType.BZLIB2_COMPRESSION;
+      case "disable" -> CompressionType.DISABLE_COMPRESSION_OPTION;
+      default -> throw new IllegalArgumentException("unknown compression " + name);
     };
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.engine.rocks.ffi.RowPrefix;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
@@ -21,17 +22,14 @@ import org.rocksdb.Snapshot;
  * back wait here for the next user, until the snapshot is closed.
  */
 final class RocksSnapshot extends NativeChild implements EngineSnapshot {
-  /** Cursors that may wait, of each family. */
+  /** Cursors that may wait, in each pool. */
   private static final int IDLE_MAX = 4;
 
-  /**
-   * Deleted entries that a cursor for looks at single keys passes over in one move. Beyond, it is
-   * cheaper to make a cursor that ends with the key.
-   */
-  private static final int SKIPPED_MAX = 64;
+  /** Cursors are pooled by the ordinal of their column family, and those of rows after these. */
+  private static final int ROW_POOL = Cf.values().length;
 
   private final AtomicReferenceArray<@Nullable RocksCursor> idle =
-      new AtomicReferenceArray<>(Cf.values().length * IDLE_MAX);
+      new AtomicReferenceArray<>((ROW_POOL + 1) * IDLE_MAX);
   private final Snapshot snapshot;
   private final org.rocksdb.ReadOptions pointReads;
 
@@ -86,19 +84,28 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
 
   @Override
   public EngineIterator nearby(Cf cf) {
+    return lend(cf, cf.ordinal(), CursorOptions.Use.NEARBY);
+  }
+
+  @Override
+  public EngineIterator versions() {
+    return RowPrefix.isAvailable() ? lend(Cf.WRITE, ROW_POOL, CursorOptions.Use.ROW) : nearby(Cf.WRITE);
+  }
+
+  private EngineIterator lend(Cf cf, int pool, CursorOptions.Use use) {
     int slot = gate().enter();
     try {
-      int first = cf.ordinal() * IDLE_MAX;
+      int first = pool * IDLE_MAX;
       for (int place = first; place < first + IDLE_MAX; place++) {
         RocksCursor waiting = idle.get(place) == null ? null : idle.getAndSet(place, null);
         if (waiting != null) {
-          return new LentCursor(this, cf, waiting);
+          return new LentCursor(this, cf, pool, waiting);
         }
       }
       return new LentCursor(
           this,
-          cf,
-          engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, SKIPPED_MAX));
+          cf, pool,
+          engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, use));
     } finally {
       gate().exit(slot);
     }
@@ -115,19 +122,19 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   /** Takes back a cursor that nobody uses any more. */
-  void giveBack(Cf cf, RocksCursor cursor) {
-    if (!keep(cf, cursor)) {
+  void giveBack(int pool, RocksCursor cursor) {
+    if (!keep(pool, cursor)) {
       cursor.close();
     }
   }
 
-  private boolean keep(Cf cf, RocksCursor cursor) {
+  private boolean keep(int pool, RocksCursor cursor) {
     int slot = gate().tryEnter();
     if (slot < 0) {
       return false;
     }
     try {
-      int first = cf.ordinal() * IDLE_MAX;
+      int first = pool * IDLE_MAX;
       for (int place = first; place < first + IDLE_MAX; place++) {
         if (idle.compareAndSet(place, null, cursor)) {
           return true;

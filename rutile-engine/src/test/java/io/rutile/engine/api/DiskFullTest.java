@@ -141,7 +141,7 @@ class DiskFullTest {
 
   @Test
   void raftLogRefusesBatchesServesReadsAndGoesOn() throws IOException {
-    RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false);
+    RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false, 0);
     long last = 0;
     try (RaftLog log = SegmentRaftLog.open(disk.resolve("log"), config)) {
       EngineException full = null;

@@ -86,6 +86,9 @@ final class LogWorkload {
   private byte[] bytes(int below) {
     byte[] bytes = new byte[random.nextInt(below)];
     random.nextBytes(bytes);
+    if (random.nextBoolean()) {
+      Arrays.fill(bytes, bytes.length / 2, bytes.length, (byte) 0); // compressible
+    }
     return bytes;
   }
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class SegmentRaftLogModelTest {
   /** Segments so small that a few batches fill one. */
-  private static final RaftLogConfig TINY = new RaftLogConfig(4096, 16 << 10, true);
+  private static final RaftLogConfig TINY = new RaftLogConfig(4096, 16 << 10, true, 64);
 
   @TempDir Path temporary;
 

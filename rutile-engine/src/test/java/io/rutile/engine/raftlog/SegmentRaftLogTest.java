@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Files, purge and failures of the segment log. */
 class SegmentRaftLogTest {
-  private static final RaftLogConfig TINY = new RaftLogConfig(4096, 16 << 10, true);
+  private static final RaftLogConfig TINY = new RaftLogConfig(4096, 16 << 10, true, 0);
+
+  private static final RaftLogConfig COMPRESSING = new RaftLogConfig(4096, 16 << 10, true, 1024);
 
   @TempDir Path temporary;
 
@@ -41,9 +43,9 @@ class SegmentRaftLogTest {
       assertThat(files(directory, "*.raftlog")).hasSizeGreaterThan(10);
       log.purge(group -> assertThat(group).isNull());
       assertThat(files(directory, "*.raftlog").size()).isLessThanOrEqualTo(2);
-      assertThat(files(directory, "*.recycled")).hasSize(4);
+      assertThat(files(directory, "*.recycled")).hasSize(8);
       assertThat(log.usedBytes()).isLessThan(2 * 4096);
-      for (int index = 61; index <= 80; index++) {
+      for (int index = 61; index <= 100; index++) {
         append(log, 1, index, 900);
       }
       assertThat(files(directory, "*.recycled")).isEmpty();
@@ -53,6 +55,61 @@ class SegmentRaftLogTest {
       assertThat(log.state(2)).containsExactly(1, 2, 3);
       assertThat(log.firstIndex(1)).isEqualTo(61);
       assertThat(log.entry(1, 80)).isEqualTo(entry(1, 80, 900));
+    }
+  }
+
+  @Test
+  void logShrinksBelowItsThresholdOnceWritesEnd() throws IOException {
+    Path directory = temporary.resolve("log");
+    try (SegmentRaftLog log =
+        SegmentRaftLog.open(directory, new RaftLogConfig(4096, 1 << 30, true, 0))) {
+      append(log, 2, 5, 100);
+      for (int index = 1; index <= 60; index++) {
+        append(log, 1, index, 900);
+      }
+      compact(log, 1, 60);
+      for (int purge = 0; purge < 2 * SegmentDirectory.SPARE_PURGES; purge++) {
+        log.purge(group -> assertThat(group).isNull());
+      }
+
+      assertThat(files(directory, "*.raftlog")).hasSizeLessThanOrEqualTo(2);
+      assertThat(files(directory, "*.recycled")).hasSize(1);
+      assertThat(log.entry(2, 5)).isEqualTo(entry(2, 5, 100));
+    }
+  }
+
+  @Test
+  void compressionStartsANewFormatAndOldSegmentsStayReadable() {
+    Path directory = temporary.resolve("log");
+    try (SegmentRaftLog log = open(directory)) {
+      append(log, 1, 1, 2000);
+    }
+    try (SegmentRaftLog log = SegmentRaftLog.open(directory, COMPRESSING)) {
+      append(log, 1, 2, 100);
+      assertThat(log.activeSegment().formatVersion).isEqualTo(Segment.PLAIN_FORMAT);
+      long before = log.usedBytes();
+      append(log, 1, 3, 100_000);
+      assertThat(log.activeSegment().formatVersion).isEqualTo(Segment.COMPRESSED_FORMAT);
+      assertThat(log.usedBytes() - before).isLessThan(1000);
+    }
+    try (SegmentRaftLog log = open(directory)) {
+      append(log, 1, 4, 5000);
+      assertThat(log.activeSegment().formatVersion).isEqualTo(Segment.PLAIN_FORMAT);
+      assertThat(log.entries(1, 1, 5, Long.MAX_VALUE))
+          .containsExactly(
+              entry(1, 1, 2000), entry(1, 2, 100), entry(1, 3, 100_000), entry(1, 4, 5000));
+    }
+  }
+
+  @Test
+  void readsAreBoundedByUncompressedSize() {
+    try (SegmentRaftLog log = SegmentRaftLog.open(temporary.resolve("log"), COMPRESSING)) {
+      for (int index = 1; index <= 8; index++) {
+        append(log, 1, index, 100_000);
+      }
+
+      assertThat(log.entries(1, 1, 9, 250_000)).hasSize(2);
+      assertThat(log.entries(1, 1, 9, 1)).hasSize(1);
     }
   }
 
@@ -180,7 +237,7 @@ class SegmentRaftLogTest {
     open(directory).close();
     Path file = files(directory, "*.raftlog").getFirst();
     byte[] content = Files.readAllBytes(file);
-    ByteBuffer header = new Segment.Header(1, 1, 1).encode();
+    ByteBuffer header = new Segment.Header(Segment.PLAIN_FORMAT, 1, 1, 1).encode();
     header.get(content, 0, Segment.HEADER_BYTES);
     content[11] = 9;
     CRC32C crc = new CRC32C();

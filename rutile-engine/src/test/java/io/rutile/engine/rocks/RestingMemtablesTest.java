@@ -1,5 +1,8 @@
 package io.rutile.engine.rocks;
 
+import java.util.stream.Stream;
+import java.nio.file.Files;
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -36,6 +39,34 @@ class RestingMemtablesTest {
           .atMost(Duration.ofMinutes(1))
           .until(() -> engine.diskUse().unflushedBytes() < RestingMemtables.BYTES_MIN);
       assertThat(engine.get(Cf.DEFAULT, Numbers.longBytes(0))).hasSize(VALUE_BYTES);
+    }
+  }
+
+  @Test
+  void aTinyMemtableDoesNotKeepTheWalOfARestingEngine() {
+    try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.defaults(8 << 20))) {
+      for (int i = 0; i < RestingMemtables.WAL_BYTES_MIN / VALUE_BYTES; i++) {
+        try (WriteBatch batch = engine.newWriteBatch()) {
+          batch.put(Cf.DEFAULT, Numbers.longBytes(i), new byte[VALUE_BYTES]);
+          batch.put(Cf.RAFT, Numbers.longBytes(0), Numbers.longBytes(i));
+          engine.write(batch, false);
+        }
+      }
+
+      for (int i = 0; i < 2 * RestingMemtables.LOOKS; i++) {
+        engine.maintain();
+      }
+
+      await().atMost(Duration.ofMinutes(1)).until(() -> walBytes() < VALUE_BYTES);
+    }
+  }
+
+  private long walBytes() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .filter(file -> file.toString().endsWith(".log"))
+          .mapToLong(file -> file.toFile().length())
+          .sum();
     }
   }
 }

@@ -140,8 +140,16 @@ public final class ClampedSnapshot implements RegionSnapshot {
 
   @Override
   public EngineIterator nearby(Cf cf) {
-    byte[] lower = DataKeys.of(image.start());
-    return new Cursor(shared.snapshot().nearby(cf), lower, DataKeys.endOf(image.end()));
+    return clamped(shared.snapshot().nearby(cf));
+  }
+
+  @Override
+  public EngineIterator versions() {
+    return clamped(shared.snapshot().versions());
+  }
+
+  private Cursor clamped(EngineIterator unbounded) {
+    return new Cursor(unbounded, DataKeys.of(image.start()), DataKeys.endOf(image.end()));
   }
 
   @Override

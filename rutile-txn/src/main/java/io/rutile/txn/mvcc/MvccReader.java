@@ -131,7 +131,7 @@ public final class MvccReader implements AutoCloseable {
   private Cursor seek(byte[] encodedKey, long timestamp) {
     Cursor writes = cursor;
     if (writes == null) {
-      writes = new Cursor(snapshot.nearby(Cf.WRITE), statistics.write());
+      writes = new Cursor(snapshot.versions(), statistics.write());
       cursor = writes;
     }
     byte[] target = KeyCodec.appendTimestamp(encodedKey, timestamp);

@@ -1,5 +1,6 @@
 package io.rutile.txn.mvcc;
 
+import io.rutile.engine.api.EngineIterator;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
@@ -16,12 +17,19 @@ import org.jspecify.annotations.Nullable;
  * serves all. Owned by one thread; closed before its snapshot.
  */
 public final class PointGetter implements AutoCloseable {
+  /**
+   * Keys that are sought through the Bloom filters before a batch counts as large. The keys of a
+   * large batch are often neighbors, which a cursor over all rows reaches by steps.
+   */
+  private static final int FILTERED_KEYS = 16;
+
   private final EngineReader reader;
   private final ReadSpec spec;
   private final ReadStatistics statistics;
   private final Versions versions;
   private final boolean manyKeys;
   private @Nullable Cursor cursor;
+  private int keysSought;
   private boolean lockFree;
   private boolean newest;
 
@@ -101,9 +109,7 @@ public final class PointGetter implements AutoCloseable {
     long from = spec.refusesNewerVersions() ? TimeStamp.MAX : spec.readTs();
     byte[] target = Versions.seekKey(encodedKey, from);
     if (manyKeys) {
-      Cursor writes = cursor == null ? forAllKeys() : cursor;
-      writes.seekFurtherVersion(target);
-      return writes;
+      return positionFurther(target);
     }
     byte[] first = Versions.newestKey(encodedKey);
     Cursor writes = forOneKey(encodedKey, first);
@@ -118,14 +124,22 @@ public final class PointGetter implements AutoCloseable {
   }
 
   private Cursor forOneKey(byte[] encodedKey, byte[] first) {
-    if (cursor != null) {
-      cursor.close();
-    }
-    return mayBorrow() ? borrow() : open(first, Bytes.next(Versions.seekKey(encodedKey, 0)));
+    return mayBorrow() ? use(reader.versions()) : open(first, Bytes.next(Versions.seekKey(encodedKey, 0)));
   }
 
-  private Cursor forAllKeys() {
-    return mayBorrow() ? borrow() : open(Bytes.EMPTY, Bytes.EMPTY);
+  private Cursor positionFurther(byte[] target) {
+    Cursor writes = cursor;
+    if (writes == null) {
+      writes = mayBorrow() ? use(reader.versions()) : open(Bytes.EMPTY, Bytes.EMPTY);
+    } else if (++keysSought == FILTERED_KEYS && mayBorrow()) {
+      writes = use(reader.nearby(Cf.WRITE));
+    }
+    if (keysSought < FILTERED_KEYS && mayBorrow()) {
+      writes.seekVersion(target);
+    } else {
+      writes.seekFurtherVersion(target);
+    }
+    return writes;
   }
 
   /** The look at the lock has told then that a key is one that the reader shows. */
@@ -133,16 +147,14 @@ public final class PointGetter implements AutoCloseable {
     return spec.checksLocks() && spec.fillCache();
   }
 
-  private Cursor borrow() {
-    Cursor opened = new Cursor(reader.nearby(Cf.WRITE), statistics.write());
-    cursor = opened;
-    return opened;
-  }
-
   private Cursor open(byte[] lower, byte[] upper) {
     ReadOptions options = ReadOptions.DEFAULT.withFillCache(spec.fillCache());
-    Cursor opened =
-        new Cursor(reader.iterator(Cf.WRITE, lower, upper, options), statistics.write());
+    return use(reader.iterator(Cf.WRITE, lower, upper, options));
+  }
+
+  private Cursor use(EngineIterator iterator) {
+    close();
+    Cursor opened = new Cursor(iterator, statistics.write());
     cursor = opened;
     return opened;
   }

@@ -61,6 +61,11 @@ final class WatchedSnapshot extends ForwardingSnapshot {
     return new Cursor(super.nearby(cf));
   }
 
+  @Override
+  public EngineIterator versions() {
+    return new Cursor(super.versions());
+  }
+
   private final class Cursor implements EngineIterator {
     private final EngineIterator cursor;
 

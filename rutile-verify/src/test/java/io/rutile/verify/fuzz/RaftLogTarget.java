@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * damaged.
  */
 final class RaftLogTarget implements FuzzTarget {
-  private static final RaftLogConfig CONFIG = new RaftLogConfig(64 << 10, 1 << 20, false);
+  private static final RaftLogConfig CONFIG = new RaftLogConfig(64 << 10, 1 << 20, false, 64);
 
   private final Path directory;
   private final String segment;

@@ -1,4 +1,4 @@
-package io.rutile.backup.log;
+package io.rutile.engine.zstd;
 
 import com.github.luben.zstd.util.Native;
 import io.rutile.base.error.ErrorCategory;
@@ -7,7 +7,7 @@ import io.rutile.base.error.RutileException;
 import io.rutile.base.file.TempDirectory;
 
 /** Loads zstd's native library, which is unpacked into a temporary directory first. */
-final class ZstdLibrary {
+public final class ZstdLibrary {
   private ZstdLibrary() {}
 
   private static final class LoadException extends RutileException {
@@ -23,7 +23,7 @@ final class ZstdLibrary {
   }
 
   /** Must precede any other use of zstd, whose classes would otherwise fail to initialise. */
-  static void load() {
+  public static void load() {
     if (Native.isLoaded()) {
       return;
     }
