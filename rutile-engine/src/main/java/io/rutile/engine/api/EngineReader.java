@@ -73,4 +73,9 @@ public interface EngineReader {
   default EngineIterator versions() {
     return nearby(Cf.WRITE);
   }
+
+  /** What scans of the write CF may skip. */
+  default DeadRanges deadRanges() {
+    return DeadRanges.NONE;
+  }
 }

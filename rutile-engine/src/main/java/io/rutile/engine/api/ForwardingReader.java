@@ -43,4 +43,9 @@ public abstract class ForwardingReader implements EngineReader {
   public EngineIterator versions() {
     return reader.versions();
   }
+
+  @Override
+  public DeadRanges deadRanges() {
+    return reader.deadRanges();
+  }
 }

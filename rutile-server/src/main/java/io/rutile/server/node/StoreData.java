@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.txn.deadrows.DeadRowEngine;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.metric.MetricRegistry;
@@ -60,7 +61,7 @@ record StoreData(
     RocksKvEngine rocks = RocksKvEngine.open(config.engineDir(), config.rocks(), filter, keys);
     owner.accept(rocks);
     live.onChange(changed -> rocks.configure(changed.rocks()));
-    KvEngine engine = new RowCachingEngine(rocks, rows);
+    KvEngine engine = new RowCachingEngine(new DeadRowEngine(rocks), rows);
     metrics
         .gauge("rutile_row_cache_bytes", "Memory used by the row cache, in bytes")
         .labels()

@@ -1,5 +1,6 @@
 package io.rutile.store.read;
 
+import io.rutile.engine.api.DeadRanges;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
@@ -146,6 +147,11 @@ public final class ClampedSnapshot implements RegionSnapshot {
   @Override
   public EngineIterator versions() {
     return clamped(shared.snapshot().versions());
+  }
+
+  @Override
+  public DeadRanges deadRanges() {
+    return shared.snapshot().deadRanges().from(image.start());
   }
 
   private Cursor clamped(EngineIterator unbounded) {

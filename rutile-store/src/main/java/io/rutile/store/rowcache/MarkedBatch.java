@@ -1,5 +1,6 @@
 package io.rutile.store.rowcache;
 
+import io.rutile.engine.api.ForwardingBatch;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.store.region.DataKeys;
@@ -9,7 +10,7 @@ import java.util.Arrays;
  * A write batch that knows the hashes of the rows it touches. What was rolled back stays marked,
  * which does no harm. Owned by one thread until it is written.
  */
-final class MarkedBatch implements WriteBatch {
+final class MarkedBatch extends ForwardingBatch {
   /** A batch with more keys marks everything: it is a bulk load, whose rows nobody has kept. */
   private static final int KEYS_MAX = 1 << 14;
 
@@ -18,17 +19,12 @@ final class MarkedBatch implements WriteBatch {
 
   private static final int INITIAL_KEYS = 64;
 
-  private final WriteBatch batch;
   private long[] touched = new long[INITIAL_KEYS];
   private int count;
   private boolean touchesAll;
 
   MarkedBatch(WriteBatch batch) {
-    this.batch = batch;
-  }
-
-  WriteBatch batch() {
-    return batch;
+    super(batch);
   }
 
   void begin(RowCache rows) {
@@ -68,56 +64,26 @@ final class MarkedBatch implements WriteBatch {
 
   @Override
   public void put(Cf cf, byte[] key, byte[] value) {
-    batch.put(cf, key, value);
+    super.put(cf, key, value);
     touch(cf, key);
   }
 
   @Override
   public void delete(Cf cf, byte[] key) {
-    batch.delete(cf, key);
+    super.delete(cf, key);
     touch(cf, key);
   }
 
   @Override
   public void deleteRange(Cf cf, byte[] start, byte[] end) {
-    batch.deleteRange(cf, start, end);
+    super.deleteRange(cf, start, end);
     touchesAll |= cf != Cf.RAFT;
   }
 
   @Override
-  public int count() {
-    return batch.count();
-  }
-
-  @Override
-  public long sizeBytes() {
-    return batch.sizeBytes();
-  }
-
-  @Override
-  public void setSavePoint() {
-    batch.setSavePoint();
-  }
-
-  @Override
-  public void rollbackToSavePoint() {
-    batch.rollbackToSavePoint();
-  }
-
-  @Override
-  public void popSavePoint() {
-    batch.popSavePoint();
-  }
-
-  @Override
   public void clear() {
-    batch.clear();
+    super.clear();
     count = 0;
     touchesAll = false;
-  }
-
-  @Override
-  public void close() {
-    batch.close();
   }
 }

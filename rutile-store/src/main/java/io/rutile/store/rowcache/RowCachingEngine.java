@@ -1,5 +1,6 @@
 package io.rutile.store.rowcache;
 
+import io.rutile.engine.api.ForwardingBatch;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineSnapshot;
@@ -54,10 +55,7 @@ public final class RowCachingEngine extends ForwardingEngine {
 
   @Override
   public void write(WriteBatch batch, boolean sync) {
-    if (!(batch instanceof MarkedBatch touching)) {
-      throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "write batch belongs to another engine");
-    }
+    MarkedBatch touching = ForwardingBatch.as(MarkedBatch.class, batch);
     touching.begin(rows);
     try {
       engine.write(touching.batch(), sync);

@@ -23,9 +23,13 @@ final class AscendingRows extends NewestRows {
   private boolean started;
 
   private final RowsInPlace rowsAhead = new RowsInPlace();
+  private final byte[] lower;
+  private final DeadRun deadRun;
 
   AscendingRows(EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     super(reader, spec, range, statistics);
+    this.lower = range.lower();
+    this.deadRun = new DeadRun(reader.deadRanges(), spec.readTs());
   }
 
   @Override
@@ -38,7 +42,8 @@ final class AscendingRows extends NewestRows {
     if (!started) {
       started = true;
       writeStatistics.countSeek();
-      moved(writes.seekToFirst());
+      byte[] skipTo = deadRun.begin(lower);
+      moved(skipTo == null ? writes.seekToFirst() : writes.seek(skipTo));
     }
     while (true) {
       if (done) {
@@ -49,6 +54,7 @@ final class AscendingRows extends NewestRows {
           return true;
         }
       } else if (!valid) {
+        deadRun.end();
         return false;
       } else if (readVersions()) {
         return true;
@@ -134,6 +140,7 @@ final class AscendingRows extends NewestRows {
   }
 
   private boolean atLock() {
+    deadRun.end();
     byte[] key = locks.key();
     byte[] record = locks.take();
     unsettled = true;
@@ -152,14 +159,34 @@ final class AscendingRows extends NewestRows {
     long timestamp = cursorTimestamp();
     if (Long.compareUnsigned(timestamp, spec.readTs()) <= 0
         && plain.read(writes.valueAddress(), writes.valueLength())) {
+      deadRun.end();
       writeStatistics.countFlow(writes.valueLength());
       return showPlain(writes.keyAddress(), cursorKeyLength(), timestamp);
     }
     holdKey();
-    descendToReadTs();
+    boolean settled = Long.compareUnsigned(timestamp, spec.readTs()) <= 0;
+    if (!settled) {
+      deadRun.end();
+      descendToReadTs();
+    }
     long changed = walkToChange();
     done = isOnHeldKey();
+    if (settled && (changed == 0 || holdsDelete())) {
+      skipDeadRows(changed);
+      return false;
+    }
+    deadRun.end();
     return showHeld(changed);
+  }
+
+  /** The held key is deleted; seeks over the rows after it that are known to be so too. */
+  private void skipDeadRows(long deletedTs) {
+    byte[] skipTo = deadRun.add(heldKeyBytes(), deletedTs);
+    if (skipTo != null) {
+      done = false;
+      writeStatistics.countSeek();
+      moved(writes.seek(skipTo));
+    }
   }
 
   /** Passes the versions that are too new: steps a few, then seeks. */

@@ -304,6 +304,10 @@ public abstract sealed class NewestRows implements AutoCloseable
     parsed.parse(record);
   }
 
+  final boolean holdsDelete() {
+    return parsed.type() == WriteType.DELETE;
+  }
+
   /** Shows the held record's value, if readers may see it at this timestamp and there is one. */
   final boolean showHeld(long timestamp) {
     if (timestamp == 0 || parsed.type() != WriteType.PUT || !parsed.isUsableAt(spec.readTs())) {

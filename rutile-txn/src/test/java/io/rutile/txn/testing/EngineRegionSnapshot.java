@@ -1,5 +1,6 @@
 package io.rutile.txn.testing;
 
+import io.rutile.engine.api.DeadRanges;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
@@ -12,7 +13,7 @@ import io.rutile.region.RegionSnapshot;
 import org.jspecify.annotations.Nullable;
 
 /** A region's view of an engine snapshot: keys without the data prefix, cut to the region. */
-record EngineRegionSnapshot(
+public record EngineRegionSnapshot(
     EngineSnapshot engine,
     long regionId,
     byte[] startKey,
@@ -25,7 +26,7 @@ record EngineRegionSnapshot(
     implements RegionSnapshot {
 
   /** Takes what reads say about the newest state of rows. */
-  interface Keeper {
+  public interface Keeper {
     void keep(Cf cf, byte[] encodedKey, HotRow row);
   }
 
@@ -51,6 +52,11 @@ record EngineRegionSnapshot(
             : upper;
     return new Unprefixed(
         engine.iterator(cf, KeyCodec.dataKey(from), KeyCodec.dataEndKey(to), options));
+  }
+
+  @Override
+  public DeadRanges deadRanges() {
+    return engine.deadRanges().from(startKey);
   }
 
   @Override

@@ -1,0 +1,56 @@
+package io.rutile.engine.api;
+
+import io.rutile.base.bytes.Bytes;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ranges of the write CF in which a snapshot has only deleted rows, so that scans can seek over
+ * them. Scans find such ranges and report them for later snapshots. Keys have no data prefix.
+ */
+public interface DeadRanges {
+  /** Knows no range, and learns none. */
+  DeadRanges NONE =
+      new DeadRanges() {
+        @Override
+        public @Nullable Range at(byte[] key) {
+          return null;
+        }
+
+        @Override
+        public void report(Range range) {}
+      };
+
+  /**
+   * No row in [start, end) has a value at or after {@code deletedTs}.
+   *
+   * @param start a row's key, or any key before its versions
+   * @param end a key after the versions of a row
+   */
+  record Range(byte[] start, byte[] end, long deletedTs) {}
+
+  /** The known range that contains the key. */
+  @Nullable Range at(byte[] key);
+
+  /** Offers a range that a scan of this snapshot has passed over. */
+  void report(Range range);
+
+  /** These ranges for a reader that sees no key below {@code lower}. */
+  default DeadRanges from(byte[] lower) {
+    DeadRanges all = this;
+    return new DeadRanges() {
+      @Override
+      public @Nullable Range at(byte[] key) {
+        return all.at(clamp(key));
+      }
+
+      @Override
+      public void report(Range range) {
+        all.report(new Range(clamp(range.start()), range.end(), range.deletedTs()));
+      }
+
+      private byte[] clamp(byte[] key) {
+        return Bytes.compare(key, lower) < 0 ? lower : key;
+      }
+    };
+  }
+}

@@ -1,0 +1,218 @@
+package io.rutile.txn.deadrows;
+
+import io.rutile.base.codec.KeyCodec;
+import java.util.Arrays;
+import java.util.Collections;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.DeadRanges;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ranges of a store in which every row is deleted.
+ *
+ * <p>A scan cannot vouch for a range by itself, because a Put may have landed there since its
+ * snapshot. So its report only starts a <em>watch</em>, which each later Put cuts short. A second
+ * scan, whose snapshot has every write that began before the watch, <em>confirms</em> what is left
+ * of it: an older Put would be in that snapshot, and a newer one would have cut the watch.
+ *
+ * <p>Writes are numbered for this purpose. A snapshot's <em>horizon</em> is the number up to which
+ * all writes had finished when it was taken.
+ *
+ * <p>Thread-safe. Lookups, including those of writers, read an immutable list without a lock.
+ */
+final class DeadRangeIndex {
+  private static final int MAX_ENTRIES = 256;
+
+  /** Longer bounds are not remembered, which limits the index to half a megabyte. */
+  private static final int MAX_KEY_BYTES = 1024;
+
+  private static final class Entry {
+    final DeadRanges.Range range;
+    final boolean confirmed;
+
+    /** The least horizon that may confirm this watch, or use this confirmed range. */
+    final long horizon;
+
+    /** The last write at its last use. Races only blur which entry is evicted. */
+    long usedAt;
+
+    Entry(DeadRanges.Range range, boolean confirmed, long horizon) {
+      this.range = range;
+      this.confirmed = confirmed;
+      this.horizon = horizon;
+      this.usedAt = horizon;
+    }
+
+    byte[] start() {
+      return range.start();
+    }
+
+    byte[] end() {
+      return range.end();
+    }
+
+    Entry part(byte[] start, byte[] end) {
+      return new Entry(new DeadRanges.Range(start, end, range.deletedTs()), confirmed, horizon);
+    }
+  }
+
+  private final TreeSet<Long> inFlight = new TreeSet<>();
+  private volatile long lastWrite;
+  private volatile long horizon;
+
+  /** Sorted and disjoint. */
+  private volatile List<Entry> entries = List.of();
+
+  /** Numbers a write, which then calls {@link #onPut} or {@link #clear} before it is visible. */
+  synchronized long beginWrite() {
+    long write = lastWrite + 1;
+    lastWrite = write;
+    inFlight.add(write);
+    return write;
+  }
+
+  synchronized void endWrite(long write) {
+    inFlight.remove(write);
+    horizon = inFlight.isEmpty() ? lastWrite : inFlight.first() - 1;
+  }
+
+  boolean isEmpty() {
+    return entries.isEmpty();
+  }
+
+  /** A Put is written under this key, so a range that contains it now ends before its row. */
+  void onPut(byte[] version) {
+    if (find(version) != null) {
+      cut(version);
+    }
+  }
+
+  private synchronized void cut(byte[] version) {
+    Entry hit = find(version);
+    if (hit != null) {
+      List<Entry> changed = new ArrayList<>(entries);
+      changed.remove(hit);
+      byte[] row = Arrays.copyOf(version, Math.max(0, version.length - KeyCodec.TIMESTAMP_LENGTH));
+      addUnlessEmpty(changed, hit.part(hit.start(), row));
+      publish(changed);
+    }
+  }
+
+  synchronized void clear() {
+    entries = List.of();
+  }
+
+  /** The ranges for a snapshot that is taken after this call. */
+  DeadRanges forNextSnapshot() {
+    long snapshotHorizon = horizon;
+    return new DeadRanges() {
+      @Override
+      public @Nullable Range at(byte[] key) {
+        Entry entry = find(key);
+        if (entry == null || !entry.confirmed || entry.horizon > snapshotHorizon) {
+          return null;
+        }
+        entry.usedAt = lastWrite;
+        return entry.range;
+      }
+
+      @Override
+      public void report(Range range) {
+        if (range.start().length <= MAX_KEY_BYTES && range.end().length <= MAX_KEY_BYTES) {
+          learn(range, snapshotHorizon);
+        }
+      }
+    };
+  }
+
+  private synchronized void learn(DeadRanges.Range dead, long snapshotHorizon) {
+    List<Entry> changed = new ArrayList<>();
+    Entry watch = new Entry(dead, false, lastWrite);
+    Entry confirmed = new Entry(dead, true, lastWrite);
+    byte[] uncovered = dead.start();
+    for (Entry entry : merged(snapshotHorizon)) {
+      byte[] start = max(entry.start(), dead.start());
+      byte[] end = min(entry.end(), dead.end());
+      if (Bytes.compare(start, end) >= 0) {
+        changed.add(entry);
+        continue;
+      }
+      addUnlessEmpty(changed, watch.part(uncovered, start));
+      uncovered = end;
+      if (entry.confirmed || entry.horizon > snapshotHorizon) {
+        changed.add(entry);
+      } else {
+        changed.add(confirmed.part(start, end));
+      }
+    }
+    addUnlessEmpty(changed, watch.part(uncovered, dead.end()));
+    publish(changed);
+  }
+
+  /**
+   * Joins adjacent confirmed ranges. Only those that the reporting snapshot could use are joined,
+   * or concurrent scans would lose a long range for the sake of its newest few rows.
+   */
+  private List<Entry> merged(long snapshotHorizon) {
+    List<Entry> merged = new ArrayList<>();
+    for (Entry entry : entries) {
+      Entry last = merged.isEmpty() ? null : merged.getLast();
+      if (last != null
+          && last.confirmed
+          && entry.confirmed
+          && Math.max(last.horizon, entry.horizon) <= snapshotHorizon
+          && Bytes.compare(last.end(), entry.start()) == 0) {
+        long deletedTs = Math.max(last.range.deletedTs(), entry.range.deletedTs());
+        DeadRanges.Range both = new DeadRanges.Range(last.start(), entry.end(), deletedTs);
+        merged.set(merged.size() - 1, new Entry(both, true, Math.max(last.horizon, entry.horizon)));
+      } else {
+        merged.add(entry);
+      }
+    }
+    return merged;
+  }
+
+  private void publish(List<Entry> changed) {
+    while (changed.size() > MAX_ENTRIES) {
+      changed.remove(Collections.min(changed, Comparator.comparingLong(entry -> entry.usedAt)));
+    }
+    changed.sort(Comparator.comparing(Entry::start, Bytes.ORDER));
+    entries = List.copyOf(changed);
+  }
+
+  private @Nullable Entry find(byte[] key) {
+    List<Entry> sorted = entries;
+    int low = 0;
+    int high = sorted.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      Entry entry = sorted.get(middle);
+      if (Bytes.compare(key, entry.start()) < 0) {
+        high = middle;
+      } else if (Bytes.compare(key, entry.end()) >= 0) {
+        low = middle + 1;
+      } else {
+        return entry;
+      }
+    }
+    return null;
+  }
+
+  private static void addUnlessEmpty(List<Entry> list, Entry entry) {
+    if (Bytes.compare(entry.start(), entry.end()) < 0) {
+      list.add(entry);
+    }
+  }
+
+  private static byte[] max(byte[] one, byte[] other) {
+    return Bytes.compare(one, other) < 0 ? other : one;
+  }
+
+  private static byte[] min(byte[] one, byte[] other) {
+    return Bytes.compare(one, other) < 0 ? one : other;
+  }
+}

@@ -1,0 +1,81 @@
+package io.rutile.txn.scan;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.DeadRanges;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The deleted rows that a forward scan has passed since its last other row. It tells the scan what
+ * it can skip, and reports long runs to {@link DeadRanges}. Owned by the scan's thread.
+ */
+final class DeadRun {
+  /** A shorter run costs less to walk than to remember. */
+  static final int REPORTED_ROWS = 32;
+
+  /** Rows between two lookups. */
+  private static final int LOOKUP_ROWS = 8;
+
+  private final DeadRanges ranges;
+  private final long readTs;
+
+  /** Null while there is no run. */
+  private byte @Nullable [] start;
+
+  private byte[] lastRow = Bytes.EMPTY;
+  private int walkedRows;
+  private long deletedTs;
+
+  DeadRun(DeadRanges ranges, long readTs) {
+    this.ranges = ranges;
+    this.readTs = readTs;
+  }
+
+  /** Starts a run at the scan's lower bound; returns where to seek, or null for the first row. */
+  byte @Nullable [] begin(byte[] lower) {
+    start = lower;
+    return skipFrom(lower);
+  }
+
+  /**
+   * Adds a row that has no Put after its last Delete.
+   *
+   * @param commitTs of that Delete; 0 if the row never had a value
+   * @return where to seek, or null for the next row
+   */
+  byte @Nullable [] add(byte[] row, long commitTs) {
+    if (start == null) {
+      start = row;
+    }
+    lastRow = row;
+    deletedTs = Math.max(deletedTs, commitTs);
+    return ++walkedRows % LOOKUP_ROWS == 0 ? skipFrom(row) : null;
+  }
+
+  /** The scan has reached its end, or a row that may have a value. */
+  void end() {
+    byte[] first = start;
+    if (first == null) {
+      return;
+    }
+    if (walkedRows >= REPORTED_ROWS) {
+      byte[] end = Bytes.next(KeyCodec.appendTimestamp(lastRow, 0));
+      ranges.report(new DeadRanges.Range(first, end, deletedTs));
+    }
+    start = null;
+    walkedRows = 0;
+    deletedTs = 0;
+  }
+
+  private byte @Nullable [] skipFrom(byte[] key) {
+    byte[] end = null;
+    for (DeadRanges.Range range = ranges.at(key);
+        range != null && Long.compareUnsigned(range.deletedTs(), readTs) <= 0;
+        range = ranges.at(range.end())) {
+      deletedTs = Math.max(deletedTs, range.deletedTs());
+      end = range.end();
+    }
+    return end;
+  }
+}

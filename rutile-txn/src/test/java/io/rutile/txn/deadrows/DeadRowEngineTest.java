@@ -1,0 +1,185 @@
+package io.rutile.txn.deadrows;
+
+import java.nio.ByteBuffer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.Numbers;
+import io.rutile.base.memory.OffHeap;
+import io.rutile.base.testing.Seeds;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.DeadRanges;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.ForwardingEngine;
+import io.rutile.engine.api.ForwardingReader;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.SstWriter;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.memory.MemoryKvEngine;
+import io.rutile.txn.mvcc.ReadSpec;
+import io.rutile.txn.mvcc.ReadStatistics;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
+import io.rutile.txn.scan.NewestRows;
+import io.rutile.txn.scan.ScanRange;
+import io.rutile.txn.testing.EngineRegionSnapshot;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DeadRowEngineTest {
+  private static final int ROWS = 400;
+
+  @TempDir Path directory;
+
+  /** Runs inside a write, both before and after the write becomes visible. */
+  private Runnable duringWrite = () -> {};
+
+  private final KvEngine engine =
+      new DeadRowEngine(
+          new ForwardingEngine(new MemoryKvEngine()) {
+            @Override
+            public void write(WriteBatch batch, boolean sync) {
+              duringWrite.run();
+              super.write(batch, sync);
+              duringWrite.run();
+            }
+          });
+
+  private final List<EngineSnapshot> snapshots = new ArrayList<>();
+  private long now = 1;
+  private long savedSteps;
+
+  @Test
+  void theHeadOfAQueueCostsTheSameHoweverManyRowsWereDeleted() {
+    long worst = 0;
+    write(0, WriteType.PUT);
+    for (int head = 0; head < 3000; head++) {
+      ReadStatistics statistics = new ReadStatistics();
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        assertThat(scan(region(snapshot, Bytes.EMPTY), key(0), now, statistics)).containsExactly(head);
+      }
+      worst = Math.max(worst, statistics.write().totalOperations());
+      write(head, WriteType.DELETE);
+      write(head + 1, WriteType.PUT);
+    }
+    assertThat(worst).isLessThan(200);
+  }
+
+  @Test
+  void anIngestRevivesRowsInAKnownRange() {
+    for (int row = 0; row < 100; row++) {
+      write(row, WriteType.DELETE);
+    }
+    assertThat(scanNow()).isEmpty();
+    assertThat(scanNow()).isEmpty();
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      assertThat(snapshot.deadRanges().at(key(50))).isNotNull();
+    }
+
+    Path file = directory.resolve("rows.sst");
+    try (SstWriter writer = engine.newSstWriter(Cf.WRITE, file)) {
+      writer.put(version(50, ++now), record(WriteType.PUT));
+      writer.finish();
+    }
+    engine.ingest(Cf.WRITE, List.of(file), false);
+
+    assertThat(scanNow()).containsExactly(50);
+  }
+
+  @Seeds(3)
+  void skippingNeverChangesAScan(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    for (int row = 0; row < ROWS; row++) {
+      write(row, WriteType.PUT);
+      write(row, WriteType.DELETE);
+    }
+    duringWrite = () -> compareScans(random);
+    for (int step = 0; step < 100; step++) {
+      int row = random.nextInt(ROWS);
+      write(row, random.nextInt(4) == 0 ? WriteType.ROLLBACK : WriteType.PUT);
+      compareScans(random);
+      if (random.nextInt(20) > 0) {
+        write(row, WriteType.DELETE);
+      }
+    }
+    assertThat(savedSteps).isPositive();
+  }
+
+  /** Scans old and new snapshots, of regions that start anywhere, at old and new timestamps. */
+  private void compareScans(SplittableRandom random) {
+    snapshots.add(engine.snapshot());
+    if (snapshots.size() > 6) {
+      snapshots.removeFirst().close();
+    }
+    for (int scans = random.nextInt(3); scans > 0; scans--) {
+      EngineSnapshot snapshot =
+          random.nextBoolean() ? snapshots.getLast() : snapshots.get(random.nextInt(snapshots.size()));
+      EngineReader region =
+          region(snapshot, random.nextInt(4) == 0 ? key(random.nextInt(ROWS)) : Bytes.EMPTY);
+      EngineReader plain =
+          new ForwardingReader(region) {
+            @Override
+            public DeadRanges deadRanges() {
+              return DeadRanges.NONE;
+            }
+          };
+      byte[] from = random.nextBoolean() ? key(random.nextInt(ROWS)) : Bytes.EMPTY;
+      long readTs = random.nextBoolean() ? now : now - random.nextInt(20);
+      ReadStatistics skipping = new ReadStatistics();
+      ReadStatistics walking = new ReadStatistics();
+      assertThat(scan(region, from, readTs, skipping)).isEqualTo(scan(plain, from, readTs, walking));
+      savedSteps += walking.write().steps() - skipping.write().steps();
+    }
+  }
+
+  private List<Integer> scanNow() {
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      return scan(region(snapshot, Bytes.EMPTY), Bytes.EMPTY, now, new ReadStatistics());
+    }
+  }
+
+  private static List<Integer> scan(
+      EngineReader region, byte[] from, long readTs, ReadStatistics statistics) {
+    List<Integer> found = new ArrayList<>();
+    ScanRange range = new ScanRange(from, Bytes.EMPTY, true);
+    try (NewestRows rows = NewestRows.ascending(region, ReadSpec.at(readTs), range, statistics)) {
+      rows.hold();
+      while (rows.next()) {
+        byte[] key = KeyCodec.decode(OffHeap.toArray(rows.keyAddress(), rows.keyLength()));
+        found.add((int) ByteBuffer.wrap(key).getLong());
+      }
+      rows.release();
+    }
+    return found;
+  }
+
+  private static EngineReader region(EngineSnapshot snapshot, byte[] start) {
+    return new EngineRegionSnapshot(
+        snapshot, 1, start, Bytes.EMPTY, 1, 1, true, 0, (cf, key, row) -> {});
+  }
+
+  private void write(int row, WriteType type) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(Cf.WRITE, version(row, ++now), record(type));
+      engine.write(batch, false);
+    }
+  }
+
+  private byte[] record(WriteType type) {
+    return new Write(type, now - 1, type == WriteType.PUT ? new byte[1] : null).encode();
+  }
+
+  private static byte[] version(int row, long commitTs) {
+    return KeyCodec.dataKey(KeyCodec.appendTimestamp(key(row), commitTs));
+  }
+
+  private static byte[] key(int row) {
+    return KeyCodec.encode(Numbers.longBytes(row));
+  }
+}
