@@ -1,5 +1,6 @@
 package io.rutile.store;
 
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.agent.Workers;
 import io.rutile.store.disk.DiskActivity;
@@ -16,6 +17,7 @@ import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.rowcache.RowCache;
 import io.rutile.store.rowcache.RowCachingEngine;
+import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.settings.StoreMetrics;
 import io.rutile.store.snapshot.SnapshotRegistry;
 import io.rutile.store.transport.GlobalReplicationState;
@@ -23,6 +25,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -42,14 +45,19 @@ public record StoreAssembly(
     }
     long storeId = new StoreIdentity(options).establish();
     RegionDirectory directory = new RegionDirectory();
-    Workers workers = new Workers(options.config().pools().snapshotBuilders());
+    AtomicReference<RaftstoreConfig> settings = new AtomicReference<>(options.config());
+    RateLimiter buildRate =
+        new RateLimiter(
+            () -> Objects.requireNonNull(settings.get()).snapshots().ioMaxBytesPerSecond(),
+            options.clock());
+    Workers workers = new Workers(options.config().pools().snapshotBuilders(), buildRate);
     StoreDisk disk = new StoreDisk(options.disk());
     DiskActivity activity =
         new DiskActivity(options.clock(), options.config().heartbeat().inspect());
     StoreContext context =
         new StoreContext(
             storeId,
-            new AtomicReference<>(options.config()),
+            settings,
             new PatientEngine(options.engine(), disk, activity),
             options.raftLog(),
             directory,

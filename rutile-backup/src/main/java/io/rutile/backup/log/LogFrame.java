@@ -1,6 +1,5 @@
 package io.rutile.backup.log;
 
-import io.rutile.engine.zstd.ZstdLibrary;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStream;
@@ -9,6 +8,7 @@ import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.Sha256;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.engine.zstd.ZstdLibrary;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.KVMeta;

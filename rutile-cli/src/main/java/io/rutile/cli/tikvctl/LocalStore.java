@@ -62,7 +62,7 @@ final class LocalStore implements StoreView {
     TempDirectory.configureLibraries(Path.of(directory));
     try {
       FileKeys keys = FileEncryption.prepare(config, Clock.system());
-      KvEngine engine = RocksKvEngine.open(config.engineDir(), config.rocks(), null, keys);
+      KvEngine engine = RocksKvEngine.open(config.engineDir(), config.rocks(), Map.of(), keys);
       try {
         RaftLog log = SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys);
         return new LocalStore(engine, log);

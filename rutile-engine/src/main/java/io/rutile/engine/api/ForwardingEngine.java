@@ -73,6 +73,11 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
+  public boolean reclaimSpace() {
+    return engine.reclaimSpace();
+  }
+
+  @Override
   public void betweenIngestions(Runnable work) {
     engine.betweenIngestions(work);
   }

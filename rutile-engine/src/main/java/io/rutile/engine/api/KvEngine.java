@@ -66,6 +66,19 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   /** Adds the files atomically; they are moved, not copied, when {@code move}. */
   void ingest(Cf cf, List<Path> files, boolean move);
 
+  /** Ingests copies of files into a range that is empty, and that nothing else reads or writes. */
+  default void fillEmptyRange(Cf cf, List<Path> files) {
+    ingest(cf, files, false);
+  }
+
+  /**
+   * Compacts one range whose space is held mostly by deleted data; false if there is none. Blocks
+   * for that compaction.
+   */
+  default boolean reclaimSpace() {
+    return false;
+  }
+
   /**
    * Does {@code work} while no files are taken in: what it reads is not replaced by a snapshot's
    * data before it has written. For changes that a store makes by itself, beside replication; short
@@ -73,7 +86,7 @@ public interface KvEngine extends EngineReader, AutoCloseable {
    */
   void betweenIngestions(Runnable work);
 
-  /** Approximate bytes of [start, end) in {@code cf}, memtables included. */
+  /** Approximate uncompressed bytes of [start, end) in {@code cf}, memtables included. */
   long approximateSize(Cf cf, byte[] start, byte[] end);
 
   /** Approximate number of keys of [start, end) in {@code cf}. */

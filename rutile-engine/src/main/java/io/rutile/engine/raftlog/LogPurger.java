@@ -42,10 +42,11 @@ final class LogPurger {
       return;
     }
     try {
-      long end = locked(() -> {
-        log.trimRecycled();
-        return log.activeSegment().id;
-      });
+      long end =
+          locked(() -> {
+            log.trimRecycled();
+            return log.activeSegment().id;
+          });
       Segment oldest = locked(() -> freeable(end));
       while (oldest != null) {
         moveRemains(oldest);

@@ -435,7 +435,9 @@ public final class SegmentRaftLog implements RaftLog {
   private void rotate(LogBatch first) {
     sync();
     int format = compressor.isEnabled() ? active.formatVersion : Segment.PLAIN_FORMAT;
-    Segment.Header header = new Segment.Header(Math.max(format, first.formatVersion()), active.id + 1, lastSequence + 1, lowestNeeded);
+    Segment.Header header =
+        new Segment.Header(
+            Math.max(format, first.formatVersion()), active.id + 1, lastSequence + 1, lowestNeeded);
     try {
       active = directory.create(header);
     } catch (IOException e) {

@@ -29,15 +29,14 @@ final class CursorOptions {
    * @param lower empty for no bound, like {@code upper}
    * @param snapshot null for the current state
    */
-  CursorOptions(
-      byte[] lower, byte[] upper, ReadOptions how, @Nullable Snapshot snapshot, Use use) {
+  CursorOptions(byte[] lower, byte[] upper, ReadOptions how, @Nullable Snapshot snapshot, Use use) {
     parts.add(reads);
     reads.setFillCache(how.fillCache());
     if (use == Use.NEARBY) {
-reads.setMaxSkippableInternalKeys(NEARBY_SKIPPED_MAX);
-} else if (use == Use.ROW) {
-reads.setPrefixSameAsStart(true);
-}
+      reads.setMaxSkippableInternalKeys(NEARBY_SKIPPED_MAX);
+    } else if (use == Use.ROW) {
+      reads.setPrefixSameAsStart(true);
+    }
     if (snapshot != null) {
       reads.setSnapshot(snapshot);
     }

@@ -29,7 +29,7 @@ final class LentCursor implements EngineIterator {
   LentCursor(RocksSnapshot owner, Cf cf, int pool, RocksCursor cursor) {
     this.owner = owner;
     this.cf = cf;
-this.pool = pool;
+    this.pool = pool;
     this.cursor = cursor;
   }
 

@@ -19,7 +19,7 @@ final class LiveOptions {
   private final RocksDB database;
   private final ColumnFamilyHandle[] families;
   private final RocksOptions options;
-  private RocksConfig current;
+  private volatile RocksConfig current;
 
   LiveOptions(
       RocksDB database, ColumnFamilyHandle[] families, RocksOptions options, RocksConfig started) {
@@ -27,6 +27,10 @@ final class LiveOptions {
     this.families = families;
     this.options = options;
     this.current = started;
+  }
+
+  RocksConfig current() {
+    return current;
   }
 
   /** Brings the engine to that configuration; what is as it was is not touched. */

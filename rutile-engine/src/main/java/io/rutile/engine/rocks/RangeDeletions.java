@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,8 +35,13 @@ final class RangeDeletions {
 
   private RangeDeletions() {}
 
-  /** A batch that does the same and is kinder to reads. May wait for a flush. */
-  static EncodedBatch resolve(RocksKvEngine engine, EncodedBatch batch) {
+  /**
+   * A batch that does the same and is kinder to reads. May wait for a flush.
+   *
+   * @param ranges is told each range that the batch deletes
+   */
+  static EncodedBatch resolve(
+      RocksKvEngine engine, EncodedBatch batch, Consumer<DeletedSpace.Span> ranges) {
     EncodedBatch resolved = new EncodedBatch();
     Map<Cf, NavigableSet<byte[]>> puts = new EnumMap<>(Cf.class);
     batch.forEach(
@@ -53,6 +59,7 @@ final class RangeDeletions {
 
           @Override
           public void deleteRange(Cf cf, byte[] start, byte[] end) {
+            ranges.accept(new DeletedSpace.Span(cf, start, end));
             List<byte[]> stored = keys(engine, cf, start, end);
             if (stored.size() > KEYS_MAX) {
               flushCovered(engine, cf, start, end);

@@ -2,8 +2,10 @@ package io.rutile.engine.rocks;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.rocks.FileSummaries.Summary;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Range;
 import org.rocksdb.RocksDB;
@@ -18,8 +20,10 @@ final class RangeEstimates {
 
   private final RocksDB database;
   private final RocksMetrics metrics;
+  private final FileSummaries summaries;
 
-  RangeEstimates(RocksDB database, RocksMetrics metrics) {
+  RangeEstimates(RocksDB database, RocksMetrics metrics, FileSummaries summaries) {
+    this.summaries = summaries;
     this.database = database;
     this.metrics = metrics;
   }
@@ -36,18 +40,23 @@ final class RangeEstimates {
   }
 
   /**
-   * Of blob files, which RocksDB leaves out, the range has the same share as of the files with the
-   * keys.
+   * Uncompressed bytes, which is TiKV's unit for region sizes. Of blob files, which RocksDB leaves
+   * out, the range has the same share as of the files with the keys.
    */
   long bytes(Cf cf, ColumnFamilyHandle family, byte[] start, byte[] end) throws RocksDBException {
     long inMemory = size(family, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
-    long inFiles = size(family, start, end, SizeApproximationFlag.INCLUDE_FILES);
+    long inFiles = fileBytes(family, start, end);
     long blobs = inFiles == 0 ? 0 : metrics.liveBlobBytes(cf);
     if (blobs > 0) {
-      long allFiles = size(family, Bytes.EMPTY, Bytes.EMPTY, SizeApproximationFlag.INCLUDE_FILES);
+      long allFiles = fileBytes(family, Bytes.EMPTY, Bytes.EMPTY);
       blobs = Math.round(blobs * Math.min(1, inFiles / (double) Math.max(1, allFiles)));
     }
-    return inMemory + inFiles + blobs;
+    return inMemory + prorate(family, start, end, inFiles, Summary::rawBytes) + blobs;
+  }
+
+  /** Bytes of the range in SST files, as they are on disk. */
+  long fileBytes(ColumnFamilyHandle family, byte[] start, byte[] end) {
+    return size(family, start, end, SizeApproximationFlag.INCLUDE_FILES);
   }
 
   /** Entries in memtables, by RocksDB's estimate. */
@@ -58,15 +67,25 @@ final class RangeEstimates {
     }
   }
 
-  /** Those in memtables, and of those in files the share that the range has of their bytes. */
-  long keys(Cf cf, ColumnFamilyHandle family, byte[] start, byte[] end) throws RocksDBException {
-    long inMemory = keysInMemory(family, start, end);
-    long allBytes = size(family, Bytes.EMPTY, Bytes.EMPTY, SizeApproximationFlag.INCLUDE_FILES);
-    if (allBytes == 0) {
-      return inMemory;
+  /** Entries other than tombstones. */
+  long keys(ColumnFamilyHandle family, byte[] start, byte[] end) {
+    return keysInMemory(family, start, end)
+        + prorate(family, start, end, fileBytes(family, start, end), Summary::puts);
+  }
+
+  /** The share of a property of the files that overlap the range, by the bytes it has of them. */
+  private long prorate(
+      ColumnFamilyHandle family,
+      byte[] start,
+      byte[] end,
+      long fileBytes,
+      ToLongFunction<Summary> property) {
+    if (fileBytes == 0) {
+      return 0;
     }
-    long bytes = size(family, start, end, SizeApproximationFlag.INCLUDE_FILES);
-    return inMemory + Math.round(bytes / (double) allBytes * metrics.keysInFiles(cf));
+    Summary files = summaries.of(family, start, end);
+    return Math.round(
+        property.applyAsLong(files) * (fileBytes / (double) Math.max(1, files.fileBytes())));
   }
 
   private long size(

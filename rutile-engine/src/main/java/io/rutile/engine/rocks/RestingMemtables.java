@@ -9,10 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Flushes memtables when the writes that filled them have ended. RocksDB would keep a memtable until
- * it is full, perhaps for days: it takes memory, a start has to replay it, and a scan pays a cache
- * miss for each of its entries. Even a tiny one keeps every WAL file since its first write, so all
- * are flushed once the engine as a whole has come to rest. Called within the engine's gate.
+ * Flushes memtables when the writes that filled them have ended. RocksDB would keep a memtable
+ * until it is full, perhaps for days: it takes memory, a start has to replay it, and a scan pays a
+ * cache miss for each of its entries. Even a tiny one keeps every WAL file since its first write,
+ * so all are flushed once the engine as a whole has come to rest. Called within the engine's gate.
  */
 final class RestingMemtables {
   private static final Logger LOG = LoggerFactory.getLogger(RestingMemtables.class);
@@ -39,7 +39,7 @@ final class RestingMemtables {
   private long looks;
 
   RestingMemtables(RocksDB database, ColumnFamilyHandle[] families, long maxWalBytes) {
-this.maxWalBytes = maxWalBytes;
+    this.maxWalBytes = maxWalBytes;
     this.database = database;
     this.families = families;
     this.entriesBefore = new long[families.length];
@@ -77,11 +77,19 @@ this.maxWalBytes = maxWalBytes;
         quietLooks[i] = 0;
       } else if (++quietLooks[i] == LOOKS
           && entries > 0
-          && database.getLongProperty(families[i], "rocksdb.cur-size-active-mem-table")
-              >= BYTES_MIN) {
+          && bytesAtStake(families[i]) >= BYTES_MIN) {
         beginFlush(families[i]);
       }
     }
+  }
+
+  /** The memtable's size, and what its tombstones delete at the mean size of an entry on disk. */
+  private double bytesAtStake(ColumnFamilyHandle family) throws RocksDBException {
+    long tombstones = database.getLongProperty(family, "rocksdb.num-deletes-active-mem-table");
+    long live = database.getLongProperty(family, "rocksdb.estimate-num-keys");
+    long fileBytes = database.getLongProperty(family, "rocksdb.live-sst-files-size");
+    return database.getLongProperty(family, "rocksdb.cur-size-active-mem-table")
+        + fileBytes * (tombstones / (double) Math.max(1, live + tombstones));
   }
 
   private void beginFlush(ColumnFamilyHandle family) {

@@ -83,7 +83,7 @@ public record RocksConfig(
     @Setting(
             key = "max-total-wal-size",
             about = "Total WAL size that forces a memtable flush.",
-            byDefault = "512MB",
+            byDefault = "256MB",
             min = "1MB",
             bytes = true,
             online = true)
@@ -112,7 +112,10 @@ public record RocksConfig(
             byDefault = "false",
             internal = true)
         boolean flowControl,
-    @Section(value = "defaultcf", defaults = {"block-size=16KB", "titan.blob-run-mode=normal"}) CfConfig defaultCf,
+    @Section(
+            value = "defaultcf",
+            defaults = {"block-size=16KB", "titan.blob-run-mode=normal"})
+        CfConfig defaultCf,
     @Section("writecf") CfConfig writeCf,
     @Section(
             value = "lockcf",
@@ -122,7 +125,7 @@ public record RocksConfig(
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
               "compression-per-level=no,no,no,no,no,no,no",
-"bottommost-level-compression=disable"
+              "bottommost-level-compression=disable"
             })
         CfConfig lockCf,
     @Section(
@@ -132,7 +135,7 @@ public record RocksConfig(
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
               "compression-per-level=no,no,no,no,no,no,no",
-"bottommost-level-compression=disable"
+              "bottommost-level-compression=disable"
             })
         CfConfig raftCf) {
 

@@ -29,6 +29,7 @@ import io.rutile.engine.rocks.ffi.RocksErrors;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import io.rutile.engine.rocks.scan.BlockReader;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +82,7 @@ public final class RocksKvEngine implements KvEngine {
   private final WriteOptions unsynced = new WriteOptions();
   private final RocksMetrics metrics;
   private final RangeEstimates estimates;
+  private final DeletedSpace deleted;
   private final LiveOptions live;
   private final BlockReader blocks;
   private final RestingMemtables resting;
@@ -101,7 +103,9 @@ public final class RocksKvEngine implements KvEngine {
     this.families = opened.families();
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
     this.metrics = new RocksMetrics(database, families, options);
-    this.estimates = new RangeEstimates(database, metrics);
+    this.estimates =
+        new RangeEstimates(database, metrics, new FileSummaries(path, database, options::forFiles));
+    this.deleted = new DeletedSpace(database, families, estimates);
     this.live = new LiveOptions(database, families, options, config);
     this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =
@@ -120,35 +124,28 @@ public final class RocksKvEngine implements KvEngine {
    *     not this program's, CORRUPTION naming the file that is damaged
    */
   public static RocksKvEngine open(Path path, RocksConfig config) {
-    return open(path, config, null, null);
+    return open(path, config, Map.of(), null);
   }
 
-  /**
-   * The same, with a filter that looks at compactions of the write family.
-   *
-   * @throws EngineException as there
-   */
+  /** The same, with a compaction filter for the write CF. */
   public static RocksKvEngine open(Path path, RocksConfig config, CompactionFilter writeFilter) {
-    return open(path, config, writeFilter, null);
+    return open(path, config, Map.of(Cf.WRITE, writeFilter), null);
   }
 
   /**
    * The same.
    *
-   * @param writeFilter looks at compactions of the write family
+   * @param filters compaction filters, for the column families that have one
    * @param keys encrypt all files; null for plain ones
    * @throws EngineException as there
    */
   public static RocksKvEngine open(
-      Path path,
-      RocksConfig config,
-      @Nullable CompactionFilter writeFilter,
-      @Nullable FileKeys keys) {
+      Path path, RocksConfig config, Map<Cf, CompactionFilter> filters, @Nullable FileKeys keys) {
     RocksLibrary.load();
     BackgroundThreads.use(keys != null);
     RocksKvEngine engine;
     try {
-      RocksOptions options = new RocksOptions(config, writeFilter, keys);
+      RocksOptions options = new RocksOptions(config, filters, keys);
       try {
         DataFiles files = keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys);
         engine =
@@ -230,8 +227,10 @@ public final class RocksKvEngine implements KvEngine {
       apply(encoded, sync);
       return;
     }
-    EncodedBatch resolved = RangeDeletions.resolve(this, encoded);
+    List<DeletedSpace.Span> ranges = new ArrayList<>();
+    EncodedBatch resolved = RangeDeletions.resolve(this, encoded, ranges::add);
     blocks.writeRangeDeletions(resolved, () -> apply(resolved, sync));
+    ranges.forEach(deleted::onRangeDeleted);
   }
 
   private void apply(EncodedBatch batch, boolean sync) {
@@ -248,7 +247,7 @@ public final class RocksKvEngine implements KvEngine {
     int slot = gate.enter();
     try (org.rocksdb.WriteBatch changes = new org.rocksdb.WriteBatch(batch.encoded())) {
       database.write(how, changes);
-resting.onWrite(batch.sizeBytes());
+      resting.onWrite(batch.sizeBytes());
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": write failed", e);
     } finally {
@@ -287,6 +286,16 @@ resting.onWrite(batch.sizeBytes());
             database.compactRange(family(cf), start, RangeEstimates.bound(end), how);
           }
         });
+  }
+
+  @Override
+  public boolean reclaimSpace() {
+    DeletedSpace.Span worst = call("failed to look for deleted data", deleted::worst).orElse(null);
+    if (worst == null || live.current().of(worst.cf()).disableAutoCompactions()) {
+      return false;
+    }
+    compactRange(worst.cf(), worst.start(), worst.end(), false);
+    return true;
   }
 
   @Override
@@ -370,36 +379,19 @@ resting.onWrite(batch.sizeBytes());
 
   @Override
   public long approximateSize(Cf cf, byte[] start, byte[] end) {
-    int slot = gate.enter();
-    try {
-      return estimates.bytes(cf, family(cf), start, end);
-    } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": failed to get approximate size", e);
-    } finally {
-      gate.exit(slot);
-    }
+    return call(
+        "failed to get approximate size", () -> estimates.bytes(cf, family(cf), start, end));
   }
 
   /** Entries of [start, end) in memtables, by RocksDB's estimate. */
   long keysInMemory(Cf cf, byte[] start, byte[] end) {
-    int slot = gate.enter();
-    try {
-      return estimates.keysInMemory(family(cf), start, end);
-    } finally {
-      gate.exit(slot);
-    }
+    return call(
+        "failed to get memtable keys", () -> estimates.keysInMemory(family(cf), start, end));
   }
 
   @Override
   public long approximateKeys(Cf cf, byte[] start, byte[] end) {
-    int slot = gate.enter();
-    try {
-      return estimates.keys(cf, family(cf), start, end);
-    } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": failed to get approximate keys", e);
-    } finally {
-      gate.exit(slot);
-    }
+    return call("failed to get approximate keys", () -> estimates.keys(family(cf), start, end));
   }
 
   /**
@@ -416,6 +408,11 @@ resting.onWrite(batch.sizeBytes());
   }
 
   @Override
+  public ReadCounters readCounters() {
+    return PerfContext.readCounters();
+  }
+
+  @Override
   public void maintain() {
     locks.learn();
     run("failed to read memtable properties", resting::look);
@@ -423,33 +420,14 @@ resting.onWrite(batch.sizeBytes());
 
   @Override
   public EngineStatistics statistics() {
-    int slot = gate.enter();
-    try {
-      blocks.trim();
-      return metrics.read();
-    } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": failed to read statistics", e);
-    } finally {
-      gate.exit(slot);
-    }
-  }
-
-  @Override
-  public ReadCounters readCounters() {
-    return PerfContext.readCounters();
+    run("failed to trim the block reader", blocks::trim);
+    return call("failed to read statistics", metrics::read);
   }
 
   @Override
   public DiskUse diskUse() {
-    int slot = gate.enter();
-    try {
-      blocks.trim();
-      return metrics.diskUse();
-    } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": failed to read disk usage", e);
-    } finally {
-      gate.exit(slot);
-    }
+    run("failed to trim the block reader", blocks::trim);
+    return call("failed to read disk usage", metrics::diskUse);
   }
 
   @Override
@@ -564,14 +542,27 @@ resting.onWrite(batch.sizeBytes());
   }
 
   private void run(String failure, Action action) {
+    call(
+        failure,
+        () -> {
+          action.run();
+          return true;
+        });
+  }
+
+  private <T> T call(String failure, Query<T> query) {
     int slot = gate.enter();
     try {
-      action.run();
+      return query.get();
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": " + failure, e);
     } finally {
       gate.exit(slot);
     }
+  }
+
+  private interface Query<T> {
+    T get() throws RocksDBException;
   }
 
   /** A call that may fail in RocksDB. */

@@ -175,16 +175,6 @@ final class RocksMetrics {
     return database.getLongProperty(family, "rocksdb.live-blob-file-size") - garbage;
   }
 
-  /** Keys in SST files, as estimated by RocksDB. */
-  long keysInFiles(Cf cf) throws RocksDBException {
-    ColumnFamilyHandle family = families[cf.ordinal()];
-    long all = database.getLongProperty(family, "rocksdb.estimate-num-keys");
-    long inMemory =
-        database.getLongProperty(family, "rocksdb.num-entries-active-mem-table")
-            + database.getLongProperty(family, "rocksdb.num-entries-imm-mem-tables");
-    return Math.max(0, all - inMemory);
-  }
-
   EngineStatistics read() throws RocksDBException {
     Reading reading = new Reading();
     for (Cf cf : Cf.values()) {

@@ -1,12 +1,11 @@
 package io.rutile.engine.rocks;
 
-import io.rutile.engine.rocks.ffi.RowPrefix;
-import org.rocksdb.CompressionOptions;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
 import io.rutile.engine.rocks.ffi.NativeCompactionFilters;
+import io.rutile.engine.rocks.ffi.RowPrefix;
 import io.rutile.engine.rocks.scan.BlockReader;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,6 +20,7 @@ import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactionPriority;
+import org.rocksdb.CompressionOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.InfoLogLevel;
@@ -67,11 +67,10 @@ final class RocksOptions implements AutoCloseable {
   private final @Nullable EncryptedEnvironment environment;
 
   /**
-   * @param writeFilter looks at compactions of the write family
+   * @param filters compaction filters, for the column families that have one
    * @param keys encrypt all files; null for plain ones
    */
-  RocksOptions(
-      RocksConfig config, @Nullable CompactionFilter writeFilter, @Nullable FileKeys keys) {
+  RocksOptions(RocksConfig config, Map<Cf, CompactionFilter> filters, @Nullable FileKeys keys) {
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
     blockCache = own(new LRUCache(config.blockCacheBytes(), -1, false, INDEX_SHARE_OF_CACHE));
     statistics = config.statistics() ? own(new Statistics()) : null;
@@ -89,7 +88,7 @@ final class RocksOptions implements AutoCloseable {
       environment.useFor(database);
     }
     for (Cf cf : Cf.values()) {
-      families.put(cf, family(config.of(cf), cf == Cf.WRITE, cf == Cf.WRITE ? writeFilter : null));
+      families.put(cf, family(config.of(cf), cf == Cf.WRITE, filters.get(cf)));
     }
   }
 

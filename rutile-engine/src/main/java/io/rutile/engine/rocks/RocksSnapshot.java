@@ -1,6 +1,5 @@
 package io.rutile.engine.rocks;
 
-import io.rutile.engine.rocks.ffi.RowPrefix;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
@@ -8,6 +7,7 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.ffi.RowPrefix;
 import io.rutile.engine.rocks.scan.BlockReader;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -89,7 +89,9 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
 
   @Override
   public EngineIterator versions() {
-    return RowPrefix.isAvailable() ? lend(Cf.WRITE, ROW_POOL, CursorOptions.Use.ROW) : nearby(Cf.WRITE);
+    return RowPrefix.isAvailable()
+        ? lend(Cf.WRITE, ROW_POOL, CursorOptions.Use.ROW)
+        : nearby(Cf.WRITE);
   }
 
   private EngineIterator lend(Cf cf, int pool, CursorOptions.Use use) {
@@ -104,7 +106,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
       }
       return new LentCursor(
           this,
-          cf, pool,
+          cf,
+          pool,
           engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, use));
     } finally {
       gate().exit(slot);

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -42,7 +43,7 @@ class EncryptedEngineTest {
   @Test
   void nothingReadableIsOnDisk() throws IOException {
     Path db = directory.resolve("db");
-    try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), null, keys("ab"))) {
+    try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
       for (int round = 0; round < 3; round++) {
         WriteBatch batch = engine.newWriteBatch();
         for (int i = 0; i < 2000; i++) {
@@ -57,7 +58,7 @@ class EncryptedEngineTest {
       assertThat(engine.get(Cf.DEFAULT, bytes(SECRET + " 7"))).isEqualTo(bytes(SECRET + 2));
     }
     assertThat(readableFiles(db)).isEmpty();
-    try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), null, keys("ab"))) {
+    try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
       assertThat(engine.get(Cf.DEFAULT, bytes(SECRET + " 1999"))).isEqualTo(bytes(SECRET + 2));
     }
   }
@@ -74,7 +75,7 @@ class EncryptedEngineTest {
     for (boolean encrypted : new boolean[] {true, true, false}) {
       Conversion.run(db, EngineDirectory::isEncryptable, keys, encrypted);
       try (RocksKvEngine engine =
-          RocksKvEngine.open(db, RocksConfig.small(), null, encrypted ? keys : null)) {
+          RocksKvEngine.open(db, RocksConfig.small(), Map.of(), encrypted ? keys : null)) {
         assertThat(engine.get(Cf.DEFAULT, bytes("flushed"))).isEqualTo(bytes(SECRET));
         assertThat(engine.get(Cf.DEFAULT, bytes("logged"))).isEqualTo(bytes(SECRET));
       }
@@ -116,7 +117,7 @@ class EncryptedEngineTest {
 
   @Test
   void refusesAnotherMasterKey() throws IOException {
-    RocksKvEngine.open(directory.resolve("db"), RocksConfig.small(), null, keys("ab")).close();
+    RocksKvEngine.open(directory.resolve("db"), RocksConfig.small(), Map.of(), keys("ab")).close();
     assertThatThrownBy(() -> keys("cd"))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining("failed to decrypt with either master-key");
@@ -138,14 +139,14 @@ class EncryptedEngineTest {
   void survivesThePowerCutsThatAPlainEngineSurvives(Tear tear) throws IOException {
     for (FileKeys keys : new FileKeys[] {null, keys("ab")}) {
       Path db = directory.resolve(keys == null ? "plain" : "encrypted");
-      try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), null, keys)) {
+      try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys)) {
         put(engine, "flushed");
         engine.flush(Cf.DEFAULT);
         put(engine, "logged");
       }
       tear(db, tear);
       for (String later : List.of("first", "second")) {
-        try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), null, keys)) {
+        try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys)) {
           put(engine, later);
           for (String key : List.of("flushed", "logged", "first")) {
             assertThat(engine.get(Cf.DEFAULT, bytes(key)))

@@ -1,16 +1,16 @@
 package io.rutile.engine.rocks;
 
-import java.util.stream.Stream;
-import java.nio.file.Files;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.codec.Numbers;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

@@ -34,6 +34,11 @@ public interface RecordReader {
    */
   long lockStartTs(byte[] value);
 
+  /** Whether a replica may drop this value of the default CF by its own clock. */
+  default boolean mayExpire(byte[] value) {
+    return false;
+  }
+
   /** For a store without transactions: nothing in it is a record. */
   RecordReader NONE =
       new RecordReader() {

@@ -46,7 +46,8 @@ public record StorageSection(
             bytes = true)
         long reservedBytes,
     @Setting(
-            about = "Interval between scans that delete expired RawKV keys (API V1 with TTL).",
+            about =
+                "Interval between checks for regions with many expired RawKV keys (API V1 with TTL).",
             byDefault = "12h",
             min = "1s",
             online = true)

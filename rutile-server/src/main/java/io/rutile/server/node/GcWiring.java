@@ -53,7 +53,7 @@ final class GcWiring {
             data -> imports.files().hasStaged() || isApplyingSnapshot(data)));
     live.onChange(config -> worker.setSettings(config.gc()));
     storage
-        .startTtlChecker(() -> led(store), live.current().storage().ttlCheckPollInterval())
+        .startTtlChecker(() -> local(store), live.current().storage().ttlCheckPollInterval())
         .ifPresent(checker ->
             live.onChange(config -> checker.setInterval(config.storage().ttlCheckPollInterval())));
     return worker;

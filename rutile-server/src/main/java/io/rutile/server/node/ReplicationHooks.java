@@ -1,6 +1,7 @@
 package io.rutile.server.node;
 
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionErrorException;
@@ -28,10 +29,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Called on store loops; never blocks.
  */
 public final class ReplicationHooks implements TxnHooks {
+  private final APIVersion api;
   private long raisedBefore;
   private volatile @Nullable ConcurrencyManager manager;
   private volatile CollectionLimit collection = OptionalLong::empty;
   private volatile Runnable earlyReads = () -> {};
+
+  public ReplicationHooks(APIVersion api) {
+    this.api = api;
+  }
 
   public synchronized void bind(ConcurrencyManager concurrency) {
     concurrency.raiseMaxTs(raisedBefore);
@@ -76,7 +82,7 @@ public final class ReplicationHooks implements TxnHooks {
 
   @Override
   public RecordReader recordReader() {
-    return new StoredRecords();
+    return new StoredRecords(api == APIVersion.V1TTL);
   }
 
   @Override

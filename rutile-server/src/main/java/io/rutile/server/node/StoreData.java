@@ -1,24 +1,29 @@
 package io.rutile.server.node;
 
-import io.rutile.txn.deadrows.DeadRowEngine;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.DiskUse;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.importer.StoredFiles;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.rowcache.RowCache;
 import io.rutile.store.rowcache.RowCachingEngine;
+import io.rutile.txn.deadrows.DeadRowEngine;
 import io.rutile.txn.gc.VersionFilter;
+import io.rutile.txn.raw.TtlFilter;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +63,11 @@ record StoreData(
     owner.accept(replay);
     RowCache rows = new RowCache(MemoryPlan.hotRowBytes(Runtime.getRuntime().maxMemory()));
     VersionFilter filter = new VersionFilter();
-    RocksKvEngine rocks = RocksKvEngine.open(config.engineDir(), config.rocks(), filter, keys);
+    Map<Cf, CompactionFilter> filters =
+        config.storage().api() == APIVersion.V1TTL
+            ? Map.of(Cf.WRITE, filter, Cf.DEFAULT, new TtlFilter(clock, metrics))
+            : Map.of(Cf.WRITE, filter);
+    RocksKvEngine rocks = RocksKvEngine.open(config.engineDir(), config.rocks(), filters, keys);
     owner.accept(rocks);
     live.onChange(changed -> rocks.configure(changed.rocks()));
     KvEngine engine = new RowCachingEngine(new DeadRowEngine(rocks), rows);

@@ -188,7 +188,7 @@ public final class StoreNode implements AutoCloseable {
     metrics.setBrief(config.server().simplifyMetrics());
     StoreReadings.register(metrics, live, new DiskMetrics(data.engine(), data.log(), data.space()));
 
-    ReplicationHooks hooks = new ReplicationHooks();
+    ReplicationHooks hooks = new ReplicationHooks(config.storage().api());
     LeadershipObserver leadership = new LeadershipObserver();
     ResolvedTs resolvedTs = new ResolvedTs(config.resolvedTs());
     DataMovement movement = new DataMovement(live);

@@ -74,7 +74,7 @@ class FileEncryptionTest {
     FileKeys keys = FileEncryption.prepare(encrypted, Clock.system());
     assertNothingIsReadable();
     try (RocksKvEngine engine =
-        RocksKvEngine.open(encrypted.engineDir(), encrypted.rocks(), null, keys)) {
+        RocksKvEngine.open(encrypted.engineDir(), encrypted.rocks(), Map.of(), keys)) {
       assertThat(engine.get(Cf.DEFAULT, COMMITTED)).isEqualTo(bytes(VALUE));
     }
 
@@ -199,7 +199,8 @@ class FileEncryptionTest {
   /** Leaves the value in an SST file, in the WAL and in the Raft log. */
   private static void write(TikvConfig config) throws IOException {
     FileKeys keys = FileEncryption.prepare(config, Clock.system());
-    try (RocksKvEngine engine = RocksKvEngine.open(config.engineDir(), config.rocks(), null, keys);
+    try (RocksKvEngine engine =
+            RocksKvEngine.open(config.engineDir(), config.rocks(), Map.of(), keys);
         RaftLog log = SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys)) {
       for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
         WriteBatch batch = engine.newWriteBatch();
@@ -215,7 +216,8 @@ class FileEncryptionTest {
 
   private static void assertReadable(TikvConfig config) throws IOException {
     FileKeys keys = FileEncryption.prepare(config, Clock.system());
-    try (RocksKvEngine engine = RocksKvEngine.open(config.engineDir(), config.rocks(), null, keys);
+    try (RocksKvEngine engine =
+            RocksKvEngine.open(config.engineDir(), config.rocks(), Map.of(), keys);
         RaftLog log = SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys)) {
       assertThat(engine.get(Cf.DEFAULT, COMMITTED)).isEqualTo(bytes(VALUE));
       assertThat(engine.get(Cf.WRITE, COMMITTED)).isEqualTo(bytes(VALUE));

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each replica collects old versions when it likes, so the hash is over what it may not collect
  * at the given safe point: versions above it, and of each row the newest at or below it if that is
  * a Put that readers may use, with its value. The values of other versions that old are left out,
- * and with them raw keys that look like such. It holds on a replica that has collected at no larger
- * safe point; at 0 it is over everything.
+ * and with them raw keys that look like such, and raw keys with a TTL. It holds on a replica that
+ * has collected at no larger safe point; at 0 it is over everything.
  *
  * <p>Stateless.
  */
@@ -99,8 +99,9 @@ public final class ConsistencyHash {
   private void addAll(EngineIterator it, boolean versioned) {
     for (; it.valid(); it.next()) {
       byte[] key = it.key();
-      if (!versioned || !isOld(key)) {
-        add(key, it.value());
+      byte[] value = it.value();
+      if (!versioned || !(isOld(key) || records.mayExpire(value))) {
+        add(key, value);
       }
     }
   }

@@ -15,6 +15,7 @@ import java.util.List;
  * engine, are as they are. Writes and syncs are tracked in {@link DiskActivity}.
  */
 public final class PatientEngine extends ForwardingEngine {
+  private final KvEngine engine;
   private final StoreDisk disk;
   private final DiskActivity activity;
 
@@ -23,6 +24,7 @@ public final class PatientEngine extends ForwardingEngine {
    */
   public PatientEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);
+    this.engine = engine;
     this.disk = disk;
     this.activity = activity;
   }
@@ -38,7 +40,17 @@ public final class PatientEngine extends ForwardingEngine {
   }
 
   @Override
+  public void flush(Cf cf) {
+    disk.persist(() -> super.flush(cf));
+  }
+
+  @Override
   public void ingest(Cf cf, List<Path> files, boolean move) {
     disk.persist(() -> super.ingest(cf, files, move));
+  }
+
+  @Override
+  public void fillEmptyRange(Cf cf, List<Path> files) {
+    disk.persist(() -> engine.fillEmptyRange(cf, files));
   }
 }

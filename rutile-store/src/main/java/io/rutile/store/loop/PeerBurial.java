@@ -6,6 +6,7 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
@@ -14,19 +15,29 @@ import io.rutile.store.region.RegionImage;
 /**
  * Removes a peer's data and leaves a tombstone, which tells late messages from those for a peer
  * that was added anew. Durable before the peer's log goes, so that a crash in between finds either
- * the whole peer or the tombstone. Runs on the apply worker. Stateless.
+ * the whole peer or the tombstone. It may wait for a flush, so it runs on a background worker. The
+ * engine frees the space later. Stateless.
  */
 final class PeerBurial {
   private PeerBurial() {}
+
+  /** Reserves the peer's range at once; returns the task that buries it and frees the range. */
+  static Runnable prepare(StoreContext store, RegionImage image) {
+    if (!image.initialized()) {
+      return () -> {};
+    }
+    store.directory().beginClearing(image);
+    return () -> {
+      bury(store.engine(), image);
+      store.directory().endClearing(image);
+    };
+  }
 
   /**
    * @param image of the region as the loop knew it: a split may have been applied since, whose
    *     other parts keep their data
    */
   static void bury(KvEngine engine, RegionImage image) {
-    if (!image.initialized()) {
-      return;
-    }
     Region region = newest(engine, image);
     byte[] start = DataKeys.of(region.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());

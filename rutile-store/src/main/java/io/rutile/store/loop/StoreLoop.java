@@ -497,6 +497,7 @@ public final class StoreLoop implements Agent, PeerHost {
           Snapshot made =
               SnapshotBuilder.build(
                   store.engine(),
+                  store.workers()::throttleBuild,
                   store.snapshotRegistry().directory(),
                   regionId,
                   PeerStart::confStateOf);
@@ -520,29 +521,28 @@ public final class StoreLoop implements Agent, PeerHost {
     if (peer.putOffRemoval()) {
       return;
     }
-    RegionImage image = peer.image();
-    forget(peer, () -> PeerBurial.bury(store.engine(), image));
+    forget(peer, PeerBurial.prepare(store, peer.image()));
   }
 
   /** The log goes only when the write that gave the data to another region is on disk. */
   @Override
   public void retire(Peer peer) {
-    forget(peer, () -> store.engine().syncWal());
+    forget(peer, store.engine()::syncWal);
   }
 
   /**
-   * Takes the peer out of everything in memory at once; {@code bury} runs when all that it had
-   * committed is applied, and after it the peer's log goes.
+   * Takes the peer out of everything in memory at once; {@code bury} runs in the background when
+   * all that it had committed is applied, and after it the peer's log goes.
    */
   private void forget(Peer peer, Runnable bury) {
     long regionId = peer.regionId();
     log.forget(regionId);
-    stop(
-        peer,
+    Runnable task =
         () -> {
           bury.run();
           dropLog(regionId);
-        });
+        };
+    stop(peer, () -> store.workers().background(task));
   }
 
   @Override

@@ -1,8 +1,8 @@
 package io.rutile.store.read;
 
-import io.rutile.engine.api.DeadRanges;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KeyRange;

@@ -29,6 +29,9 @@ public final class RegionDirectory {
   /** By the region that they are reserved for. */
   private final Map<Long, List<RegionImage>> rangeClaims = new HashMap<>();
 
+  /** Ranges of removed peers whose data has yet to be deleted. */
+  private final List<RegionImage> clearing = new ArrayList<>();
+
   private final Map<Long, Long> splitClaims = new HashMap<>();
 
   public @Nullable RegionHandle handle(long regionId) {
@@ -79,23 +82,41 @@ public final class RegionDirectory {
    * before, until {@link #putRange} or {@link #releaseRange}.
    *
    * @param others regions that have to give way for it, whose ranges are reserved as well
-   * @return false when another region has reserved keys of them
+   * @return false when another region has reserved keys of them, or they are being cleared
    */
   public synchronized boolean claimRange(RegionImage image, List<RegionImage> others) {
     List<RegionImage> wanted = new ArrayList<>(others);
     wanted.add(image);
+    if (overlap(clearing, wanted)) {
+      return false;
+    }
     for (Map.Entry<Long, List<RegionImage>> claim : rangeClaims.entrySet()) {
-      if (claim.getKey() != image.id()
-          && claim.getValue().stream()
-              .anyMatch(held ->
-                  wanted.stream()
-                      .anyMatch(range ->
-                          Bytes.overlap(held.start(), held.end(), range.start(), range.end())))) {
+      if (claim.getKey() != image.id() && overlap(claim.getValue(), wanted)) {
         return false;
       }
     }
     rangeClaims.computeIfAbsent(image.id(), id -> new ArrayList<>()).addAll(wanted);
     return true;
+  }
+
+  private static boolean overlap(List<RegionImage> held, List<RegionImage> wanted) {
+    return held.stream()
+        .anyMatch(one ->
+            wanted.stream()
+                .anyMatch(
+                    other -> Bytes.overlap(one.start(), one.end(), other.start(), other.end())));
+  }
+
+  /**
+   * Refuses snapshots in a removed peer's range until {@link #endClearing}. The deletion of its
+   * data would otherwise take theirs with it.
+   */
+  public synchronized void beginClearing(RegionImage image) {
+    clearing.add(image);
+  }
+
+  public synchronized void endClearing(RegionImage image) {
+    clearing.remove(image);
   }
 
   public synchronized void releaseRange(long regionId) {

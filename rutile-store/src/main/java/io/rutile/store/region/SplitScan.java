@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures a region and finds keys that cut it into parts of the wanted size. Runs on a background
- * worker; reads every key only of regions that the engine's estimate says are too large, or when a
- * split is ordered.
+ * worker. Large regions are cut by {@link SplitEstimate}; a small one, for which estimates are too
+ * coarse, is scanned when it has to split.
  *
  * <p>Keys of the transactional families end with a timestamp; a split key must not separate the
  * versions of one user key, so it is cut to the encoded user key when it has that form.
@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SplitScan {
   private static final Cf[] FAMILIES = {Cf.DEFAULT, Cf.LOCK, Cf.WRITE};
+  private static final long ESTIMATED_BYTES = 64L << 20;
   private static final int GROUP = 9;
   private static final int TIMESTAMP = 8;
 
@@ -52,10 +53,24 @@ public final class SplitScan {
     long rows = engine.approximateKeys(Cf.WRITE, start, end);
     long keys = rows == 0 ? engine.approximateKeys(Cf.DEFAULT, start, end) : rows;
     if (force) {
-      return new Result(bytes, keys, new Middle(image).of(engine), List.of());
+      List<byte[]> middle =
+          bytes < ESTIMATED_BYTES
+              ? new Middle(image).of(engine)
+              : new SplitEstimate(engine, image, bytes / 2, Long.MAX_VALUE).keys(1, 0);
+      return new Result(bytes, keys, middle, List.of());
     }
     if (bytes < config.regionMaxBytes() && rows < config.regionMaxKeys()) {
       return new Result(bytes, keys, List.of(), buckets(engine, image, bytes, config.buckets()));
+    }
+    if (Math.min(bytes, config.regionSplitBytes()) >= ESTIMATED_BYTES) {
+      // As in a scan, the last two pieces together must exceed the maximum, less the error.
+      double leastRest = 0.9 * config.regionMaxBytes() / config.regionSplitBytes() - 1;
+      List<byte[]> estimated =
+          new SplitEstimate(engine, image, config.regionSplitBytes(), config.regionSplitKeys())
+              .keys(config.batchSplitLimit(), Math.max(leastRest, 0.1));
+      if (!estimated.isEmpty()) {
+        return new Result(bytes, keys, estimated, List.of());
+      }
     }
     Cut cut = new Cut(image, config.regionSplitBytes(), config.regionSplitKeys());
     cut.limit = config.batchSplitLimit();
@@ -98,7 +113,7 @@ public final class SplitScan {
   }
 
   /** Where to split at an entry, null when its key is that of the part's first entry. */
-  private static byte @Nullable [] placeAt(RegionImage image, byte[] key, byte[] first) {
+  static byte @Nullable [] placeAt(RegionImage image, byte[] key, byte[] first) {
     byte[] splitKey = userKey(DataKeys.origin(key));
     return Bytes.compare(splitKey, first) > 0 && image.contains(splitKey) ? splitKey : null;
   }

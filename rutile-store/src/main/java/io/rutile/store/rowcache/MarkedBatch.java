@@ -1,7 +1,7 @@
 package io.rutile.store.rowcache;
 
-import io.rutile.engine.api.ForwardingBatch;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.ForwardingBatch;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.store.region.DataKeys;
 import java.util.Arrays;

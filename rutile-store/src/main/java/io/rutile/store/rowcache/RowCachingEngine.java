@@ -1,9 +1,8 @@
 package io.rutile.store.rowcache;
 
-import io.rutile.engine.api.ForwardingBatch;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.ForwardingBatch;
 import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
@@ -73,6 +72,12 @@ public final class RowCachingEngine extends ForwardingEngine {
   @Override
   public void ingest(Cf cf, List<Path> files, boolean move) {
     touchingAll(() -> engine.ingest(cf, files, move));
+  }
+
+  /** Only rows that exist are cached, so filling an empty range outdates none. */
+  @Override
+  public void fillEmptyRange(Cf cf, List<Path> files) {
+    engine.ingest(cf, files, false);
   }
 
   private void touchingAll(Runnable change) {

@@ -525,7 +525,7 @@ public record RaftstoreConfig(
           Duration gcTimeout,
       @Setting(
               key = "server.snap-io-max-bytes-per-sec",
-              about = "Maximum snapshot throughput, in bytes per second; 0 means no limit.",
+              about = "Bytes per second at which snapshots are built, and sent; 0 means no limit.",
               byDefault = "100MB",
               bytes = true,
               online = true)

@@ -23,6 +23,7 @@ import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalRecords;
 import java.nio.file.Path;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,16 +37,25 @@ public final class SnapshotBuilder {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotBuilder.class);
   private static final long VERSION = 2;
 
+  private static final long THROTTLE_BYTES = 1 << 20;
+
+  private record Source(EngineSnapshot data, LongConsumer throttle) {}
+
   private SnapshotBuilder() {}
 
   /**
    * The snapshot of the region as it is applied now.
    *
+   * @param throttle is told the bytes that were read, and may block
    * @param confState the configuration that a region's peers make
    * @return null when the region is not in a state to be copied, or there is no room for the files
    */
   public static @Nullable Snapshot build(
-      KvEngine engine, Path directory, long regionId, Function<Region, ConfState> confState) {
+      KvEngine engine,
+      LongConsumer throttle,
+      Path directory,
+      long regionId,
+      Function<Region, ConfState> confState) {
     FlightEvents.Snapshot event = new FlightEvents.Snapshot();
     event.begin();
     try (EngineSnapshot frozen = engine.snapshot()) {
@@ -56,7 +66,7 @@ public final class SnapshotBuilder {
       }
       Region region = state.getRegion();
       String key = SnapshotFiles.key(regionId, applied.getCommitTerm(), applied.getAppliedIndex());
-      SnapshotMeta meta = writeAll(engine, frozen, directory, key, region);
+      SnapshotMeta meta = writeAll(engine, new Source(frozen, throttle), directory, key, region);
       if (meta == null) {
         return null;
       }
@@ -85,11 +95,11 @@ public final class SnapshotBuilder {
   }
 
   private static @Nullable SnapshotMeta writeAll(
-      KvEngine engine, EngineSnapshot frozen, Path directory, String key, Region region) {
+      KvEngine engine, Source source, Path directory, String key, Region region) {
     SnapshotMeta.Builder meta = SnapshotMeta.newBuilder();
     try {
       for (Cf cf : Cf.data()) {
-        meta.addCfFiles(write(engine, frozen, directory, key, cf, region));
+        meta.addCfFiles(write(engine, source, directory, key, cf, region));
       }
       return meta.build();
     } catch (EngineException e) {
@@ -107,31 +117,40 @@ public final class SnapshotBuilder {
 
   /** A family without keys is named as well, with no file: TiKV wants to hear of all three. */
   private static SnapshotCFFile write(
-      KvEngine engine, EngineSnapshot frozen, Path directory, String key, Cf cf, Region region) {
+      KvEngine engine, Source source, Path directory, String key, Cf cf, Region region) {
     Path file = SnapshotFiles.file(directory, SnapshotFiles.Kind.OUTGOING, key, cf);
     byte[] start = DataKeys.of(region.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
     boolean filled;
     try (EngineIterator it =
-        frozen.iterator(cf, start, end, ReadOptions.DEFAULT.withFillCache(false))) {
+        source.data().iterator(cf, start, end, ReadOptions.DEFAULT.withFillCache(false))) {
       it.seekToFirst();
       filled =
           cf == Cf.LOCK
               ? PlainFile.write(engine.files(), file, it)
-              : writeSst(engine, cf, file, it);
+              : writeSst(engine, cf, file, it, source.throttle());
     }
     return filled
         ? SnapshotFiles.describe(engine.files(), file, cf)
         : SnapshotCFFile.newBuilder().setCf(cf.wireName()).build();
   }
 
-  private static boolean writeSst(KvEngine engine, Cf cf, Path file, EngineIterator it) {
+  private static boolean writeSst(
+      KvEngine engine, Cf cf, Path file, EngineIterator it, LongConsumer throttle) {
     if (!it.valid()) {
       return false;
     }
     try (SstWriter writer = engine.newSstWriter(cf, file)) {
+      long unpaidBytes = 0;
       for (; it.valid(); it.next()) {
-        writer.put(it.key(), it.value());
+        byte[] key = it.key();
+        byte[] value = it.value();
+        writer.put(key, value);
+        unpaidBytes += key.length + value.length;
+        if (unpaidBytes >= THROTTLE_BYTES) {
+          throttle.accept(unpaidBytes);
+          unpaidBytes = 0;
+        }
       }
       writer.finish();
     }

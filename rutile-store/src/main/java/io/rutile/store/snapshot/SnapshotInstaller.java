@@ -76,7 +76,7 @@ public final class SnapshotInstaller {
       if (parts.stream().allMatch(part -> PlainFile.is(engine.files(), part))) {
         parts.forEach(part -> copy(engine, cf, part));
       } else {
-        engine.ingest(cf, parts, false);
+        engine.fillEmptyRange(cf, parts);
       }
     });
     try (WriteBatch batch = engine.newWriteBatch()) {
@@ -121,6 +121,9 @@ public final class SnapshotInstaller {
       }
       if (batch.count() > 0) {
         engine.write(batch, true);
+        // Left to the ingest, this flush would run while RocksDB blocks all writes.
+        engine.flush(Cf.DEFAULT);
+        engine.flush(Cf.WRITE);
       }
     }
   }

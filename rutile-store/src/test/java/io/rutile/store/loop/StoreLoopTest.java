@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.WriteBatch;
@@ -74,34 +75,37 @@ class StoreLoopTest {
   private final MemoryRaftLog log = new MemoryRaftLog();
   private final RegionDirectory regions = new RegionDirectory();
   private final Mailbox<LogCommand> logWriter = new Mailbox<>();
-  private final Workers workers = new Workers(1);
+  private final Workers workers = new Workers(1, new RateLimiter(() -> 0, clock));
 
-  private StoreLoop loop() {
+  private StoreContext store() {
     RaftstoreConfig config = RaftstoreConfig.defaults();
     PdGateway pd = new SimPd(clock).gateway();
-    StoreContext store =
-        new StoreContext(
-            STORE,
-            new AtomicReference<>(config),
-            engine,
-            log,
-            regions,
-            new SharedSnapshots(engine),
-            pd,
-            new GlobalReplicationState(pd),
-            new StoreDisk(new SimDisk()),
-            new Standstill(clock),
-            new StoreLiveness(new StoreLiveness.Identity(1, STORE, 1, Duration.ZERO), clock),
-            new SnapshotRegistry(DataFiles.PLAIN, directory, 1, 1, clock),
-            TxnHooks.NONE,
-            List.of(),
-            clock,
-            new StoreMetrics(new MetricRegistry()),
-            new StoreHealth(new DiskActivity(clock, config.heartbeat().inspect())),
-            new AtomicLong(),
-            1,
-            workers,
-            ImportedFiles.NONE);
+    return new StoreContext(
+        STORE,
+        new AtomicReference<>(config),
+        engine,
+        log,
+        regions,
+        new SharedSnapshots(engine),
+        pd,
+        new GlobalReplicationState(pd),
+        new StoreDisk(new SimDisk()),
+        new Standstill(clock),
+        new StoreLiveness(new StoreLiveness.Identity(1, STORE, 1, Duration.ZERO), clock),
+        new SnapshotRegistry(DataFiles.PLAIN, directory, 1, 1, clock),
+        TxnHooks.NONE,
+        List.of(),
+        clock,
+        new StoreMetrics(new MetricRegistry()),
+        new StoreHealth(new DiskActivity(clock, config.heartbeat().inspect())),
+        new AtomicLong(),
+        1,
+        workers,
+        ImportedFiles.NONE);
+  }
+
+  private StoreLoop loop() {
+    StoreContext store = store();
     List<Mailbox<StoreCommand>> loops = new ArrayList<>();
     List<Mailbox<ApplyCommand>> applies = List.of(new Mailbox<>());
     LoopLinks links =
@@ -237,5 +241,20 @@ class StoreLoopTest {
     ReadView view = regions.handle(REGION.getId()).view();
     assertThat(view).isNotNull();
     return view;
+  }
+
+  /** A snapshot that was installed before the burial would be deleted with the old data. */
+  @Test
+  void aRemovedPeersRangeTakesNoSnapshotUntilItsDataIsDeleted() {
+    StoreContext store = store();
+    RegionImage removed = new RegionImage(REGION, SELF);
+    RegionImage incoming =
+        new RegionImage(REGION.toBuilder().setId(REGION.getId() + 1).build(), SELF);
+
+    Runnable burial = PeerBurial.prepare(store, removed);
+    assertThat(regions.claimRange(incoming, List.of())).isFalse();
+
+    burial.run();
+    assertThat(regions.claimRange(incoming, List.of())).isTrue();
   }
 }

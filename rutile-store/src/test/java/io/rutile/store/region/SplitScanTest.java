@@ -63,6 +63,35 @@ class SplitScanTest {
   }
 
   @Test
+  void estimatesFindSplitKeysInSkewedData() {
+    for (int i = 0; i < 1000; i++) {
+      put(Cf.DEFAULT, i, 1, i < 100 ? 9000 : 1000);
+    }
+    long quarter =
+        engine.approximateSize(Cf.DEFAULT, DataKeys.of(key(0)), DataKeys.endOf(new byte[0])) / 4;
+
+    List<byte[]> keys = new SplitEstimate(engine, image, quarter, Long.MAX_VALUE).keys(10, 0.5);
+
+    assertThat(keys).hasSize(3);
+    byte[] start = key(0);
+    for (byte[] end : keys) {
+      assertThat(KeyCodec.decode(end)).hasSize(4);
+      assertThat(engine.approximateSize(Cf.DEFAULT, DataKeys.of(start), DataKeys.of(end)))
+          .isBetween(quarter * 95 / 100, quarter * 105 / 100);
+      start = end;
+    }
+  }
+
+  @Test
+  void estimatesNeverSplitTheVersionsOfOneRow() {
+    for (int version = 1; version <= 100; version++) {
+      put(Cf.WRITE, 5, version, 100);
+    }
+
+    assertThat(new SplitEstimate(engine, image, 1000, 10).keys(10, 0.5)).isEmpty();
+  }
+
+  @Test
   void noTinyPartIsLeftAtTheEnd() {
     for (int i = 0; i < 16; i++) {
       put(Cf.WRITE, i, 1, 10);

@@ -63,7 +63,8 @@ class SnapshotFormsTest {
       sender.write(batch, true);
     }
     return Objects.requireNonNull(
-        SnapshotBuilder.build(sender, sent, 5, region -> ConfState.getDefaultInstance()));
+        SnapshotBuilder.build(
+            sender, bytes -> {}, sent, 5, region -> ConfState.getDefaultInstance()));
   }
 
   private FileSnapshotSource source(Snapshot snapshot) {

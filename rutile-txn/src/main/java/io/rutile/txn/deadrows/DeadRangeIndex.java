@@ -1,11 +1,11 @@
 package io.rutile.txn.deadrows;
 
-import io.rutile.base.codec.KeyCodec;
-import java.util.Arrays;
-import java.util.Collections;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.DeadRanges;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;

@@ -37,14 +37,20 @@ final class LocalCollection {
   private static final Logger LOG = LoggerFactory.getLogger(LocalCollection.class);
   private static final long MAX_BATCH_SCANNED = 100_000;
 
+  /** The first compaction of a pass drains L0, so passes are rare and take many ranges. */
+  private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final int RECLAIM_RANGES = 256;
+
   private final KvEngine engine;
   private final LocalRemover remover;
   private final Clock clock;
   private final GcMetrics metrics;
   private final Supplier<GcSettings> settings;
   private final BooleanSupplier stopped;
-  private final SurveySchedule schedule = new SurveySchedule();
+  private final SurveySchedule schedule;
   private final ReportedRows reportedRows;
+  private long reclaimedNanos;
 
   /**
    * @param stopped whether GC is paused or closed
@@ -57,6 +63,8 @@ final class LocalCollection {
       Supplier<GcSettings> settings,
       BooleanSupplier stopped) {
     this.engine = engine;
+    this.schedule = new SurveySchedule(engine);
+    this.reclaimedNanos = clock.monotonicNanos();
     this.remover = remover;
     this.clock = clock;
     this.metrics = metrics;
@@ -74,14 +82,39 @@ final class LocalCollection {
   /** Scans the regions that are due; called on the worker, which then runs {@code done}. */
   void round(List<LocalRegion> regions, SafePoints safePoints, Runnable done) {
     GcSettings current = settings.get();
-    schedule.update(regions, reportedRows.takeMissed());
     Deque<Task> due = new ArrayDeque<>();
-    for (History history : schedule.due(safePoints, current)) {
-      due.add(new Task(history, safePoints, current.compactionFilter()));
+    try {
+      schedule.update(regions, reportedRows.takeMissed());
+      for (History history : schedule.due(safePoints, current)) {
+        due.add(new Task(history, safePoints, current.compactionFilter()));
+      }
+    } catch (RuntimeException e) {
+      metrics.failures.increment();
+      LOG.warn("failed to plan a GC round, will retry", e);
     }
     metrics.processed.set(0);
     metrics.skipped.set(regions.size() - due.size());
-    next(due, done);
+    boolean reclaims = clock.monotonicNanos() - reclaimedNanos >= RECLAIM_INTERVAL_NANOS;
+    next(due, reclaims ? () -> reclaimSpace(RECLAIM_RANGES, done) : done);
+  }
+
+  /**
+   * Compacts what tombstones have made sparse, whether RawKV, GC or a replica's removal wrote them.
+   */
+  private void reclaimSpace(int ranges, Runnable done) {
+    boolean reclaimed = false;
+    try {
+      reclaimed = ranges > 0 && !stopped.getAsBoolean() && engine.reclaimSpace();
+    } catch (RuntimeException e) {
+      metrics.failures.increment();
+      LOG.warn("failed to compact deleted data, will retry", e);
+    }
+    reclaimedNanos = clock.monotonicNanos();
+    if (reclaimed) {
+      remover.after(0, () -> reclaimSpace(ranges - 1, done));
+    } else {
+      done.run();
+    }
   }
 
   private void next(Deque<Task> due, Runnable done) {
@@ -204,7 +237,7 @@ final class LocalCollection {
 
     /** A sweep skips the remaining versions of the keys it collects, so its forecast is partial. */
     private void finishSweep() {
-      finish(new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt));
+      finish(new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt, 0));
     }
 
     private void compact(VersionSurvey counts) {
@@ -216,7 +249,9 @@ final class LocalCollection {
       reclaimValues(counts);
       long records = counts.records() - (reached ? counts.garbage() : 0);
       long worthAt = counts.worthAt(thresholds, reached);
-      finish(new Mark(true, safePoint, region.appliedIndex(), records, worthAt));
+      finish(
+          new Mark(
+              true, safePoint, region.appliedIndex(), records, worthAt, schedule.estimate(region)));
     }
 
     private void reclaimValues(VersionSurvey counts) {
@@ -238,8 +273,7 @@ final class LocalCollection {
     }
 
     private void finish(Mark mark) {
-      history.mark = mark;
-      history.missedRows = false;
+      schedule.onScanned(history, mark);
       metrics.processed.add(1);
       metrics.regionSeconds.observeNanos(clock.monotonicNanos() - startedNanos);
       remover.after(0, done);

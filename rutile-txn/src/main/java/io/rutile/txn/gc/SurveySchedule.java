@@ -3,7 +3,9 @@ package io.rutile.txn.gc;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KeyRange;
+import io.rutile.engine.api.KvEngine;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,13 +24,20 @@ import org.jspecify.annotations.Nullable;
  * <p>A survey of a changed region is due at once if it costs at most {@value #RECORDS_PER_ENTRY}
  * records per applied entry. A single entry can delete thousands of rows, though, so the other
  * changed regions are surveyed too, least recent first, within {@value #RECORDS_PER_ROUND} records
- * per round on average.
+ * per round on average. The few entries of an election do not make a large region count as changed,
+ * as long as the engine's estimate of its size stays the same.
+ *
+ * <p>Regions with the most expected garbage come first. Results outlive a restart.
  *
  * <p>Owned by: the GC worker.
  */
 final class SurveySchedule {
   private static final int RECORDS_PER_ENTRY = 20;
+  private static final long VERSION_BYTES = 64;
   private static final long RECORDS_PER_ROUND = 200_000;
+
+  /** As many entries may stem from elections and log truncation alone. */
+  private static final int IDLE_ENTRIES = 16;
 
   /** What opening a survey costs, in records. */
   private static final long SURVEY_OVERHEAD = 100;
@@ -39,8 +48,10 @@ final class SurveySchedule {
    * @param surveyed rather than swept
    * @param index applied index at which it was accurate, -1 for none
    * @param dueAt the least safe point at which there may be work without further writes
+   * @param estimate the engine's estimate of the region's write records at that time
    */
-  record Mark(boolean surveyed, long safePoint, long index, long records, long dueAt) {}
+  record Mark(
+      boolean surveyed, long safePoint, long index, long records, long dueAt, long estimate) {}
 
   /** What is known about one region. */
   static final class History {
@@ -68,6 +79,12 @@ final class SurveySchedule {
       return region;
     }
 
+    /** In rough bytes: the values that await a compaction, and one version per applied entry. */
+    long expectedGarbage() {
+      long entries = region.appliedIndex() - (mark == null ? 0 : mark.index());
+      return deletedValues * meanValueBytes + entries * Math.max(meanValueBytes, VERSION_BYTES);
+    }
+
     /** Whether enough values were deleted to compact the default CF. */
     boolean hasSpaceToReclaim(GcSettings.CompactAt thresholds) {
       return thresholds.isReached(
@@ -78,14 +95,45 @@ final class SurveySchedule {
   private Map<Long, History> byId = new HashMap<>();
   private final TreeMap<byte[], History> byStart = new TreeMap<>(Bytes.ORDER);
   private long credit;
+  private final KvEngine engine;
+  private final SavedSurveys saved;
+
+  /** Saved results whose regions have not been seen since the start; null until they are loaded. */
+  private @Nullable Map<Long, Mark> restored;
+
+  SurveySchedule(KvEngine engine) {
+    this.engine = engine;
+    this.saved = new SavedSurveys(engine);
+  }
+
+  /** The engine's estimate of the region's write records. */
+  long estimate(LocalRegion region) {
+    return engine.approximateKeys(
+        Cf.WRITE, KeyCodec.dataKey(region.start()), KeyCodec.dataEndKey(region.end()));
+  }
+
+  /** Notes the result of a finished scan. */
+  void onScanned(History history, Mark mark) {
+    history.mark = mark;
+    history.missedRows = false;
+    if (mark.surveyed()) {
+      saved.save(history.region.id(), mark);
+    }
+  }
 
   /** Follows splits, merges and moves; called before each round. */
   void update(List<LocalRegion> regions, @Nullable KeyRange missed) {
+    Map<Long, Mark> unseen = restored == null ? saved.load() : restored;
+    restored = unseen;
     Map<Long, History> known = byId;
     byId = new HashMap<>();
     byStart.clear();
     for (LocalRegion region : regions) {
-      History history = known.getOrDefault(region.id(), new History(region));
+      History history = known.remove(region.id());
+      if (history == null) {
+        history = new History(region);
+        history.mark = unseen.remove(region.id());
+      }
       history.region = region;
       byte[] start = KeyCodec.dataKey(region.start());
       byte[] end = KeyCodec.dataEndKey(region.end());
@@ -96,6 +144,7 @@ final class SurveySchedule {
       byId.put(region.id(), history);
       byStart.put(start, history);
     }
+    known.keySet().forEach(saved::forget);
   }
 
   /** GC deleted the value under this on-disk key; only a compaction will free its space. */
@@ -127,13 +176,20 @@ final class SurveySchedule {
         if (Long.compareUnsigned(safePoint, mark.dueAt()) >= 0
             || (entries != 0 && (!survey || entries * RECORDS_PER_ENTRY >= mark.records()))) {
           due.add(history);
-        } else if (entries != 0) {
+        } else if (entries != 0 && !looksUnchanged(region, mark, entries)) {
           changed.add(Map.entry(mark, history));
         }
       }
     }
+    due.sort(Comparator.comparingLong(History::expectedGarbage).reversed());
     addWithinBudget(changed, due);
     return due;
+  }
+
+  private boolean looksUnchanged(LocalRegion region, Mark mark, long entries) {
+    return entries > 0
+        && entries <= IDLE_ENTRIES
+        && Math.abs(estimate(region) - mark.estimate()) < mark.estimate() / 100;
   }
 
   private void addWithinBudget(List<Map.Entry<Mark, History>> changed, List<History> due) {

@@ -1,10 +1,10 @@
 package io.rutile.txn.mvcc;
 
-import io.rutile.engine.api.EngineIterator;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.txn.record.Lock;
@@ -124,7 +124,9 @@ public final class PointGetter implements AutoCloseable {
   }
 
   private Cursor forOneKey(byte[] encodedKey, byte[] first) {
-    return mayBorrow() ? use(reader.versions()) : open(first, Bytes.next(Versions.seekKey(encodedKey, 0)));
+    return mayBorrow()
+        ? use(reader.versions())
+        : open(first, Bytes.next(Versions.seekKey(encodedKey, 0)));
   }
 
   private Cursor positionFurther(byte[] target) {

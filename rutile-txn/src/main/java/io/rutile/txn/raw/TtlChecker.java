@@ -1,50 +1,42 @@
 package io.rutile.txn.raw;
 
-import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
-import io.rutile.proto.kvrpcpb.RawBatchDeleteResponse;
-import io.rutile.region.ReadGuard;
-import io.rutile.region.RegionContext;
-import io.rutile.region.RegionGate;
-import io.rutile.region.RegionSnapshot;
-import io.rutile.txn.gc.GcWorker;
+import io.rutile.txn.gc.LocalRegions;
+import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes expired raw keys of API V1 with TTL, so that they leave the disk; readers do not see them
- * before either. It goes through the regions that this store leads, a batch at a time, and deletes
- * through replication. (API V2 keeps versions: there garbage collection removes what is expired.)
+ * Compacts the regions of an API V1TTL store in which much has expired, so that {@link TtlFilter}
+ * frees the space even where nothing is written any more. It scans each local region until it has
+ * seen enough, and replicates nothing. (In API V2, GC removes expired versions.)
  *
- * <p>TiKV drops such keys in compactions, by a filter that RocksDB's Java API does not take.
- *
- * <p>Threads: each step is a task of the given worker and hands over to the next.
+ * <p>Threads: each step is a task of the given worker, and hands over to the next.
  */
 public final class TtlChecker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TtlChecker.class);
-  private static final int BATCH_KEYS = 256;
-  private static final int BATCH_SCANNED = 50_000;
-  private static final long QUIET_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final int STEP_ENTRIES = 50_000;
+
+  /** A region is compacted when this many bytes have expired, or this share of them. */
+  private static final long EXPIRED_BYTES = 32L << 20;
+
+  private static final double EXPIRED_SHARE = 0.1;
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
 
   /**
@@ -53,18 +45,15 @@ public final class TtlChecker implements AutoCloseable {
    * @param worker a pool of one thread
    */
   public record Parts(
-      RegionGate gate,
-      RawService raw,
-      GcWorker.LedRegions regions,
+      KvEngine engine,
+      LocalRegions regions,
       TaskPool worker,
       Clock clock,
       Timers timers,
       MetricRegistry metrics) {}
 
-  private record Batch(List<byte[]> expired, byte @Nullable [] next) {}
-
   private final Parts parts;
-  private final CompatCounter.Child deleted;
+  private final CompatCounter.Child compacted;
   private final Histogram.Child seconds;
   private final Gauge.Child processed;
   private volatile Duration interval;
@@ -74,22 +63,17 @@ public final class TtlChecker implements AutoCloseable {
   public TtlChecker(Parts parts, Duration interval) {
     this.parts = parts;
     this.interval = interval;
-    this.deleted =
+    this.compacted =
         parts
             .metrics()
-            .counter(
-                "tikv_ttl_checker_actions", "TTL checker actions on expired keys, by type", "type")
-            .labels("delete");
-    parts
-        .metrics()
-        .counter("tikv_ttl_expire_kv_count_total", "Expired keys that were deleted")
-        .share(deleted);
+            .counter("tikv_ttl_checker_actions", "TTL checker actions, by type", "type")
+            .labels("compact");
     this.seconds =
         parts
             .metrics()
             .histogram(
                 "tikv_ttl_checker_compact_duration",
-                "Time to delete the expired keys of one region",
+                "Time to compact a region with expired keys",
                 Histogram.exponentialBuckets(0.0005, 2.0, 20))
             .labels();
     this.processed =
@@ -137,127 +121,84 @@ public final class TtlChecker implements AutoCloseable {
 
   private void beginRound() {
     processed.set(0);
-    nextRegion(new ArrayDeque<>(parts.regions().led()));
+    nextRegion(new ArrayDeque<>(parts.regions().all()));
   }
 
-  private void nextRegion(Deque<GcWorker.LedRegion> due) {
-    GcWorker.LedRegion region = closed ? null : due.poll();
+  private void nextRegion(Deque<LocalRegion> due) {
+    LocalRegion region = closed ? null : due.poll();
     if (region == null) {
       later();
     } else {
-      new RegionRun(region, due, parts.clock().monotonicNanos()).look(region.start());
+      RegionCheck check = new RegionCheck(region);
+      parts.worker().resume(Priority.LOW, () -> step(check, due));
     }
   }
 
-  private void resume(Runnable step) {
-    parts.worker().resume(Priority.LOW, step);
+  private void step(RegionCheck check, Deque<LocalRegion> rest) {
+    try {
+      if (!closed && check.scanSome()) {
+        parts.worker().resume(Priority.LOW, () -> step(check, rest));
+        return;
+      }
+      if (!closed) {
+        check.compactIfWorthIt();
+      }
+      processed.add(1);
+    } catch (RuntimeException e) {
+      LOG.atWarn()
+          .addKeyValue("region_id", check.regionId)
+          .setCause(e)
+          .log("failed to drop expired keys, will retry in the next TTL check");
+    }
+    nextRegion(rest);
   }
 
-  /** One region's part of a round. Owned by the task that runs it. */
-  private final class RegionRun {
-    private final GcWorker.LedRegion region;
-    private final Deque<GcWorker.LedRegion> rest;
-    private final long startedNanos;
+  private final class RegionCheck {
+    private final long regionId;
+    private final byte[] start;
+    private final byte[] end;
+    private byte[] from;
+    private long bytes;
+    private long expiredBytes;
 
-    RegionRun(GcWorker.LedRegion region, Deque<GcWorker.LedRegion> rest, long startedNanos) {
-      this.region = region;
-      this.rest = rest;
-      this.startedNanos = startedNanos;
+    RegionCheck(LocalRegion region) {
+      this.regionId = region.id();
+      this.start = KeyCodec.dataKey(region.start());
+      this.end = KeyCodec.dataEndKey(region.end());
+      this.from = start;
     }
 
-    void look(byte[] from) {
-      parts
-          .gate()
-          .snapshot(RegionContext.of(region.context()), ReadGuard.LEADER)
-          .whenComplete((taken, failure) ->
-              resume(() -> {
-                if (taken == null) {
-                  give(failure);
-                } else {
-                  collect(taken, from);
-                }
-              }));
-    }
-
-    private void collect(RegionSnapshot taken, byte[] from) {
-      Batch batch;
-      try (RegionSnapshot snapshot = taken) {
-        batch = scan(snapshot, from);
-      } catch (RuntimeException e) {
-        give(e);
-        return;
-      }
-      if (batch.expired().isEmpty()) {
-        advance(batch);
-        return;
-      }
-      Set<ByteString> keys = new HashSet<>();
-      batch.expired().forEach(key -> keys.add(ByteString.copyFrom(key)));
-      parts.raw().expiryFence().hold(keys);
-      deleteOnceQuiet(batch);
-    }
-
-    private void deleteOnceQuiet(Batch batch) {
-      if (!parts.raw().expiryFence().isQuiet()) {
-        parts.timers().after(QUIET_POLL_NANOS, () -> resume(() -> deleteOnceQuiet(batch)));
-        return;
-      }
-      CompletionStage<RawBatchDeleteResponse> done =
-          parts.raw().deleteExpired(region.context(), batch.expired());
-      done.whenComplete((response, failure) -> {
-        parts.raw().expiryFence().release();
-        resume(() -> {
-          if (response == null || response.hasRegionError()) {
-            give(failure);
-          } else {
-            deleted.add(batch.expired().size());
-            advance(batch);
+    /** Returns whether there is more to scan. */
+    boolean scanSome() {
+      long now = TimeUnit.MILLISECONDS.toSeconds(parts.clock().wallMillis());
+      try (EngineIterator rows = parts.engine().iterator(Cf.DEFAULT, from, end, SCAN)) {
+        int scanned = 0;
+        for (boolean valid = rows.seekToFirst();
+            valid && expiredBytes < EXPIRED_BYTES;
+            valid = rows.next()) {
+          if (scanned++ == STEP_ENTRIES) {
+            from = rows.key();
+            return true;
           }
-        });
-      });
-    }
-
-    private void advance(Batch batch) {
-      byte[] from = batch.next();
-      if (from != null && !closed) {
-        look(from);
-      } else {
-        seconds.observeNanos(parts.clock().monotonicNanos() - startedNanos);
-        processed.add(1);
-        nextRegion(rest);
+          byte[] value = rows.value();
+          bytes += value.length;
+          expiredBytes += TtlFilter.isExpired(value, now) ? value.length : 0;
+        }
       }
+      return false;
     }
 
-    /** Leaves the region to the next round. */
-    private void give(@Nullable Throwable failure) {
-      LOG.atDebug()
-          .addKeyValue("region_id", region.context().getRegionId())
-          .setCause(failure)
-          .log("failed to delete expired keys, will retry in the next TTL check");
-      nextRegion(rest);
+    void compactIfWorthIt() {
+      if (expiredBytes > 0 && expiredBytes >= Math.min(EXPIRED_BYTES, EXPIRED_SHARE * bytes)) {
+        long began = parts.clock().monotonicNanos();
+        parts.engine().compactRange(Cf.DEFAULT, start, end, true);
+        seconds.observeNanos(parts.clock().monotonicNanos() - began);
+        compacted.increment();
+      }
     }
   }
 
-  private Batch scan(RegionSnapshot snapshot, byte[] from) {
-    List<byte[]> expired = new ArrayList<>();
-    long now = TimeUnit.MILLISECONDS.toSeconds(parts.clock().wallMillis());
-    int scanned = 0;
-    try (EngineIterator rows = snapshot.iterator(Cf.DEFAULT, from, snapshot.endKey(), SCAN)) {
-      for (boolean valid = rows.seek(from); valid; valid = rows.next()) {
-        byte[] key = rows.key();
-        if (expired.size() == BATCH_KEYS || scanned == BATCH_SCANNED) {
-          return new Batch(expired, key);
-        }
-        scanned++;
-        if (RawFormat.expired(RawFormatV1Ttl.expireSecondsOf(rows.value()), now)) {
-          expired.add(key);
-        }
-      }
-    }
-    return new Batch(expired, null);
-  }
-
-  /** Ends the round after the batch that is under way. */
+  /** Ends the round after the current step. */
   @Override
   public void close() {
     closed = true;

@@ -3,7 +3,6 @@ package io.rutile.txn.scan;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.DeadRanges;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -370,15 +370,14 @@ public final class TxnStorage implements AutoCloseable {
    *
    * @return the checker, for changes of its interval; it ends with this layer
    */
-  public Optional<TtlChecker> startTtlChecker(GcWorker.LedRegions regions, Duration interval) {
+  public Optional<TtlChecker> startTtlChecker(LocalRegions regions, Duration interval) {
     if (options.settings().apiVersion() != APIVersion.V1TTL) {
       return Optional.empty();
     }
     TtlChecker started =
         new TtlChecker(
             new TtlChecker.Parts(
-                options.gate(),
-                rawService,
+                options.engine(),
                 regions,
                 gcWorker,
                 options.clock(),

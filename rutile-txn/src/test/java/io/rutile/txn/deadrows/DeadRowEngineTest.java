@@ -1,6 +1,5 @@
 package io.rutile.txn.deadrows;
 
-import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
@@ -25,6 +24,7 @@ import io.rutile.txn.record.WriteType;
 import io.rutile.txn.scan.NewestRows;
 import io.rutile.txn.scan.ScanRange;
 import io.rutile.txn.testing.EngineRegionSnapshot;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +62,8 @@ class DeadRowEngineTest {
     for (int head = 0; head < 3000; head++) {
       ReadStatistics statistics = new ReadStatistics();
       try (EngineSnapshot snapshot = engine.snapshot()) {
-        assertThat(scan(region(snapshot, Bytes.EMPTY), key(0), now, statistics)).containsExactly(head);
+        assertThat(scan(region(snapshot, Bytes.EMPTY), key(0), now, statistics))
+            .containsExactly(head);
       }
       worst = Math.max(worst, statistics.write().totalOperations());
       write(head, WriteType.DELETE);
@@ -119,7 +120,9 @@ class DeadRowEngineTest {
     }
     for (int scans = random.nextInt(3); scans > 0; scans--) {
       EngineSnapshot snapshot =
-          random.nextBoolean() ? snapshots.getLast() : snapshots.get(random.nextInt(snapshots.size()));
+          random.nextBoolean()
+              ? snapshots.getLast()
+              : snapshots.get(random.nextInt(snapshots.size()));
       EngineReader region =
           region(snapshot, random.nextInt(4) == 0 ? key(random.nextInt(ROWS)) : Bytes.EMPTY);
       EngineReader plain =
@@ -133,7 +136,8 @@ class DeadRowEngineTest {
       long readTs = random.nextBoolean() ? now : now - random.nextInt(20);
       ReadStatistics skipping = new ReadStatistics();
       ReadStatistics walking = new ReadStatistics();
-      assertThat(scan(region, from, readTs, skipping)).isEqualTo(scan(plain, from, readTs, walking));
+      assertThat(scan(region, from, readTs, skipping))
+          .isEqualTo(scan(plain, from, readTs, walking));
       savedSteps += walking.write().steps() - skipping.write().steps();
     }
   }

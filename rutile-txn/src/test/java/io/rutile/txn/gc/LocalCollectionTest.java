@@ -34,7 +34,7 @@ class LocalCollectionTest {
   private final CompactingEngine engine = new CompactingEngine(memory, filter);
   private final VersionHistory history = new VersionHistory(memory, new SingleEngineGate(engine));
   private final ManualTimers timers = new ManualTimers(1_700_000_000_000L);
-  private final MetricRegistry metrics = new MetricRegistry();
+  private MetricRegistry metrics = new MetricRegistry();
   private long safePoint;
   private long appliedIndex = 100;
 
@@ -115,11 +115,31 @@ class LocalCollectionTest {
     poll(VersionHistory.END_TS);
     poll(VersionHistory.END_TS + 1);
     assertThat(sample("tikv_gcworker_gc_keys", "total")).isEqualTo(surveyed);
-    appliedIndex++;
+    appliedIndex += 20;
     poll(VersionHistory.END_TS + 2);
     assertThat(sample("tikv_gcworker_gc_keys", "total")).isEqualTo(2 * surveyed);
     assertThat(engine.compactions()).isZero();
     worker.close();
+  }
+
+  @Test
+  void aRestartSurveysOnlyRegionsThatChanged() {
+    history.addKeys(new Random(5), 200);
+    GcWorker first = start(settings(true, NEVER));
+    poll(VersionHistory.END_TS);
+    first.close();
+
+    metrics = new MetricRegistry();
+    appliedIndex++; // the new leader's empty entry
+    GcWorker second = start(settings(true, NEVER));
+    poll(VersionHistory.END_TS + 1);
+    assertThat(sample("tikv_gcworker_gc_keys", "total")).isZero();
+
+    history.addKeys(new Random(6), 220);
+    appliedIndex++;
+    poll(VersionHistory.END_TS + 2);
+    assertThat(sample("tikv_gcworker_gc_keys", "total")).isPositive();
+    second.close();
   }
 
   /** Whatever the survey says of later: before, there is not enough, and then it looks again. */

@@ -2,136 +2,102 @@ package io.rutile.txn.raw;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.ManualTimers;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.Numbers;
+import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineIterator;
-import io.rutile.engine.api.ReadOptions;
-import io.rutile.proto.kvrpcpb.APIVersion;
-import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.proto.kvrpcpb.RawGetRequest;
-import io.rutile.proto.kvrpcpb.RawPutRequest;
-import io.rutile.proto.kvrpcpb.RawPutResponse;
-import io.rutile.txn.gc.GcWorker;
-import io.rutile.txn.testing.SingleEngineGate;
-import io.rutile.txn.testing.TestStorage;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.rocks.RocksConfig;
+import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.txn.gc.LocalRegions.LocalRegion;
+import io.rutile.txn.testing.QueuePool;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Expired raw keys leave the engine; values that are written meanwhile stay. */
+/** Expired raw keys leave the engine in compactions. */
 class TtlCheckerTest {
+  private static final long START_SECONDS = 1_700_000_000;
   private static final Duration INTERVAL = Duration.ofHours(12);
+  private static final int KEYS = 1000;
 
-  private TestStorage store;
+  @TempDir Path directory;
+
+  private final ManualTimers clock = new ManualTimers(START_SECONDS * 1000);
+  private RocksKvEngine engine;
 
   @BeforeEach
   void start() {
-    store = new TestStorage(APIVersion.V1TTL);
-    GcWorker.LedRegion region =
-        new GcWorker.LedRegion(
-            Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build(),
-            Bytes.EMPTY,
-            Bytes.EMPTY,
-            0);
-    assertThat(store.storage().startTtlChecker(() -> List.of(region), INTERVAL)).isPresent();
+    MetricRegistry metrics = new MetricRegistry();
+    engine =
+        RocksKvEngine.open(
+            directory,
+            RocksConfig.small(),
+            Map.of(Cf.DEFAULT, new TtlFilter(clock, metrics)),
+            null);
+    List<LocalRegion> regions = List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, 0));
+    new TtlChecker(
+            new TtlChecker.Parts(engine, () -> regions, new QueuePool(), clock, clock, metrics),
+            INTERVAL)
+        .start();
   }
 
   @AfterEach
   void stop() {
-    store.close();
+    engine.close();
   }
 
   @Test
-  void expiredKeysLeaveTheDiskAndOthersStay() {
-    for (int i = 0; i < 1000; i++) {
-      TestStorage.await(put("key" + i, "value", i % 2 == 0 ? 10 : 0));
+  void anIdleRegionIsCompactedOnceEnoughHasExpired() {
+    for (int key = 0; key < KEYS; key++) {
+      put(key, key < 10 ? 60 : key < 500 ? Duration.ofDays(1).toSeconds() - 60 : 0);
     }
-    TestStorage.await(put("later", "value", Duration.ofDays(2).toSeconds()));
-    assertThat(stored()).isEqualTo(1001);
-    store.clock().advanceNanos(INTERVAL.toNanos());
-    settle(() -> stored() == 501);
-    assertThat(get("key1")).isEqualTo("value");
-    store.clock().advanceNanos(Duration.ofDays(3).toNanos());
-    // The first round may still be under way, and the next is due an interval after its end.
-    settle(INTERVAL, () -> stored() == 500);
+
+    clock.advanceNanos(INTERVAL.toNanos());
+    assertThat(stored()).as("1% is not worth a compaction").isEqualTo(KEYS);
+
+    clock.advanceNanos(INTERVAL.toNanos());
+    assertThat(stored()).isEqualTo(500);
   }
 
   @Test
-  void aWriteUnderWayWhenTheKeyIsFoundExpiredIsNotLost() {
-    TestStorage.await(put("key", "old", 10));
-    store.clock().advanceNanos(Duration.ofMinutes(1).toNanos());
-    store.gate().holdProposals();
-    CompletionStage<RawPutResponse> fresh = put("key", "new", 0);
-    assertThat(store.gate().heldProposals()).isEqualTo(1);
-    store.clock().advanceNanos(INTERVAL.toNanos());
-    // The checker waits for the write; time passes for it in small steps.
-    for (int i = 0; i < 20; i++) {
-      store.clock().advanceNanos(Duration.ofMillis(2).toNanos());
-      LockSupport.parkNanos(1_000_000);
+  void anExpiredValueDoesNotReviveTheOneItReplaced() {
+    put(0, 0);
+    engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
+    put(0, 10);
+    put(1, 10);
+    engine.flush(Cf.DEFAULT);
+    put(1, 0);
+
+    clock.advanceNanos(INTERVAL.toNanos());
+
+    assertThat(engine.get(Cf.DEFAULT, key(0))).isNull();
+    assertThat(engine.get(Cf.DEFAULT, key(1))).isNotNull();
+  }
+
+  private void put(int key, long ttlSeconds) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(
+          Cf.DEFAULT,
+          key(key),
+          Numbers.longBytes(ttlSeconds == 0 ? 0 : START_SECONDS + ttlSeconds));
+      engine.write(batch, false);
     }
-    assertThat(store.gate().heldProposals()).as("nothing is deleted meanwhile").isEqualTo(1);
-    store.gate().releaseProposals();
-    TestStorage.await(fresh);
-    CompletionStage<RawPutResponse> later = put("key", "newer", 0);
-    settle(() -> later.toCompletableFuture().isDone());
-    assertThat(get("key")).isEqualTo("newer");
-    assertThat(stored()).isEqualTo(1);
   }
 
-  private CompletionStage<RawPutResponse> put(String key, String value, long ttl) {
-    return store
-        .storage()
-        .raw()
-        .put(
-            RawPutRequest.newBuilder()
-                .setContext(Context.getDefaultInstance())
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8(value))
-                .setTtl(ttl)
-                .build());
+  private long stored() {
+    return IntStream.range(0, KEYS).filter(key -> engine.get(Cf.DEFAULT, key(key)) != null).count();
   }
 
-  private String get(String key) {
-    return TestStorage.await(
-            store
-                .storage()
-                .raw()
-                .get(
-                    RawGetRequest.newBuilder()
-                        .setContext(Context.getDefaultInstance())
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build()))
-        .getValue()
-        .toStringUtf8();
-  }
-
-  private int stored() {
-    int count = 0;
-    try (EngineIterator rows =
-        store.engine().iterator(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
-      for (boolean valid = rows.seekToFirst(); valid; valid = rows.next()) {
-        count++;
-      }
-    }
-    return count;
-  }
-
-  private void settle(BooleanSupplier condition) {
-    settle(Duration.ofMillis(1), condition);
-  }
-
-  /** Lets time pass in such steps until it is so. */
-  private void settle(Duration step, BooleanSupplier condition) {
-    for (int i = 0; i < 10_000 && !condition.getAsBoolean(); i++) {
-      store.clock().advanceNanos(step.toNanos());
-      LockSupport.parkNanos(1_000_000);
-    }
-    assertThat(condition.getAsBoolean()).isTrue();
+  private static byte[] key(int key) {
+    return KeyCodec.dataKey(Numbers.longBytes(key));
   }
 }

@@ -1,9 +1,9 @@
 package io.rutile.txn.testing;
 
-import io.rutile.engine.api.DeadRanges;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.ReadOptions;

@@ -91,7 +91,8 @@ public final class RowPrefix {
     MethodHandle create =
         Symbols.function(
             "slicetransform_create",
-            FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+            FunctionDescriptor.of(
+                JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
     MethodHandle set =
         Symbols.function(
             "options_set_prefix_extractor", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG));

@@ -1,0 +1,105 @@
+package io.rutile.engine.rocks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.WriteBatch;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Estimates of a range's size, and compactions of deleted data. */
+class DeletedSpaceTest {
+  private static final int KEYS = 8000;
+  private static final int VALUE_BYTES = 2000;
+  private static final RocksConfig CONFIG =
+      RocksConfig.small().with(Map.of("rocksdb.defaultcf.target-file-size-base", "1MB"));
+
+  @TempDir Path directory;
+
+  private RocksKvEngine engine;
+  private long fullBytes;
+
+  @BeforeEach
+  void fill() {
+    engine = RocksKvEngine.open(directory, CONFIG);
+    SplittableRandom random = new SplittableRandom(1);
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      for (int key = 0; key < KEYS; key++) {
+        byte[] half = new byte[VALUE_BYTES / 2];
+        random.nextBytes(half);
+        batch.put(Cf.DEFAULT, Numbers.longBytes(key), Arrays.copyOf(half, VALUE_BYTES));
+      }
+      engine.write(batch, false);
+    }
+    engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
+    fullBytes = engine.diskUse().usedBytes();
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  @Test
+  void sizesAreUncompressedBytes() {
+    byte[] start = Numbers.longBytes(1000);
+    byte[] end = Numbers.longBytes(4000);
+
+    assertThat(fullBytes).isLessThan(KEYS * VALUE_BYTES * 6L / 10);
+    assertThat(engine.approximateSize(Cf.DEFAULT, start, end))
+        .isCloseTo(3000L * VALUE_BYTES, withinPercentage(5));
+    assertThat(engine.approximateKeys(Cf.DEFAULT, start, end)).isCloseTo(3000, withinPercentage(5));
+  }
+
+  @Test
+  void tombstonesAreFoundAfterARestartAndFreeTheirSpace() {
+    deleteEvery(2);
+    engine.close();
+    engine = RocksKvEngine.open(directory, CONFIG);
+    engine.flush(Cf.DEFAULT);
+
+    assertThat(engine.reclaimSpace()).isTrue();
+
+    assertThat(engine.diskUse().usedBytes()).isLessThan(fullBytes * 6 / 10);
+    assertThat(engine.reclaimSpace()).isFalse();
+  }
+
+  @Test
+  void aFewTombstonesAreNotWorthACompaction() {
+    deleteEvery(20);
+    engine.flush(Cf.DEFAULT);
+
+    assertThat(engine.reclaimSpace()).isFalse();
+  }
+
+  @Test
+  void aDeletedRangeFreesItsSpace() {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.deleteRange(Cf.DEFAULT, Numbers.longBytes(10), Numbers.longBytes(KEYS - 10));
+      engine.write(batch, false);
+    }
+
+    assertThat(engine.reclaimSpace()).isTrue();
+
+    assertThat(engine.diskUse().usedBytes()).isLessThan(fullBytes / 10);
+    assertThat(engine.get(Cf.DEFAULT, Numbers.longBytes(9))).hasSize(VALUE_BYTES);
+  }
+
+  private void deleteEvery(int step) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      for (int key = 0; key < KEYS; key += step) {
+        batch.delete(Cf.DEFAULT, Numbers.longBytes(key));
+      }
+      engine.write(batch, false);
+    }
+  }
+}

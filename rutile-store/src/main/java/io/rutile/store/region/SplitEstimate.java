@@ -1,0 +1,124 @@
+package io.rutile.store.region;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.ReadOptions;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds split keys in a large region without reading it, by bisecting the key space on the engine's
+ * size estimates. Owned by one thread.
+ */
+final class SplitEstimate {
+  /** A split key is good enough when the piece before it is within this share of its target. */
+  private static final double TOLERANCE = 0.03;
+
+  /** Two seeks close in on the data at each step, so far fewer are usually needed. */
+  private static final int MAX_STEPS = 256;
+
+  private static final ReadOptions SEEKS = ReadOptions.DEFAULT.withFillCache(false);
+
+  private final KvEngine engine;
+  private final RegionImage image;
+  private final long pieceBytes;
+  private final long pieceKeys;
+
+  /** A piece is full at either size. */
+  SplitEstimate(KvEngine engine, RegionImage image, long pieceBytes, long pieceKeys) {
+    this.engine = engine;
+    this.image = image;
+    this.pieceBytes = pieceBytes;
+    this.pieceKeys = pieceKeys;
+  }
+
+  /**
+   * Up to {@code limit} split keys, ascending.
+   *
+   * @param leastRest how many pieces' worth must remain after a split key
+   */
+  List<byte[]> keys(int limit, double leastRest) {
+    List<byte[]> found = new ArrayList<>();
+    byte[] start = DataKeys.of(image.start());
+    byte[] end = DataKeys.endOf(image.end());
+    while (found.size() < limit && pieces(start, end) >= 1 + leastRest) {
+      byte[] key = endOfPiece(start, end);
+      if (key == null) {
+        break;
+      }
+      found.add(key);
+      start = DataKeys.of(key);
+    }
+    return found;
+  }
+
+  private byte @Nullable [] endOfPiece(byte[] start, byte[] end) {
+    byte[] first = firstKey(start, end);
+    byte[] high = lastKey(start, end);
+    if (first == null || high == null) {
+      return null;
+    }
+    byte[] low = first;
+    for (int step = 0; step < MAX_STEPS && Bytes.compare(low, high) < 0; step++) {
+      byte[] middle = midpoint(low, high);
+      double size = pieces(start, middle);
+      if (Math.abs(size - 1) <= TOLERANCE) {
+        low = middle;
+        break;
+      }
+      byte[] nearest = size < 1 ? firstKey(middle, end) : lastKey(start, middle);
+      if (nearest == null) {
+        break;
+      }
+      low = size < 1 ? nearest : low;
+      high = size < 1 ? high : nearest;
+    }
+    byte[] entry = firstKey(low, end);
+    return entry == null
+        ? null
+        : SplitScan.placeAt(image, entry, SplitScan.userKey(DataKeys.origin(first)));
+  }
+
+  private double pieces(byte[] start, byte[] end) {
+    long bytes = 0;
+    for (Cf cf : Cf.data()) {
+      bytes += engine.approximateSize(cf, start, end);
+    }
+    long rows = engine.approximateKeys(Cf.WRITE, start, end);
+    return Math.max(bytes / (double) pieceBytes, rows / (double) pieceKeys);
+  }
+
+  private byte @Nullable [] firstKey(byte[] start, byte[] end) {
+    return edges(start, end, true).stream().min(Bytes.ORDER).orElse(null);
+  }
+
+  private byte @Nullable [] lastKey(byte[] start, byte[] end) {
+    return edges(start, end, false).stream().max(Bytes.ORDER).orElse(null);
+  }
+
+  private List<byte[]> edges(byte[] start, byte[] end, boolean first) {
+    List<byte[]> keys = new ArrayList<>();
+    for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
+      try (EngineIterator cursor = engine.iterator(cf, start, end, SEEKS)) {
+        if (first ? cursor.seekToFirst() : cursor.seekToLast()) {
+          keys.add(cursor.key());
+        }
+      }
+    }
+    return keys;
+  }
+
+  /** The mean of two keys read as fractions. Data keys begin with a byte below 0x80. */
+  private static byte[] midpoint(byte[] low, byte[] high) {
+    int length = Math.max(low.length, high.length) + 1;
+    return new BigInteger(Arrays.copyOf(low, length))
+        .add(new BigInteger(Arrays.copyOf(high, length)))
+        .shiftRight(1)
+        .toByteArray();
+  }
+}

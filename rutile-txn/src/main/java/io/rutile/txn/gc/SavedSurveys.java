@@ -1,0 +1,74 @@
+package io.rutile.txn.gc;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.txn.gc.SurveySchedule.Mark;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Keeps the result of each region's last survey in the raft CF, so that a restart does not survey
+ * the whole store again. Writes are not synced: a lost result costs one survey. Owned by: the GC
+ * worker.
+ */
+final class SavedSurveys {
+  /** Followed by the region ID. TiKV and earlier releases use no key that starts like this. */
+  private static final byte[] PREFIX = {0x01, 0x7e};
+
+  private static final int VALUE_BYTES = 5 * Long.BYTES;
+
+  private final KvEngine engine;
+
+  SavedSurveys(KvEngine engine) {
+    this.engine = engine;
+  }
+
+  /** By region ID. */
+  Map<Long, Mark> load() {
+    Map<Long, Mark> marks = new HashMap<>();
+    try (EngineIterator saved =
+        engine.iterator(Cf.RAFT, PREFIX, Bytes.prefixEnd(PREFIX), ReadOptions.DEFAULT)) {
+      for (boolean valid = saved.seekToFirst(); valid; valid = saved.next()) {
+        ByteBuffer in = ByteBuffer.wrap(saved.value());
+        if (in.remaining() == VALUE_BYTES) {
+          marks.put(
+              Numbers.getLong(saved.key(), PREFIX.length),
+              new Mark(true, in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+        }
+      }
+    }
+    return marks;
+  }
+
+  void save(long regionId, Mark mark) {
+    ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES);
+    out.putLong(mark.safePoint()).putLong(mark.index()).putLong(mark.records());
+    out.putLong(mark.dueAt()).putLong(mark.estimate());
+    write(batch -> batch.put(Cf.RAFT, key(regionId), out.array()));
+  }
+
+  void forget(long regionId) {
+    write(batch -> batch.delete(Cf.RAFT, key(regionId)));
+  }
+
+  private void write(Consumer<WriteBatch> change) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      change.accept(batch);
+      engine.write(batch, false);
+    }
+  }
+
+  private static byte[] key(long regionId) {
+    byte[] key = Arrays.copyOf(PREFIX, PREFIX.length + Long.BYTES);
+    Numbers.putLong(key, PREFIX.length, regionId);
+    return key;
+  }
+}
