@@ -194,7 +194,7 @@ public final class BackupCoordinator {
     storage.lock();
     KeyFormat keys = new KeyFormat(spec.raw(), header.getApiVersion());
     long regions =
-        new RegionWalk(cluster, context).count(keys.encode(span.start()), keys.encode(span.end()));
+        context.regionWalk(cluster).list(keys.encode(span.start()), keys.encode(span.end())).size();
     try (ProgressListener.Phase progress = context.listener().begin("backup", regions)) {
       Runnable periodicCheckpoint = throttled(checkpoint);
       Runnable onRange =

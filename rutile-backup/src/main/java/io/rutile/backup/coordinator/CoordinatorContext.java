@@ -3,6 +3,7 @@ package io.rutile.backup.coordinator;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
+import io.rutile.client.internal.route.RegionWalk;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,10 @@ public record CoordinatorContext(
     if (!clock.awaitMonotonic(clock.monotonicNanos() + duration.toNanos())) {
       throw new BackupException(BackupException.Kind.FAILED, "interrupted");
     }
+  }
+
+  RegionWalk regionWalk(ClusterClient cluster) {
+    return new RegionWalk(cluster::scanRegions, clock, Duration.ofMinutes(1));
   }
 
   /** Like {@link #forEach(List, int, Consumer)}, and reports each item to the listener. */

@@ -5,8 +5,11 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.client.bulk.BulkClient;
 import io.rutile.client.bulk.BulkException;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.TxnClient;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.txn.LockResolver;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.backup.BackupRequest;
@@ -34,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 /** {@link ClusterClient} for a real cluster. It closes nothing that it is given. */
 public final class GrpcClusterClient implements ClusterClient {
   private static final String LABEL_RULE = "/pd/api/v1/config/region-label/rule";
+  private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(20);
 
   /** PD's HTTP API, the only way to set region labels. */
   @FunctionalInterface
@@ -108,7 +112,7 @@ public final class GrpcClusterClient implements ClusterClient {
       return highest;
     }
     for (Map.Entry<Integer, Long> keyspace : PdClient.await(pd.keyspaceGcSafePoints()).entrySet()) {
-      byte[] prefix = KeyMode.txnV2(keyspace.getKey()).prefix();
+      byte[] prefix = Keyspace.txnV2(keyspace.getKey()).prefix();
       if (span.overlaps(KeySpan.of(prefix, Bytes.prefixEnd(prefix)))) {
         highest = Math.max(highest, keyspace.getValue());
       }
@@ -128,8 +132,12 @@ public final class GrpcClusterClient implements ClusterClient {
 
   @Override
   public void resolveLocks(List<KeyError> locks, long timestamp, List<Long> resolved) {
-    new TxnClient(channels, pd, new KeyMode(apiVersion(), Bytes.EMPTY, true), Clock.system())
-        .clearLocks(locks, timestamp, resolved);
+    Router router =
+        new Router(new Cluster(channels, pd, Clock.system()), Keyspace.wholeCluster(apiVersion()));
+    resolved.addAll(
+        Futures.await(
+            new LockResolver(router)
+                .clearForRead(locks, timestamp, router.backoff(RESOLVE_TIMEOUT))));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.rutile.backup.coordinator;
 
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.LogArchive.LogFile;
+import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.Error;
 import io.rutile.proto.importsstpb.KVMeta;
@@ -36,7 +37,8 @@ final class LogRestore {
     if (span.isEmpty()) {
       return;
     }
-    new RegionWalk(cluster, context)
+    context
+        .regionWalk(cluster)
         .run(
             KeyFormat.TXN.encode(span.start()),
             KeyFormat.TXN.encode(span.end()),

@@ -3,6 +3,7 @@ package io.rutile.backup.coordinator;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.RutileException;
+import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +43,8 @@ final class RegionSplitter {
     if (boundaries.isEmpty()) {
       return;
     }
-    new RegionWalk(cluster, context)
+    context
+        .regionWalk(cluster)
         .run(boundaries.first(), Bytes.next(boundaries.last()), this::split)
         .ifPresent(reason -> LOG.warn("failed to pre-split regions for restore: {}", reason));
     try {

@@ -2,6 +2,7 @@ package io.rutile.backup.coordinator;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.error.RutileException;
+import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.File;
 import io.rutile.proto.errorpb.Error;
@@ -30,7 +31,7 @@ final class SstRestore {
 
   SstRestore(ClusterClient cluster, CoordinatorContext context, Backup backup, CipherInfo cipher) {
     this.cluster = cluster;
-    this.regions = new RegionWalk(cluster, context);
+    this.regions = context.regionWalk(cluster);
     this.keys = new KeyFormat(backup.isRaw(), backup.meta().getApiVersion());
     this.backup = backup;
     this.cipher = cipher;

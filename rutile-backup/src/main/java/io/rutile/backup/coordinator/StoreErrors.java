@@ -1,6 +1,5 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import java.util.List;
 
@@ -27,8 +26,7 @@ final class StoreErrors {
 
   /** Returns the message of a transient failure, and throws any other. */
   static String transientMessage(RutileException failure) {
-    if (failure.category() != ErrorCategory.RETRY_LATER
-        && failure.category() != ErrorCategory.RETRY_ELSEWHERE) {
+    if (!failure.category().isTransient()) {
       throw failure;
     }
     return String.valueOf(failure.getMessage());

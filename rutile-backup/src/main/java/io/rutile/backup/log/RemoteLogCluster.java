@@ -4,8 +4,11 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.client.bulk.BulkClient;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.TxnClient;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.txn.LockResolver;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -14,14 +17,18 @@ import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.rpc.channel.ChannelPool;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
 /** {@link LogCluster} over the network. */
 public final class RemoteLogCluster implements LogCluster {
+  private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(20);
+
   private final PdClient pd;
   private final BulkClient stores;
-  private final TxnClient transactions;
+  private final Router router;
+  private final LockResolver resolver;
 
   /**
    * @param api the version that requests to resolve locks declare
@@ -29,9 +36,8 @@ public final class RemoteLogCluster implements LogCluster {
   public RemoteLogCluster(PdClient pd, ChannelPool channels, APIVersion api, Clock clock) {
     this.pd = pd;
     this.stores = new BulkClient(channels, pd);
-    APIVersion ofTransactions = api == APIVersion.V2 ? api : APIVersion.V1;
-    this.transactions =
-        new TxnClient(channels, pd, new KeyMode(ofTransactions, Bytes.EMPTY, true), clock);
+    this.router = new Router(new Cluster(channels, pd, clock), Keyspace.wholeCluster(api));
+    this.resolver = new LockResolver(router);
   }
 
   @Override
@@ -49,7 +55,7 @@ public final class RemoteLogCluster implements LogCluster {
   public long gcSafePoint(List<KeyRange> ranges) {
     long highest = PdClient.await(pd.getGcSafePoint());
     for (Map.Entry<Integer, Long> own : PdClient.await(pd.keyspaceGcSafePoints()).entrySet()) {
-      byte[] prefix = KeyMode.txnV2(own.getKey()).prefix();
+      byte[] prefix = Keyspace.txnV2(own.getKey()).prefix();
       byte[] start = KeyCodec.encode(prefix);
       byte[] end = KeyCodec.encode(Bytes.prefixEnd(prefix));
       if (Long.compareUnsigned(own.getValue(), highest) > 0
@@ -73,6 +79,6 @@ public final class RemoteLogCluster implements LogCluster {
 
   @Override
   public boolean resolveLock(LockInfo lock) {
-    return transactions.resolveRegionLocks(lock);
+    return Futures.await(resolver.resolveRegion(lock, router.backoff(RESOLVE_TIMEOUT)));
   }
 }

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.clock.Clock;
+import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.backup.File;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
-import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -64,16 +66,9 @@ class KeyRangesTest {
                 List.of(region("", "c"), region("f", "")),
                 List.of(region("c", "f"), region("f", "")))
             .iterator();
-    ClusterClient onlyScansRegions =
-        (ClusterClient)
-            Proxy.newProxyInstance(
-                ClusterClient.class.getClassLoader(),
-                new Class<?>[] {ClusterClient.class},
-                (_, _, _) -> answers.next());
     List<KeySpan> visited = new ArrayList<>();
     Optional<String> failure =
-        new RegionWalk(
-                onlyScansRegions, CoordinatorContext.system(Runnable::run, ProgressListener.NONE))
+        new RegionWalk((_, _, _) -> answers.next(), Clock.system(), Duration.ofMinutes(1))
             .run(
                 new byte[] {'a'},
                 new byte[] {'x'},

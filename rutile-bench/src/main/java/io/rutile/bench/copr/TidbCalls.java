@@ -6,10 +6,11 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnClient;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
+import io.rutile.client.Rutile;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
+import io.rutile.client.internal.route.Route;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
@@ -43,8 +44,11 @@ public final class TidbCalls implements Callable<Integer> {
   private static final int ROWS_A_ROUND = 20;
   private static final int ROUNDS_A_SPLIT = 20;
   private static final int DAG = 103;
-  private static final List<TxnOptions> COMMITS =
-      List.of(TxnOptions.DEFAULT, TxnOptions.ASYNC_COMMIT, TxnOptions.ONE_PC);
+  private static final List<TransactionOptions> COMMITS =
+      List.of(
+          TransactionOptions.OPTIMISTIC.withOnePhaseCommit(false).withAsyncCommit(false),
+          TransactionOptions.OPTIMISTIC.withOnePhaseCommit(false),
+          TransactionOptions.OPTIMISTIC);
 
   @Option(names = "--pd", required = true, split = ",", description = "PD endpoints.")
   List<String> endpoints = List.of();
@@ -56,10 +60,10 @@ public final class TidbCalls implements Callable<Integer> {
   public Integer call() throws StatusException, InterruptedException {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
         PdClient pd =
-            GrpcPdClient.connect(channels, endpoints, Clock.system(), Duration.ofSeconds(10))) {
-      TxnClient client = new TxnClient(channels, pd, KeyMode.TXN_V1, Clock.system());
+            GrpcPdClient.connect(channels, endpoints, Clock.system(), Duration.ofSeconds(10));
+        Rutile db = Rutile.connect(pd.leaderAddress())) {
       for (int round = 0; round < ROUNDS; round++) {
-        insert(client, round);
+        insert(db, round);
         Leader leader = leaderOfTable(channels, pd);
         query(leader, PdClient.await(pd.tso()));
         lookAtRow(leader, PdClient.await(pd.tso()));
@@ -79,15 +83,15 @@ public final class TidbCalls implements Callable<Integer> {
     return 0;
   }
 
-  private static void insert(TxnClient client, int round) {
+  private static void insert(Rutile db, int round) {
     SplittableRandom random = new SplittableRandom(round);
-    Transaction transaction = client.begin(COMMITS.get(round % COMMITS.size()));
+    Transaction transaction = db.begin(COMMITS.get(round % COMMITS.size()));
     for (int row = 0; row < ROWS_A_ROUND; row++) {
-      byte[] key = SampleTable.key((long) round * ROWS_A_ROUND + row);
+      Bytes key = Bytes.of(SampleTable.key((long) round * ROWS_A_ROUND + row));
       if (row == 0 && round % 2 == 0) {
         transaction.getForUpdate(key);
       }
-      transaction.put(key, SampleTable.row(random));
+      transaction.put(key, Bytes.of(SampleTable.row(random)));
     }
     transaction.commit();
   }
@@ -98,12 +102,7 @@ public final class TidbCalls implements Callable<Integer> {
     Peer peer = info.leader() == null ? info.region().getPeers(0) : info.leader();
     String address = PdClient.await(pd.getStore(peer.getStoreId())).getAddress();
     return new Leader(
-        TikvGrpc.newBlockingStub(channels.channel(address)),
-        Context.newBuilder()
-            .setRegionId(info.region().getId())
-            .setRegionEpoch(info.region().getRegionEpoch())
-            .setPeer(peer)
-            .build());
+        TikvGrpc.newBlockingStub(channels.channel(address)), Route.contextOf(info.region(), peer));
   }
 
   private static void query(Leader leader, long now) {

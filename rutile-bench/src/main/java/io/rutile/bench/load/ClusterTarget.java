@@ -2,6 +2,7 @@ package io.rutile.bench.load;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.client.Rutile;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.rpc.channel.ChannelOptions;
@@ -37,7 +38,9 @@ final class ClusterTarget implements Target {
 
   /** Writes all keys once. */
   void load(Progress progress) throws InterruptedException {
-    new Loader(config, channels, pd).load(progress);
+    try (Rutile db = Rutile.connect(pd.leaderAddress())) {
+      new Loader(config, db).load(progress);
+    }
   }
 
   @Override

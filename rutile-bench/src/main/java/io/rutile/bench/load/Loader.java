@@ -1,16 +1,12 @@
 package io.rutile.bench.load;
 
-import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnClient;
-import io.rutile.client.kv.TxnOptions;
-import io.rutile.client.pd.PdClient;
-import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.client.Bytes;
+import io.rutile.client.Rutile;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -25,17 +21,15 @@ final class Loader {
   private static final int WRITERS = 8;
 
   private final LoadConfig config;
-  private final RawClient raw;
-  private final TxnClient txn;
+  private final Rutile db;
 
-  Loader(LoadConfig config, ChannelPool channels, PdClient pd) {
+  Loader(LoadConfig config, Rutile db) {
     this.config = config;
-    this.raw = new RawClient(channels, pd, KeyMode.RAW_V1, Clock.system());
-    this.txn = new TxnClient(channels, pd, KeyMode.TXN_V1, Clock.system());
+    this.db = db;
   }
 
   void load(Progress progress) throws InterruptedException {
-    byte[] value = new Commands(config).value().toByteArray();
+    Bytes value = Bytes.of(new Commands(config).value().toByteArray());
     int step = Math.max(1, Math.min(BATCH_KEYS, BATCH_BYTES_MAX / config.valueBytes()));
     try (@Nullable ProgressBar bar = progress.open("load", config.keys(), " keys");
         ExecutorService writers = Executors.newFixedThreadPool(WRITERS)) {
@@ -62,19 +56,15 @@ final class Loader {
     }
   }
 
-  private void write(long from, long to, byte[] value) {
+  private void write(long from, long to, Bytes value) {
+    Map<Bytes, Bytes> values = new HashMap<>();
+    for (long index = from; index < to; index++) {
+      values.put(Bytes.of(KeyChooser.key(index)), value);
+    }
     if (config.mode() == LoadConfig.Mode.RAW) {
-      List<RawClient.Pair> pairs = new ArrayList<>();
-      for (long index = from; index < to; index++) {
-        pairs.add(new RawClient.Pair(KeyChooser.key(index), value));
-      }
-      raw.batchPut(pairs);
+      db.raw().putAll(values);
     } else {
-      Transaction transaction = txn.begin(TxnOptions.DEFAULT);
-      for (long index = from; index < to; index++) {
-        transaction.put(KeyChooser.key(index), value);
-      }
-      transaction.commit();
+      db.update(txn -> values.forEach(txn::put));
     }
   }
 }

@@ -2,17 +2,19 @@ package io.rutile.cli.tikvctl;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.client.debug.DebugClient;
+import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.client.pd.PdClient;
-import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
+import io.rutile.proto.metapb.Region;
 import io.rutile.rpc.channel.ChannelPool;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.BiFunction;
@@ -36,12 +38,8 @@ final class FlashbackVerbs {
       description =
           "Flashes regions back to a timestamp by writing their old data as new versions.")
   static final class Flashback implements Callable<Integer> {
-    private static final int TRIES = 10;
-
-    /** Twice as long after each try: together longer than a region needs for a new leader. */
-    private static final long FIRST_PAUSE_NANOS = 50_000_000;
-
-    private static final int REGIONS_AT_ONCE = 1024;
+    /** Longer than a region needs for a new leader. */
+    private static final Duration PATIENCE = Duration.ofSeconds(25);
 
     @ParentCommand TikvCtlCommand ctl;
 
@@ -80,70 +78,62 @@ final class FlashbackVerbs {
     public Integer call() {
       return ctl.withPd(pd ->
           ctl.withChannels(channels -> {
-            List<Long> regions = regions(pd);
+            List<Region> regions = regions(pd);
             long startTs = pd.tso().join();
             if (Long.compareUnsigned(version, startTs) >= 0) {
               throw new TikvCtlException("timestamp " + version + " is in the future");
             }
-            for (long region : regions) {
+            for (Region region : regions) {
               send(pd, channels, region, (store, to) -> prepare(store, to, startTs));
             }
             long commitTs = pd.tso().join();
-            for (long region : regions) {
+            for (Region region : regions) {
               send(pd, channels, region, (store, to) -> finish(store, to, startTs, commitTs));
-              ctl.print("region " + region + " flashed back to " + Long.toUnsignedString(version));
+              ctl.print(
+                  "region "
+                      + region.getId()
+                      + " flashed back to "
+                      + Long.toUnsignedString(version));
             }
             return 0;
           }));
     }
 
-    private List<Long> regions(PdClient pd) {
-      if (ids != null) {
-        return List.copyOf(ids);
-      }
-      List<Long> found = new ArrayList<>();
-      byte[] from = KeyText.ofHex(start);
-      byte[] to = KeyText.ofHex(end);
-      while (true) {
-        List<RegionInfo> page = pd.scanRegions(from, to, REGIONS_AT_ONCE).join();
-        page.forEach(info -> found.add(info.region().getId()));
-        if (page.size() < REGIONS_AT_ONCE) {
-          return found;
-        }
-        from = page.getLast().region().getEndKey().toByteArray();
-        if (from.length == 0) {
-          return found;
-        }
-      }
+    private List<Region> regions(PdClient pd) {
+      return ids == null
+          ? walk(pd).list(KeyText.ofHex(start), KeyText.ofHex(end))
+          : ids.stream().map(id -> Led.region(pd, id).region()).toList();
     }
 
-    /** Asks the region's leader, wherever it is by now. */
+    private static RegionWalk walk(PdClient pd) {
+      return new RegionWalk(
+          (from, to, limit) -> PdClient.await(pd.scanRegions(from, to, limit)),
+          Clock.system(),
+          PATIENCE);
+    }
+
+    /** Asks the leaders of the region's keys, wherever they are by now. */
     private static void send(
         PdClient pd,
         ChannelPool channels,
-        long region,
+        Region region,
         BiFunction<DebugClient, Context, Error> request) {
-      Clock clock = Clock.system();
-      Error refusal = Error.getDefaultInstance();
-      for (int i = 0; i < TRIES; i++) {
-        if (i > 0 && !clock.awaitMonotonic(clock.monotonicNanos() + (FIRST_PAUSE_NANOS << i - 1))) {
-          break;
-        }
-        Led led = Led.find(pd, region);
-        if (led == null) {
-          refusal = Error.newBuilder().setMessage("the region has no leader").build();
-          continue;
-        }
-        refusal = request.apply(led.store(channels), led.context());
-        if (refusal.equals(Error.getDefaultInstance())) {
-          return;
-        }
+      RegionWalk.Visitor ask =
+          slice -> {
+            String address = PdClient.await(pd.getStore(slice.leader().getStoreId())).getAddress();
+            return Optional.of(request.apply(new DebugClient(channels, address), slice.context()))
+                .filter(refusal -> !refusal.equals(Error.getDefaultInstance()))
+                .map(Error::getMessage);
+          };
+      Optional<String> refusal =
+          walk(pd).run(region.getStartKey().toByteArray(), region.getEndKey().toByteArray(), ask);
+      if (refusal.isPresent()) {
+        throw new TikvCtlException(
+            "flashback of region "
+                + region.getId()
+                + " failed; run the command again: "
+                + refusal.get());
       }
-      throw new TikvCtlException(
-          "flashback of region "
-              + region
-              + " failed; run the command again: "
-              + refusal.getMessage());
     }
 
     private Error prepare(DebugClient store, Context context, long startTs) {

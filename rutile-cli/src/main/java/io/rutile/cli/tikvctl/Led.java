@@ -1,6 +1,7 @@
 package io.rutile.cli.tikvctl;
 
 import io.rutile.client.debug.DebugClient;
+import io.rutile.client.internal.route.Route;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.Context;
@@ -20,21 +21,23 @@ record Led(String address, Context context) {
    * @throws TikvCtlException when there is no such region
    */
   static @Nullable Led find(PdClient pd, long region) {
-    RegionInfo info =
-        pd.getRegionById(region)
-            .join()
-            .orElseThrow(() -> new TikvCtlException("PD has no region " + region));
+    RegionInfo info = region(pd, region);
     Peer leader = info.leader();
     if (leader == null) {
       return null;
     }
     return new Led(
         pd.getStore(leader.getStoreId()).join().getAddress(),
-        Context.newBuilder()
-            .setRegionId(region)
-            .setRegionEpoch(info.region().getRegionEpoch())
-            .setPeer(leader)
-            .build());
+        Route.contextOf(info.region(), leader));
+  }
+
+  /**
+   * @throws TikvCtlException when there is no such region
+   */
+  static RegionInfo region(PdClient pd, long id) {
+    return pd.getRegionById(id)
+        .join()
+        .orElseThrow(() -> new TikvCtlException("PD has no region " + id));
   }
 
   DebugClient store(ChannelPool channels) {

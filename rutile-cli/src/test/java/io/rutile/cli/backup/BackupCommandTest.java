@@ -4,21 +4,22 @@ import static io.rutile.cli.backup.SmallCluster.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rutile.base.bytes.Bytes;
-import io.rutile.base.error.ErrorCategory;
 import io.rutile.cli.CommandRun;
-import io.rutile.client.kv.KvException;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnClient;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
+import io.rutile.client.ConflictException;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.RawKv;
+import io.rutile.client.Rutile;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
 import io.rutile.client.pd.PdClient;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -55,7 +56,7 @@ class BackupCommandTest {
     source.splitAtRaw("account-C", "account-M");
     long unused =
         patiently(() -> {
-          Transaction all = source.transactions().begin(TxnOptions.DEFAULT);
+          Transaction all = source.db().begin();
           for (int i = 0; i < ACCOUNTS; i++) {
             all.put(account(i), balance(START));
           }
@@ -68,44 +69,42 @@ class BackupCommandTest {
     source.close();
   }
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
-  }
-
   private static void change(Consumer<Transaction> change) {
     long unused =
         patiently(() -> {
-          Transaction transaction = source.transactions().begin(TxnOptions.DEFAULT);
+          Transaction transaction = source.db().begin();
           change.accept(transaction);
           return transaction.commit();
         });
   }
 
-  private static byte[] account(int number) {
-    return bytes("account-" + (char) ('A' + number));
+  private static Bytes account(int number) {
+    return Bytes.of("account-" + (char) ('A' + number));
   }
 
   /** Every third one is so long that it stands apart from its record. */
-  private static byte[] balance(int amount) {
-    return bytes(amount + (amount % 3 == 0 ? " ".repeat(300) : ""));
+  private static Bytes balance(int amount) {
+    return Bytes.of(amount + (amount % 3 == 0 ? " ".repeat(300) : ""));
   }
 
-  private static int amount(byte[] value) {
-    return Integer.parseInt(new String(value, StandardCharsets.UTF_8).strip());
+  private static int amount(Bytes value) {
+    return Integer.parseInt(value.toUtf8().strip());
   }
 
   private static Map<String, Integer> balances(SmallCluster cluster, long timestamp) {
     Map<String, Integer> found = new TreeMap<>();
-    for (RawClient.Pair pair :
+    for (KeyValue pair :
         patiently(
-            () -> cluster.transactions().snapshot(timestamp).scan(bytes("a"), bytes("b"), 1000))) {
-      found.put(new String(pair.key(), StandardCharsets.UTF_8), amount(pair.value()));
+            () -> cluster.db().snapshot(timestamp).scan(Range.prefix(Bytes.of("a"))).toList())) {
+      found.put(pair.key().toUtf8(), amount(pair.value()));
     }
     return found;
   }
 
-  private static void transfer(TxnClient client, SplittableRandom random) {
-    TxnOptions options = random.nextBoolean() ? TxnOptions.DEFAULT : TxnOptions.ONE_PC;
+  private static void transfer(Rutile client, SplittableRandom random) {
+    boolean fast = random.nextBoolean();
+    TransactionOptions options =
+        TransactionOptions.OPTIMISTIC.withAsyncCommit(fast).withOnePhaseCommit(fast);
     Transaction transaction = client.begin(options);
     int giver = random.nextInt(ACCOUNTS);
     int taker = (giver + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
@@ -115,9 +114,8 @@ class BackupCommandTest {
       transaction.put(account(giver), balance(given - 1));
       transaction.put(account(taker), balance(taken + 1));
       transaction.commit();
-    } catch (KvException e) {
+    } catch (ConflictException | UnavailableException | UndeterminedException e) {
       // Whether it took effect or not, the sum is the same.
-      assertThat(e.category()).isEqualTo(ErrorCategory.RETRY_LATER);
     }
   }
 
@@ -156,13 +154,13 @@ class BackupCommandTest {
     List<Future<?>> tellers = new ArrayList<>();
     long fullTs;
     long laterTs;
-    change(transaction -> transaction.put(bytes("closed"), bytes("1")));
+    change(transaction -> transaction.put(Bytes.of("closed"), Bytes.of("1")));
     try (ExecutorService threads = Executors.newFixedThreadPool(3)) {
       for (int i = 0; i < 3; i++) {
         SplittableRandom random = new SplittableRandom(i);
         tellers.add(
             threads.submit(() -> {
-              TxnClient client = source.transactions();
+              Rutile client = source.db();
               while (open.get()) {
                 transfer(client, random);
               }
@@ -170,7 +168,7 @@ class BackupCommandTest {
       }
       try {
         fullTs = timestampOf(run(source, "backup", full));
-        change(transaction -> transaction.delete(bytes("closed")));
+        change(transaction -> transaction.delete(Bytes.of("closed")));
         laterTs = timestampOf(run(source, "backup", later, "--since", full));
       } finally {
         open.set(false);
@@ -187,11 +185,9 @@ class BackupCommandTest {
         assertThat(restored).hasSize(ACCOUNTS).isEqualTo(balances(source, timestamp));
         assertThat(restored.values().stream().mapToInt(i -> i).sum()).isEqualTo(ACCOUNTS * START);
       }
-      assertThat(patiently(() -> target.transactions().snapshot(fullTs).get(bytes("closed"))))
-          .isPresent();
-      assertThat(patiently(() -> target.transactions().snapshot(laterTs).get(bytes("closed"))))
-          .isEmpty();
-      assertThat(PdClient.await(target.pd().scanRegions(Bytes.EMPTY, Bytes.EMPTY, 0)))
+      assertThat(patiently(() -> target.db().snapshot(fullTs).get(Bytes.of("closed")))).isPresent();
+      assertThat(patiently(() -> target.db().snapshot(laterTs).get(Bytes.of("closed")))).isEmpty();
+      assertThat(PdClient.await(target.pd().scanRegions(new byte[0], new byte[0], 0)))
           .as("a region for each part of the backup")
           .hasSizeGreaterThan(1);
       CommandRun again = CommandRun.of("restore", full, "--pd", target.endpoint());
@@ -215,7 +211,7 @@ class BackupCommandTest {
   void aLogBringsABackupUpToAMoment() throws Exception {
     String log = folder("log");
     String full = folder("before");
-    TxnClient client = source.transactions();
+    Rutile client = source.db();
     SplittableRandom random = new SplittableRandom(5);
     String method = "--log.crypter.method=aes128-ctr";
     String key = "--log.crypter.key=" + "5a".repeat(16);
@@ -270,8 +266,8 @@ class BackupCommandTest {
     String place = folder("secret");
     String key = "00".repeat(16);
     String[] crypter = {"--crypter.method", "aes128-ctr", "--crypter.key", key};
-    String start = HexFormat.of().formatHex(account(10));
-    String end = HexFormat.of().formatHex(account(20));
+    String start = account(10).toHex();
+    String end = account(20).toHex();
     long timestamp =
         timestampOf(
             run(
@@ -299,11 +295,12 @@ class BackupCommandTest {
     try (SmallCluster from =
         new SmallCluster(directory.resolve("raw1"), Map.of("storage.enable-ttl", "true"))) {
       for (int i = 0; i < 300; i++) {
-        from.raw().put(bytes("key" + i), bytes("value" + i), i == 7 ? 10_000 : 0, false);
+        RawKv raw = i == 7 ? from.raw().withTtl(Duration.ofSeconds(10_000)) : from.raw();
+        raw.put(Bytes.of("key" + i), Bytes.of("value" + i));
       }
-      from.raw().put(bytes("other"), bytes("1"));
-      String start = HexFormat.of().formatHex(bytes("key"));
-      String end = HexFormat.of().formatHex(bytes("kez"));
+      from.raw().put(Bytes.of("other"), Bytes.of("1"));
+      String start = Bytes.of("key").toHex();
+      String end = Bytes.of("kez").toHex();
       run(from, "backup", place, "--raw", "--start", start, "--end", end);
     }
     try (SmallCluster to =
@@ -313,11 +310,11 @@ class BackupCommandTest {
       assertThat(CommandRun.of("log-backup", "start", place, "--pd", to.endpoint()).err())
           .contains("log-backup.enable is false");
       run(to, "restore", place);
-      assertThat(to.raw().scan(bytes("key"), bytes("kez"), 1000)).hasSize(300);
-      assertThat(to.raw().get(bytes("key7"))).hasValue(bytes("value7"));
-      assertThat(to.secondsLeft(bytes("key7"))).isBetween(1L, 10_000L);
-      assertThat(to.secondsLeft(bytes("key8"))).isZero();
-      assertThat(to.raw().get(bytes("other"))).isEmpty();
+      assertThat(to.raw().scan(Range.prefix(Bytes.of("key")))).hasSize(300);
+      assertThat(to.raw().get(Bytes.of("key7"))).hasValue(Bytes.of("value7"));
+      assertThat(to.raw().ttl(Bytes.of("key7")).orElseThrow().toSeconds()).isBetween(1L, 10_000L);
+      assertThat(to.raw().ttl(Bytes.of("key8"))).isEmpty();
+      assertThat(to.raw().get(Bytes.of("other"))).isEmpty();
     }
   }
 }

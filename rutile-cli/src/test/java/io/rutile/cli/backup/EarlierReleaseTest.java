@@ -3,14 +3,13 @@ package io.rutile.cli.backup;
 import static io.rutile.cli.backup.SmallCluster.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.bytes.Bytes;
 import io.rutile.cli.CommandRun;
 import io.rutile.cli.pdctl.PdHttp;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.TxnClient;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.Rutile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -46,7 +45,7 @@ class EarlierReleaseTest {
     byte[] checkpoint =
         Files.readAllBytes(directory.resolve("log/v1/global_checkpoint/central_global.ts"));
     long wanted = Long.reverseBytes(ByteBuffer.wrap(checkpoint).getLong()) + 1;
-    if (patiently(cluster.transactions()::timestamp) < wanted) {
+    if (patiently(cluster.db()::timestamp) < wanted) {
       try (PdHttp pd = new PdHttp(cluster.endpoint(), null)) {
         pd.post(
             "/pd/api/v1/admin/reset-ts",
@@ -71,11 +70,10 @@ class EarlierReleaseTest {
               target.endpoint());
       assertThat(run.err()).isEmpty();
       assertThat(run.out()).contains("the log changed 2 keys", "3 keys are restored");
-      TxnClient client = target.transactions();
-      List<RawClient.Pair> pairs =
-          patiently(() -> client.snapshot(client.timestamp()).scan(Bytes.EMPTY, Bytes.EMPTY, 10));
+      Rutile client = target.db();
+      List<KeyValue> pairs = patiently(() -> client.snapshot().scan(Range.all()).toList());
       assertThat(pairs)
-          .map(pair -> new String(Bytes.concat(pair.key(), pair.value()), StandardCharsets.UTF_8))
+          .map(pair -> pair.key().concat(pair.value()).toUtf8())
           .containsExactly("a2", "d" + "y".repeat(300), "n9");
     }
   }

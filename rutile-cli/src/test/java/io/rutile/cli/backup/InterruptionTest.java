@@ -5,13 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.cli.CommandRun;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnClient;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
+import io.rutile.client.Transaction;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,28 +29,17 @@ class InterruptionTest {
 
   @TempDir Path directory;
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
-  }
-
   private static void put(SmallCluster cluster, String key, String value) {
     long unused =
         patiently(() -> {
-          Transaction transaction = cluster.transactions().begin(TxnOptions.DEFAULT);
-          transaction.put(bytes(key), bytes(value));
+          Transaction transaction = cluster.db().begin();
+          transaction.put(Bytes.of(key), Bytes.of(value));
           return transaction.commit();
         });
   }
 
   private static String get(SmallCluster cluster, String key) {
-    byte[] value =
-        patiently(
-                () -> {
-                  TxnClient client = cluster.transactions();
-                  return client.snapshot(client.timestamp()).get(bytes(key));
-                })
-            .orElseThrow();
-    return new String(value, StandardCharsets.UTF_8);
+    return patiently(() -> cluster.db().snapshot().get(Bytes.of(key))).orElseThrow().toUtf8();
   }
 
   private static CommandRun run(SmallCluster cluster, String command, Object... arguments) {
@@ -82,7 +69,7 @@ class InterruptionTest {
    * @param killed gets the place as a dead process would have left it
    */
   private void halfBackup(SmallCluster source, Path place, Path killed) throws Exception {
-    long lock = source.lock(bytes("z"));
+    long lock = source.lock(Bytes.of("z").toByteArray());
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
       Future<CommandRun> backup = thread.submit(() -> run(source, "backup", place));
       try {
@@ -93,7 +80,7 @@ class InterruptionTest {
       }
       assertThat(backup.get().exitCode()).isNotZero();
     }
-    source.rollBack(bytes("z"), lock);
+    source.rollBack(Bytes.of("z").toByteArray(), lock);
   }
 
   private static void copy(Path from, Path to) throws IOException {

@@ -1,5 +1,6 @@
 package io.rutile.cli.backup;
 
+import static io.rutile.base.bytes.Bytes.prefixEnd;
 import static io.rutile.cli.backup.SmallCluster.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,11 +10,10 @@ import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.cli.CommandRun;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
+import io.rutile.client.Transaction;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.backup.DataFileGroup;
@@ -38,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -85,16 +86,15 @@ class LogBackupTest {
 
   private long put(String key) {
     return patiently(() -> {
-      Transaction transaction = cluster.transactions().begin(TxnOptions.DEFAULT);
-      transaction.put(key.getBytes(StandardCharsets.UTF_8), new byte[300]);
+      Transaction transaction = cluster.db().begin();
+      transaction.put(Bytes.of(key), Bytes.of(new byte[300]));
       return transaction.commit();
     });
   }
 
   private List<ByteBuffer> kept(String prefix) {
     byte[] first = prefix.getBytes(StandardCharsets.UTF_8);
-    return patiently(() -> PdClient.await(cluster.pd().metaGet(first, Bytes.prefixEnd(first))))
-        .stream()
+    return patiently(() -> PdClient.await(cluster.pd().metaGet(first, prefixEnd(first)))).stream()
         .map(pair -> pair.getValue().asReadOnlyByteBuffer())
         .toList();
   }
@@ -153,7 +153,7 @@ class LogBackupTest {
   @Test
   void aRegionIsKnownByItsEpoch() {
     RegionInfo region =
-        patiently(() -> PdClient.await(cluster.pd().getRegion(Bytes.EMPTY))).orElseThrow();
+        patiently(() -> PdClient.await(cluster.pd().getRegion(new byte[0]))).orElseThrow();
     long version = region.region().getRegionEpoch().getVersion();
     await()
         .atMost(PATIENCE)
@@ -256,8 +256,8 @@ class LogBackupTest {
         assertThat(log.resolve(group.getPath())).exists();
         for (DataFileInfo file : group.getDataFilesInfoList()) {
           if (file.getCf().equals("write")
-              && Bytes.compare(file.getStartKey().toByteArray(), version) <= 0
-              && Bytes.compare(version, file.getEndKey().toByteArray()) <= 0
+              && Arrays.compareUnsigned(file.getStartKey().toByteArray(), version) <= 0
+              && Arrays.compareUnsigned(version, file.getEndKey().toByteArray()) <= 0
               && file.getMinTs() <= commitTs
               && commitTs <= file.getMaxTs()) {
             return true;

@@ -8,12 +8,12 @@ import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.cli.CommandRun;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnClient;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.Rutile;
+import io.rutile.client.Transaction;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.File;
@@ -21,7 +21,6 @@ import io.rutile.proto.backup.MetaFile;
 import io.rutile.proto.backup.RawRange;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,35 +66,26 @@ class RestoreChecksTest {
     target.close();
   }
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
-  }
-
   /** Null deletes the key. */
   private static void write(SmallCluster cluster, String key, @Nullable String value) {
     long unused =
         patiently(() -> {
-          Transaction transaction = cluster.transactions().begin(TxnOptions.DEFAULT);
+          Transaction transaction = cluster.db().begin();
           if (value == null) {
-            transaction.delete(bytes(key));
+            transaction.delete(Bytes.of(key));
           } else {
-            transaction.put(bytes(key), bytes(value));
+            transaction.put(Bytes.of(key), Bytes.of(value));
           }
           return transaction.commit();
         });
   }
 
   private static Map<String, String> read(SmallCluster cluster, String prefix) {
-    TxnClient client = cluster.transactions();
+    Rutile client = cluster.db();
     Map<String, String> found = new TreeMap<>();
-    for (RawClient.Pair pair :
-        patiently(() ->
-            client
-                .snapshot(client.timestamp())
-                .scan(bytes(prefix), Bytes.prefixEnd(bytes(prefix)), 100))) {
-      found.put(
-          new String(pair.key(), StandardCharsets.UTF_8),
-          new String(pair.value(), StandardCharsets.UTF_8));
+    for (KeyValue pair :
+        patiently(() -> client.snapshot().scan(Range.prefix(Bytes.of(prefix))).toList())) {
+      found.put(pair.key().toUtf8(), pair.value().toUtf8());
     }
     return found;
   }
@@ -110,8 +100,8 @@ class RestoreChecksTest {
   private static CommandRun tryBackup(
       SmallCluster cluster, Path to, String prefix, Object... flags) {
     List<Object> words =
-        new ArrayList<>(List.of("backup", to, "--start", Bytes.hex(bytes(prefix))));
-    words.addAll(List.of("--end", Bytes.hex(Bytes.prefixEnd(bytes(prefix)))));
+        new ArrayList<>(List.of("backup", to, "--start", Bytes.of(prefix).toHex()));
+    words.addAll(List.of("--end", Range.prefix(Bytes.of(prefix)).end().toHex()));
     words.addAll(List.of(flags));
     return run(cluster, words.toArray());
   }
@@ -149,26 +139,26 @@ class RestoreChecksTest {
     write(source, "del1", "v");
     Path backup = backup("del", "del");
     write(source, "del1", null);
-    assertFails(run(source, "restore", backup), NOT_EMPTY, Bytes.hex(bytes("del1")));
+    assertFails(run(source, "restore", backup), NOT_EMPTY, "64656C31");
   }
 
   @Test
   void aLockInTheTargetIsRefusedButItsRollbackIsNot() {
     write(source, "lock1", "v");
     Path backup = backup("lock", "lock");
-    long lock = target.lock(bytes("lock1"));
+    long lock = target.lock(Bytes.of("lock1").toByteArray());
     assertFails(run(target, "restore", backup), NOT_EMPTY, "a lock");
-    target.rollBack(bytes("lock1"), lock);
+    target.rollBack(Bytes.of("lock1").toByteArray(), lock);
     assertRestores(1, run(target, "restore", backup));
     assertThat(read(target, "lock")).isEqualTo(Map.of("lock1", "v"));
   }
 
   @Test
   void rawDataInTheTargetIsRefused() {
-    source.raw().put(bytes("raw1"), bytes("v"));
-    target.raw().put(bytes("raw2"), bytes("other"));
+    source.raw().put(Bytes.of("raw1"), Bytes.of("v"));
+    target.raw().put(Bytes.of("raw2"), Bytes.of("other"));
     assertFails(run(target, "restore", backup("raw", "raw", "--raw")), NOT_EMPTY, "a raw entry");
-    assertThat(target.raw().get(bytes("raw1"))).isEmpty();
+    assertThat(target.raw().get(Bytes.of("raw1"))).isEmpty();
   }
 
   @Test
@@ -287,7 +277,7 @@ class RestoreChecksTest {
     write(target, "clipped", "v");
     write(target, "cliq", "outside");
     assertThat(run(target, "restore", ingested).err()).isEmpty();
-    long last = patiently(target.transactions()::timestamp);
+    long last = patiently(target.db()::timestamp);
     try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
       await()
           .atMost(Duration.ofMinutes(5))

@@ -5,21 +5,21 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.ErrorCategory;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.KvException;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.TxnClient;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.ConflictException;
+import io.rutile.client.RawKv;
+import io.rutile.client.Rutile;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
-import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
 import io.rutile.proto.kvrpcpb.BatchRollbackResponse;
 import io.rutile.proto.kvrpcpb.Context;
@@ -27,7 +27,6 @@ import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
-import io.rutile.proto.kvrpcpb.RawGetKeyTTLRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
@@ -50,6 +49,7 @@ final class SmallCluster implements AutoCloseable {
   private final StoreNode store;
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final PdClient client;
+  private final Rutile db;
 
   SmallCluster(Path directory, Map<String, String> items) {
     pd = PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0));
@@ -68,6 +68,8 @@ final class SmallCluster implements AutoCloseable {
             });
     client =
         GrpcPdClient.connect(channels, List.of(endpoint()), Clock.system(), Duration.ofMinutes(5));
+    db =
+        Rutile.connect(endpoint(), ClientOptions.DEFAULT.withConnectTimeout(Duration.ofMinutes(5)));
   }
 
   /** Clients give up after some seconds, in which a busy machine may do nothing. */
@@ -75,7 +77,9 @@ final class SmallCluster implements AutoCloseable {
     while (true) {
       try {
         return work.get();
-      } catch (KvException | PdException e) {
+      } catch (ConflictException | UnavailableException | UndeterminedException e) {
+        // The work is repeated.
+      } catch (PdException e) {
         if (e.category() != ErrorCategory.RETRY_LATER) {
           throw e;
         }
@@ -87,13 +91,12 @@ final class SmallCluster implements AutoCloseable {
     return pd.clientUrl().replace("http://", "");
   }
 
-  TxnClient transactions() {
-    return new TxnClient(
-        channels, client, new KeyMode(APIVersion.V1, Bytes.EMPTY, true), Clock.system());
+  Rutile db() {
+    return db;
   }
 
-  RawClient raw() {
-    return new RawClient(channels, client, KeyMode.RAW_V1, Clock.system());
+  RawKv raw() {
+    return db.raw();
   }
 
   PdClient pd() {
@@ -158,18 +161,6 @@ final class SmallCluster implements AutoCloseable {
         .build();
   }
 
-  /** How long a raw pair will be there; 0 for one without an end. */
-  long secondsLeft(byte[] key) {
-    RegionInfo region = patiently(() -> PdClient.await(client.getRegion(key))).orElseThrow();
-    return tikv()
-        .rawGetKeyTTL(
-            RawGetKeyTTLRequest.newBuilder()
-                .setContext(context(region))
-                .setKey(ByteString.copyFrom(key))
-                .build())
-        .getTtl();
-  }
-
   /** Leaves a lock that no reader can push: it hides the key's value until its end is known. */
   long lock(byte[] key) {
     return lock(key, Duration.ofHours(1));
@@ -211,6 +202,7 @@ final class SmallCluster implements AutoCloseable {
 
   @Override
   public void close() {
+    db.close();
     client.close();
     channels.close();
     store.close();

@@ -7,8 +7,8 @@ import io.rutile.base.clock.Clock;
 import io.rutile.cli.CommandRun;
 import io.rutile.cli.Main;
 import io.rutile.cli.pdctl.PdHttp;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
+import io.rutile.client.Transaction;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.importsstpb.GetModeRequest;
 import io.rutile.proto.importsstpb.ImportSSTGrpc;
@@ -42,8 +42,8 @@ class TracesTest {
   private static void put(SmallCluster cluster) {
     long unused =
         SmallCluster.patiently(() -> {
-          Transaction transaction = cluster.transactions().begin(TxnOptions.DEFAULT);
-          transaction.put(ROW, ROW);
+          Transaction transaction = cluster.db().begin();
+          transaction.put(Bytes.of(ROW), Bytes.of(ROW));
           return transaction.commit();
         });
   }

@@ -11,7 +11,9 @@ import io.rutile.proto.kvrpcpb.APIVersion;
  * @param version API version that requests declare
  * @param prefix what every key of the client starts with; empty in API V1
  * @param encodedInPd whether region bounds are memory-comparable encoded keys
+ * @deprecated Use {@link io.rutile.client.ClientOptions#withKeyspace}.
  */
+@Deprecated(since = "0.3.0")
 public record KeyMode(APIVersion version, byte[] prefix, boolean encodedInPd) {
   public static final KeyMode RAW_V1 = new KeyMode(APIVersion.V1, Bytes.EMPTY, false);
   public static final KeyMode TXN_V1 = new KeyMode(APIVersion.V1, Bytes.EMPTY, true);

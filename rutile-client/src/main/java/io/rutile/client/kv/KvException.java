@@ -3,7 +3,12 @@ package io.rutile.client.kv;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A key-value request that did not succeed, after all repetitions that made sense. */
+/**
+ * A key-value request that did not succeed, after all repetitions that made sense.
+ *
+ * @deprecated Use {@link io.rutile.client.RutileClientException}.
+ */
+@Deprecated(since = "0.3.0")
 public final class KvException extends RutileException {
   /** How it ended, as far as callers act on it. */
   public enum Kind {

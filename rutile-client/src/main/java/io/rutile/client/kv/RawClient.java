@@ -13,7 +13,10 @@ import java.util.Optional;
  * Raw keys: each operation on one key is atomic. A write whose response was lost is resent, except
  * for swaps and for puts and deletes {@code forCas}, which end UNDETERMINED. Methods block, copy
  * their arguments and throw {@link KvException}. Safe for use by any thread.
+ *
+ * @deprecated Use {@link io.rutile.client.Rutile#raw}.
  */
+@Deprecated(since = "0.3.0")
 public final class RawClient {
   /** A key and its value. */
   public record Pair(byte[] key, byte[] value) {}

@@ -4,7 +4,12 @@ import io.rutile.client.internal.txn.SnapshotReader;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads of the data as of one timestamp. */
+/**
+ * Reads of the data as of one timestamp.
+ *
+ * @deprecated Use {@link io.rutile.client.Snapshot}.
+ */
+@Deprecated(since = "0.3.0")
 public final class Snapshot {
   private final SnapshotReader reader;
 

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * A transaction under snapshot isolation. It sends no heartbeats, so it must end within the lock
  * TTL of its options. Keys and values are copied on the way in and out. After {@link #commit} or
  * {@link #rollback}, writes, locks and another commit throw {@link IllegalStateException}.
+ *
+ * @deprecated Use {@link io.rutile.client.Transaction}.
  */
+@Deprecated(since = "0.3.0")
 public final class Transaction {
   private final Txn txn;
   private final Snapshot snapshot;

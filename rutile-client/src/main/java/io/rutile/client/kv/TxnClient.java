@@ -11,7 +11,12 @@ import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.List;
 
-/** Transactions under snapshot isolation. Safe for use by any thread. */
+/**
+ * Transactions under snapshot isolation. Safe for use by any thread.
+ *
+ * @deprecated Use {@link io.rutile.client.Rutile}.
+ */
+@Deprecated(since = "0.3.0")
 public final class TxnClient {
   private final Router router;
   private final Txns txns;

@@ -7,7 +7,9 @@ package io.rutile.client.kv;
  *     primary
  * @param onePc commit in one request when all keys are in one region
  * @param lockTtlMillis after this long without an end, others may roll the transaction back
+ * @deprecated Use {@link io.rutile.client.TransactionOptions}.
  */
+@Deprecated(since = "0.3.0")
 public record TxnOptions(boolean asyncCommit, boolean onePc, long lockTtlMillis) {
   /** Two-phase commit, locks for 20 s. */
   public static final TxnOptions DEFAULT = new TxnOptions(false, false, 20_000);

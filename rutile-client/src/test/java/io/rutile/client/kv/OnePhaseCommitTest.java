@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A one-phase commit that took effect though its answer did not come. */
 @Timeout(30)
+@SuppressWarnings("deprecation") // The forwarders are under test too.
 class OnePhaseCommitTest {
   private static final byte[] LEFT = {'a'};
   private static final byte[] RIGHT = {'x'};

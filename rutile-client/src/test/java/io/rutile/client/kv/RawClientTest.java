@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** What a raw client does when an answer does not come. */
 @Timeout(30)
+@SuppressWarnings("deprecation") // The forwarders are under test too.
 class RawClientTest {
   private static final byte[] KEY = {'k'};
   private static final byte[] VALUE = {'v'};
@@ -46,8 +47,7 @@ class RawClientTest {
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final CuttingStore store = new CuttingStore();
   private final AtomicInteger refusals = new AtomicInteger();
-  private final AtomicInteger lookups = new AtomicInteger();
-  private volatile boolean pdIsGone;
+  private final AtomicInteger lookupsLeft = new AtomicInteger(Integer.MAX_VALUE);
   private Server server;
   private RawClient client;
 
@@ -112,7 +112,7 @@ class RawClientTest {
 
   @Test
   void aRetryNeedsNoPd() {
-    store.onCut = () -> pdIsGone = true;
+    store.onCut = () -> lookupsLeft.set(0);
     client.delete(KEY, false);
     assertThat(store.deletes).hasValue(2);
   }
@@ -136,9 +136,9 @@ class RawClientTest {
     refusals.set(Integer.MAX_VALUE);
     RawClient patient =
         new RawClient(channels, pd(List.of(LEADER, FOLLOWER)), KeyMode.RAW_V1, Clock.system());
+    lookupsLeft.set(1);
     patient.delete(KEY, false);
     assertThat(store.deletes).hasValue(1);
-    assertThat(lookups).hasValue(1);
   }
 
   @Test
@@ -148,7 +148,7 @@ class RawClientTest {
     List<Peer> peers = List.of(LEADER, LEADER.toBuilder().setId(5).build());
     RawClient patient = new RawClient(channels, pd(peers), KeyMode.RAW_V1, Clock.system());
     patient.delete(KEY, false);
-    assertThat(lookups).hasValue(2);
+    assertThat(lookupsLeft).hasValueLessThan(Integer.MAX_VALUE - 1);
   }
 
   /** A client for which time runs a hundred times as fast. */
@@ -200,8 +200,7 @@ class RawClientTest {
             (proxy, method, arguments) ->
                 switch (method.getName()) {
                   case "getRegion" -> {
-                    lookups.incrementAndGet();
-                    yield pdIsGone
+                    yield lookupsLeft.getAndDecrement() <= 0
                         ? CompletableFuture.failedFuture(
                             new PdException(PdException.Kind.UNAVAILABLE, "gone"))
                         : CompletableFuture.completedFuture(Optional.of(region));

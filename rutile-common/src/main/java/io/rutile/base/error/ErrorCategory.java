@@ -11,5 +11,10 @@ public enum ErrorCategory {
   /** Stored bytes are not what was written. The affected region or process stops. */
   CORRUPTION,
   /** An invariant of this program broke. */
-  BUG
+  BUG;
+
+  /** Whether a retry may succeed. */
+  public boolean isTransient() {
+    return this == RETRY_ELSEWHERE || this == RETRY_LATER;
+  }
 }

@@ -11,30 +11,24 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import io.rutile.base.bytes.Bytes;
-import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.KvException;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnClient;
-import io.rutile.client.kv.TxnOptions;
-import io.rutile.client.pd.GrpcPdClient;
-import io.rutile.client.pd.PdClient;
+import io.rutile.client.Bytes;
+import io.rutile.client.ConflictException;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.Rutile;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataGrpc;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
-import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
-import io.rutile.rpc.channel.ChannelOptions;
-import io.rutile.rpc.channel.ChannelPool;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -199,27 +193,27 @@ class ChangeFeedTest {
     assertThat(ended.join().getDescription()).contains("unknown CDC feature x");
   }
 
-  private static void transfer(TxnClient client, SplittableRandom random) {
-    TxnOptions[] kinds = {TxnOptions.DEFAULT, TxnOptions.ASYNC_COMMIT, TxnOptions.ONE_PC};
-    Transaction transaction = client.begin(kinds[random.nextInt(kinds.length)]);
+  private static void transfer(Rutile db, SplittableRandom random) {
+    Transaction transaction =
+        db.begin(
+            TransactionOptions.OPTIMISTIC
+                .withAsyncCommit(random.nextBoolean())
+                .withOnePhaseCommit(random.nextBoolean()));
     boolean pessimistic = random.nextInt(4) == 0;
     try {
       for (int i = 0; i < 2; i++) {
-        byte[] key = bytes("c" + random.nextInt(20));
+        Bytes key = Bytes.of("c" + random.nextInt(20));
         if (pessimistic) {
           transaction.getForUpdate(key);
         }
         if (random.nextInt(5) == 0) {
           transaction.delete(key);
         } else {
-          transaction.put(key, bytes("v".repeat(random.nextInt(400)) + random.nextInt()));
+          transaction.put(key, Bytes.of("v".repeat(random.nextInt(400)) + random.nextInt()));
         }
       }
       transaction.commit();
-    } catch (KvException e) {
-      if (e.kind() == KvException.Kind.UNDETERMINED || e.kind() == KvException.Kind.TIMEOUT) {
-        throw e;
-      }
+    } catch (ConflictException e) {
       transaction.rollback();
     }
   }
@@ -229,21 +223,15 @@ class ChangeFeedTest {
   void aFollowerIsEqualAtEveryResolvedTimestamp() throws Exception {
     AtomicBoolean on = new AtomicBoolean(true);
     List<Future<?>> writers = new ArrayList<>();
-    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-        PdClient pd =
-            GrpcPdClient.connect(
-                channels, List.of(stores.pd.endpoint()), Clock.system(), PATIENCE);
+    try (Rutile db = Rutile.connect(stores.pd.endpoint());
         ExecutorService threads = Executors.newFixedThreadPool(3);
         FeedReader reader = new FeedReader(stores.channel(leader("c")))) {
-      TxnClient client =
-          new TxnClient(
-              channels, pd, new KeyMode(APIVersion.V1, Bytes.EMPTY, true), Clock.system());
       for (int i = 0; i < 3; i++) {
         SplittableRandom random = new SplittableRandom(i);
         writers.add(
             threads.submit(() -> {
               while (on.get()) {
-                transfer(client, random);
+                transfer(db, random);
               }
             }));
       }
@@ -256,8 +244,10 @@ class ChangeFeedTest {
           await().atMost(PATIENCE).until(() -> reader.resolvedTs(key) > before);
           last = reader.resolvedTs(key);
           Map<ByteString, ByteString> seen = new HashMap<>();
-          for (RawClient.Pair pair : client.snapshot(last).scan(bytes("c"), bytes("d"), 100)) {
-            seen.put(ByteString.copyFrom(pair.key()), ByteString.copyFrom(pair.value()));
+          for (KeyValue pair : db.snapshot(last).scan(Range.prefix(Bytes.of("c")))) {
+            seen.put(
+                ByteString.copyFrom(pair.key().toByteArray()),
+                ByteString.copyFrom(pair.value().toByteArray()));
           }
           Map<ByteString, ByteString> replayed = reader.replay(key, last);
           replayed.keySet().removeIf(name -> name.byteAt(0) != 'c');

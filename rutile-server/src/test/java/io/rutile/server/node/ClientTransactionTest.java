@@ -1,10 +1,5 @@
 package io.rutile.server.node;
 
-import static io.rutile.client.kv.KvException.Kind.ABORTED;
-import static io.rutile.client.kv.KvException.Kind.ALREADY_EXISTS;
-import static io.rutile.client.kv.KvException.Kind.CONFLICT;
-import static io.rutile.client.kv.KvException.Kind.TIMEOUT;
-import static io.rutile.client.kv.KvException.Kind.UNDETERMINED;
 import static io.rutile.server.node.FaultyProxy.Fault.LOSE_REQUEST;
 import static io.rutile.server.node.FaultyProxy.Fault.LOSE_RESPONSE;
 import static io.rutile.server.node.FaultyProxy.Fault.LOSE_RESPONSE_RETRYABLY;
@@ -52,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The Java client's transactions and lock resolution against a real store, through a proxy that
  * loses chosen requests and responses.
  */
+@SuppressWarnings("deprecation") // The forwarders are under test too.
 class ClientTransactionTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -214,7 +210,8 @@ class ClientTransactionTest {
 
     for (Consumer<Transaction> followUp : followUps) {
       Consumer<Transaction> insert = txn -> txn.insert(left, left);
-      assertThat(failure(TxnOptions.DEFAULT, insert.andThen(followUp))).isEqualTo(ALREADY_EXISTS);
+      assertThat(failure(TxnOptions.DEFAULT, insert.andThen(followUp)))
+          .isEqualTo(KvException.Kind.ALREADY_EXISTS);
       assertThat(locks(left)).isZero();
     }
     assertThat(read(left)).contains("old");
@@ -231,7 +228,7 @@ class ClientTransactionTest {
 
     assertThat(read(left)).contains("new");
     assertThat(failure(TxnOptions.DEFAULT, put.andThen(txn -> txn.insert(right, right))))
-        .isEqualTo(ALREADY_EXISTS);
+        .isEqualTo(KvException.Kind.ALREADY_EXISTS);
   }
 
   @Test
@@ -245,7 +242,7 @@ class ClientTransactionTest {
               commit(other -> other.put(right, bytes("first")));
             });
 
-    assertThat(kind).isEqualTo(CONFLICT);
+    assertThat(kind).isEqualTo(KvException.Kind.CONFLICT);
     assertThat(locks(left)).isZero();
     assertThat(read(right)).contains("first");
   }
@@ -266,7 +263,7 @@ class ClientTransactionTest {
   void anUnansweredTwoPhasePrewriteIsRolledBack() {
     proxy.inject(TikvGrpc.getKvPrewriteMethod(), NONE, LOSE_RESPONSE);
 
-    assertThat(failure(TxnOptions.DEFAULT, this::writeBoth)).isEqualTo(TIMEOUT);
+    assertThat(failure(TxnOptions.DEFAULT, this::writeBoth)).isEqualTo(KvException.Kind.TIMEOUT);
     assertThat(locks(left) + locks(right)).isZero();
     assertThat(read(left)).isEmpty();
   }
@@ -275,7 +272,7 @@ class ClientTransactionTest {
   void aRefusedPrimaryCommitIsRolledBack() {
     proxy.inject(TikvGrpc.getKvCommitMethod(), REFUSE);
 
-    assertThat(failure(TxnOptions.DEFAULT, this::writeBoth)).isEqualTo(ABORTED);
+    assertThat(failure(TxnOptions.DEFAULT, this::writeBoth)).isEqualTo(KvException.Kind.ABORTED);
     assertThat(locks(left) + locks(right)).isZero();
   }
 
@@ -283,7 +280,8 @@ class ClientTransactionTest {
   void readersFinishATransactionWhosePrimaryCommitted() {
     proxy.inject(TikvGrpc.getKvCommitMethod(), LOSE_RESPONSE);
 
-    assertThat(failure(TxnOptions.DEFAULT, this::writeBoth)).isEqualTo(UNDETERMINED);
+    assertThat(failure(TxnOptions.DEFAULT, this::writeBoth))
+        .isEqualTo(KvException.Kind.UNDETERMINED);
     assertThat(locks(right)).isOne();
     assertThat(read(right)).contains("v");
     assertThat(locks(right)).isZero();
@@ -293,7 +291,7 @@ class ClientTransactionTest {
   void readersRollBackAnExpiredTransaction() {
     proxy.inject(TikvGrpc.getKvCommitMethod(), LOSE_REQUEST);
 
-    assertThat(failure(EXPIRING, this::writeBoth)).isEqualTo(UNDETERMINED);
+    assertThat(failure(EXPIRING, this::writeBoth)).isEqualTo(KvException.Kind.UNDETERMINED);
     assertThat(read(right)).isEmpty();
     assertThat(locks(left) + locks(right)).isZero();
   }
@@ -302,7 +300,8 @@ class ClientTransactionTest {
   void readersPassALiveLockWithoutRemovingIt() {
     proxy.inject(TikvGrpc.getKvCommitMethod(), LOSE_REQUEST);
 
-    assertThat(failure(TxnOptions.DEFAULT, this::writeBoth)).isEqualTo(UNDETERMINED);
+    assertThat(failure(TxnOptions.DEFAULT, this::writeBoth))
+        .isEqualTo(KvException.Kind.UNDETERMINED);
     assertThat(read(right)).isEmpty();
     assertThat(locks(left) + locks(right)).isEqualTo(2);
   }
@@ -310,7 +309,7 @@ class ClientTransactionTest {
   @Test
   void anAsyncCommitWhosePrewritesAllArrivedIsCommitted() {
     proxy.inject(TikvGrpc.getKvPrewriteMethod(), NONE, LOSE_RESPONSE);
-    assertThat(failure(EXPIRING_ASYNC, this::writeBoth)).isEqualTo(UNDETERMINED);
+    assertThat(failure(EXPIRING_ASYNC, this::writeBoth)).isEqualTo(KvException.Kind.UNDETERMINED);
 
     proxy.inject(TikvGrpc.getKvCheckSecondaryLocksMethod(), LOSE_RESPONSE_RETRYABLY);
     assertThat(read(left)).contains("v");
@@ -331,7 +330,7 @@ class ClientTransactionTest {
   void anAsyncCommitWithAMissingPrewriteIsRolledBackByReaders() {
     proxy.inject(TikvGrpc.getKvPrewriteMethod(), NONE, LOSE_REQUEST);
 
-    assertThat(failure(EXPIRING_ASYNC, this::writeBoth)).isEqualTo(UNDETERMINED);
+    assertThat(failure(EXPIRING_ASYNC, this::writeBoth)).isEqualTo(KvException.Kind.UNDETERMINED);
     assertThat(read(left)).isEmpty();
     assertThat(locks(left)).isZero();
   }

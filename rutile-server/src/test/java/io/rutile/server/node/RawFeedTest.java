@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import static io.rutile.client.internal.raw.RawOps.NO_TTL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
@@ -8,11 +9,13 @@ import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnClient;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.internal.raw.RawOps;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.txn.Txn;
+import io.rutile.client.internal.txn.TxnSettings;
+import io.rutile.client.internal.txn.Txns;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
@@ -72,8 +75,13 @@ class RawFeedTest {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static RawClient client(int keyspace) {
-    return new RawClient(channels, pd, KeyMode.rawV2(keyspace), Clock.system());
+  /** This PD has no keyspace names, which the public client would look up. */
+  private static Router router(Keyspace keyspace) {
+    return new Router(new Cluster(channels, pd, Clock.system()), keyspace);
+  }
+
+  private static RawOps client(int keyspace) {
+    return new RawOps(router(Keyspace.rawV2(keyspace)), PATIENCE, false);
   }
 
   /** Follows all keys from a keyspace on. */
@@ -85,7 +93,7 @@ class RawFeedTest {
             .setRequestId(1)
             .setRegionId(region.getId())
             .setRegionEpoch(region.getRegionEpoch())
-            .setStartKey(ByteString.copyFrom(KeyCodec.encode(KeyMode.rawV2(keyspace).prefix())))
+            .setStartKey(ByteString.copyFrom(KeyCodec.encode(Keyspace.rawV2(keyspace).prefix())))
             .setCheckpointTs(since)
             .setKvApi(ChangeDataRequest.KvAPI.RawKV)
             .build());
@@ -107,19 +115,19 @@ class RawFeedTest {
 
   @Test
   void versionsSinceTheCheckpointAndWhatComes() {
-    RawClient raw = client(9);
-    raw.put(bytes("a"), bytes("known"));
+    RawOps raw = client(9);
+    raw.put(bytes("a"), bytes("known"), NO_TTL).join();
     long since;
     try (FeedReader reader = follow(9, 0)) {
       since = rowsUntilNow(reader).getLast().getCommitTs();
     }
-    raw.put(bytes("a"), bytes("scanned"), 1000, false);
+    raw.put(bytes("a"), bytes("scanned"), 1000).join();
     writeBeside();
     try (FeedReader reader = follow(9, since)) {
       assertThat(rowsUntilNow(reader)).hasSize(1);
       writeBeside();
-      raw.compareAndSwap(bytes("b"), Optional.empty(), bytes("swapped"));
-      raw.delete(bytes("a"), false);
+      raw.compareAndSwap(bytes("b"), Optional.empty(), bytes("swapped"), NO_TTL).join();
+      raw.delete(bytes("a")).join();
       assertThat(rowsUntilNow(reader))
           .allMatch(
               row -> row.getType() == LogType.COMMITTED && row.getStartTs() == row.getCommitTs())
@@ -137,20 +145,20 @@ class RawFeedTest {
 
   /** A pair before the range, and a transaction's long value, which lies in the same family. */
   private static void writeBeside() {
-    client(1).put(bytes("other"), bytes("v"));
-    Transaction transaction =
-        new TxnClient(channels, pd, KeyMode.txnV2(9), Clock.system()).begin(TxnOptions.DEFAULT);
+    client(1).put(bytes("other"), bytes("v"), NO_TTL).join();
+    TxnSettings settings = new TxnSettings(false, false, false, PATIENCE, false, PATIENCE);
+    Txn transaction = new Txns(router(Keyspace.txnV2(9)), null).begin(settings).join();
     transaction.put(bytes("long"), new byte[1000]);
-    transaction.commit();
+    transaction.commit().join();
   }
 
   /** The reader fails at a row at or below a timestamp that was resolved. */
   @Test
   void everyWriteComesOnceAndBeforeItsTimestampIsResolved() {
-    RawClient raw = client(5);
+    RawOps raw = client(5);
     List<String> keys = IntStream.range(0, 600).mapToObj(i -> "k" + i).toList();
     try (FeedReader reader = follow(5, 0)) {
-      keys.parallelStream().forEach(key -> raw.put(bytes(key), bytes("v")));
+      keys.parallelStream().forEach(key -> raw.put(bytes(key), bytes("v"), NO_TTL).join());
       assertThat(rowsUntilNow(reader))
           .extracting(RawFeedTest::key)
           .filteredOn(key -> key.startsWith("k"))

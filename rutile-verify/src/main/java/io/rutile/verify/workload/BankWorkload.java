@@ -1,16 +1,17 @@
 package io.rutile.verify.workload;
 
-import io.rutile.base.error.RutileException;
-import io.rutile.client.kv.RawClient.Pair;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnOptions;
-import java.util.ArrayList;
+import io.rutile.client.Bytes;
+import io.rutile.client.RutileClientException;
+import io.rutile.client.Snapshot;
+import io.rutile.client.Transaction;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 
 /**
  * Clients that move money between accounts in all regions, in every way in which a transaction
@@ -23,9 +24,6 @@ public final class BankWorkload {
   private static final int MOVERS = 3;
   private static final long PAUSE_MILLIS = 5;
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(60);
-
-  /** A short life for the locks of a client that was cut off. */
-  private static final long LOCK_TTL_MILLIS = 3_000;
 
   /**
    * What came out.
@@ -54,9 +52,9 @@ public final class BankWorkload {
 
   /** Opens the accounts and starts the clients. The cluster must be well. */
   public void start(long seed) {
-    Transaction opening = connections.txn().begin(TxnOptions.DEFAULT);
+    Transaction opening = connections.db().begin();
     for (int i = 0; i < ACCOUNTS; i++) {
-      opening.put(Keys.key(name, i), Keys.bytes(Long.toString(START_BALANCE)));
+      opening.put(account(i), Bytes.of(Long.toString(START_BALANCE)));
     }
     opening.commit();
     SplittableRandom seeds = new SplittableRandom(seed);
@@ -96,7 +94,7 @@ public final class BankWorkload {
   private void attempt(Runnable action) {
     try {
       action.run();
-    } catch (RutileException e) {
+    } catch (RutileClientException e) {
       if (!Clients.bearable(e)) {
         throw e;
       }
@@ -104,35 +102,36 @@ public final class BankWorkload {
     }
   }
 
+  private Bytes account(int number) {
+    return Bytes.of(Keys.key(name, number));
+  }
+
   private void move(SplittableRandom random) {
-    byte[] from = Keys.key(name, random.nextInt(ACCOUNTS));
-    byte[] to = Keys.key(name, random.nextInt(ACCOUNTS));
-    if (java.util.Arrays.equals(from, to)) {
+    Bytes from = account(random.nextInt(ACCOUNTS));
+    Bytes to = account(random.nextInt(ACCOUNTS));
+    if (from.equals(to)) {
       return;
     }
-    int way = random.nextInt(3);
-    Transaction transaction =
-        connections.txn().begin(new TxnOptions(way == 1, way == 2, LOCK_TTL_MILLIS));
-    long left = balance(transaction.get(from).orElseThrow());
-    long right = balance(transaction.get(to).orElseThrow());
-    long amount = Math.min(left, 1 + random.nextInt(10));
-    transaction.put(from, Keys.bytes(Long.toString(left - amount)));
-    transaction.put(to, Keys.bytes(Long.toString(right + amount)));
-    transaction.commit();
+    try (Transaction txn = connections.db().begin(CommitMode.any(random).options())) {
+      long left = balance(txn.get(from).orElseThrow());
+      long right = balance(txn.get(to).orElseThrow());
+      long amount = Math.min(left, 1 + random.nextInt(10));
+      txn.put(from, Bytes.of(Long.toString(left - amount)));
+      txn.put(to, Bytes.of(Long.toString(right + amount)));
+      txn.commit();
+    }
     moves.incrementAndGet();
   }
 
   private void sum() {
-    List<byte[]> keys = new ArrayList<>();
-    for (int i = 0; i < ACCOUNTS; i++) {
-      keys.add(Keys.key(name, i));
-    }
-    long timestamp = connections.txn().timestamp();
-    List<Pair> accounts = connections.txn().snapshot(timestamp).batchGet(keys);
+    Snapshot snapshot = connections.db().snapshot();
+    long timestamp = snapshot.timestamp();
+    Map<Bytes, Bytes> accounts =
+        snapshot.getAll(IntStream.range(0, ACCOUNTS).mapToObj(this::account).toList());
     long total = 0;
     boolean negative = false;
-    for (Pair account : accounts) {
-      long balance = balance(account.value());
+    for (Bytes value : accounts.values()) {
+      long balance = balance(value);
       total += balance;
       negative |= balance < 0;
     }
@@ -142,7 +141,7 @@ public final class BankWorkload {
     sums.incrementAndGet();
   }
 
-  private static long balance(byte[] value) {
-    return Long.parseLong(Keys.text(value));
+  private static long balance(Bytes value) {
+    return Long.parseLong(value.toUtf8());
   }
 }

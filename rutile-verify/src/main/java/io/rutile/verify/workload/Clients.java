@@ -1,6 +1,9 @@
 package io.rutile.verify.workload;
 
 import io.rutile.base.error.RutileException;
+import io.rutile.client.ConflictException;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -56,10 +59,10 @@ final class Clients {
   }
 
   /** Whether a failed call is one that clients of a cluster under faults must live with. */
-  static boolean bearable(RutileException failure) {
-    return switch (failure.category()) {
-      case RETRY_ELSEWHERE, RETRY_LATER -> true;
-      case CALLER, CORRUPTION, BUG -> false;
-    };
+  static boolean bearable(RuntimeException failure) {
+    return failure instanceof ConflictException
+        || failure instanceof UnavailableException
+        || failure instanceof UndeterminedException
+        || (failure instanceof RutileException ofPd && ofPd.category().isTransient());
   }
 }

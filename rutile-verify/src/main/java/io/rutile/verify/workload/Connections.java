@@ -6,14 +6,13 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.error.RutileException;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.TxnClient;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.RawKv;
+import io.rutile.client.Rutile;
+import io.rutile.client.internal.route.Route;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
-import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionResponse;
 import io.rutile.proto.metapb.Peer;
@@ -36,8 +35,7 @@ public final class Connections implements AutoCloseable {
 
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final GrpcPdClient pd;
-  private final RawClient raw;
-  private final TxnClient txn;
+  private final Rutile db;
 
   public Connections(String pdEndpoint) {
     this(List.of(pdEndpoint));
@@ -45,8 +43,9 @@ public final class Connections implements AutoCloseable {
 
   public Connections(List<String> pdEndpoints) {
     this.pd = GrpcPdClient.connect(channels, pdEndpoints, Clock.system(), PATIENCE);
-    this.raw = new RawClient(channels, pd, KeyMode.RAW_V1, Clock.system());
-    this.txn = new TxnClient(channels, pd, KeyMode.TXN_V1, Clock.system());
+    this.db =
+        Rutile.connect(
+            String.join(",", pdEndpoints), ClientOptions.DEFAULT.withConnectTimeout(PATIENCE));
   }
 
   /**
@@ -56,7 +55,7 @@ public final class Connections implements AutoCloseable {
     while (true) {
       try {
         return call.get();
-      } catch (RutileException e) {
+      } catch (RuntimeException e) {
         if (!Clients.bearable(e)) {
           throw e;
         }
@@ -68,12 +67,12 @@ public final class Connections implements AutoCloseable {
     return pd;
   }
 
-  public RawClient raw() {
-    return raw;
+  public Rutile db() {
+    return db;
   }
 
-  public TxnClient txn() {
-    return txn;
+  public RawKv raw() {
+    return db.raw();
   }
 
   public List<RegionInfo> regions() {
@@ -139,11 +138,7 @@ public final class Connections implements AutoCloseable {
     Store store = PdClient.await(pd.getStore(leader.getStoreId()));
     SplitRegionRequest request =
         SplitRegionRequest.newBuilder()
-            .setContext(
-                Context.newBuilder()
-                    .setRegionId(region.region().getId())
-                    .setRegionEpoch(region.region().getRegionEpoch())
-                    .setPeer(leader))
+            .setContext(Route.contextOf(region.region(), leader))
             .addAllSplitKeys(rawKeys.stream().map(ByteString::copyFrom).toList())
             .setIsRawKv(true)
             .build();
@@ -166,6 +161,7 @@ public final class Connections implements AutoCloseable {
 
   @Override
   public void close() {
+    db.close();
     pd.close();
     channels.close();
   }

@@ -1,10 +1,11 @@
 package io.rutile.verify.workload;
 
-import io.rutile.base.error.RutileException;
-import io.rutile.client.kv.RawClient;
-import java.util.ArrayList;
+import io.rutile.client.Bytes;
+import io.rutile.client.RutileClientException;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -55,13 +56,13 @@ public final class PutLatency {
   public void fill(int valuesOfEach, int valueBytes, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (byte[] key : keys) {
-      List<RawClient.Pair> pairs = new ArrayList<>();
+      Map<Bytes, Bytes> values = new HashMap<>();
       for (int i = 0; i < valuesOfEach; i++) {
         byte[] value = new byte[valueBytes];
         random.nextBytes(value);
-        pairs.add(new RawClient.Pair(Keys.bytes(Keys.text(key) + "/" + i), value));
+        values.put(Bytes.of(Keys.text(key) + "/" + i), Bytes.of(value));
       }
-      connections.raw().batchPut(pairs);
+      connections.raw().putAll(values);
     }
   }
 
@@ -77,10 +78,10 @@ public final class PutLatency {
     long from = System.nanoTime();
     Samples into = samples;
     try {
-      connections.raw().put(keys.get(random.nextInt(keys.size())), Keys.bytes("" + from));
+      connections.raw().put(Bytes.of(keys.get(random.nextInt(keys.size()))), Bytes.of("" + from));
       int slot = into.puts.getAndIncrement();
       into.nanos[slot % SAMPLES_MAX] = System.nanoTime() - from;
-    } catch (RutileException e) {
+    } catch (RutileClientException e) {
       if (!Clients.bearable(e)) {
         throw e;
       }

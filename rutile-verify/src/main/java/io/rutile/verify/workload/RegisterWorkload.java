@@ -1,8 +1,10 @@
 package io.rutile.verify.workload;
 
-import io.rutile.base.error.RutileException;
-import io.rutile.client.kv.KvException;
-import io.rutile.client.kv.RawClient;
+import io.rutile.client.Bytes;
+import io.rutile.client.RawKv;
+import io.rutile.client.RutileClientException;
+import io.rutile.client.SwapResult;
+import io.rutile.client.UndeterminedException;
 import io.rutile.verify.check.LinearizabilityChecker;
 import io.rutile.verify.check.LinearizabilityChecker.Verdict;
 import io.rutile.verify.check.Operation;
@@ -116,43 +118,34 @@ public final class RegisterWorkload {
         Answer answer = ask(call);
         history.add(new Operation<>(id, call, from, answer, System.nanoTime()));
         return answer.value();
-      } catch (KvException e) {
+      } catch (RutileClientException e) {
         boolean changes = !(call instanceof Call.Get);
-        if (e.kind() == KvException.Kind.UNDETERMINED && changes) {
+        if (e instanceof UndeterminedException && changes) {
           history.add(new Operation<>(id, call, from, Answer.DONE, Operation.OPEN));
         } else if (!Clients.bearable(e)) {
           throw e;
-        }
-        return Optional.empty();
-      } catch (RutileException e) {
-        if (!Clients.bearable(e)) {
-          throw e;
-        }
-        // PD did not say where the key is: no store was asked, or an earlier attempt was cut off.
-        if (!(call instanceof Call.Get)) {
-          history.add(new Operation<>(id, call, from, Answer.DONE, Operation.OPEN));
         }
         return Optional.empty();
       }
     }
 
     private Answer ask(Call call) {
-      RawClient raw = connections.raw();
-      byte[] key = Keys.bytes(call.key());
+      RawKv raw = connections.raw().atomic();
+      Bytes key = Bytes.of(call.key());
       return switch (call) {
-        case Call.Get get -> Answer.read(raw.get(key).map(Keys::text));
+        case Call.Get get -> Answer.read(raw.get(key).map(Bytes::toUtf8));
         case Call.Put put -> {
-          raw.put(key, Keys.bytes(put.value()), 0, true);
+          raw.put(key, Bytes.of(put.value()));
           yield Answer.DONE;
         }
         case Call.Delete delete -> {
-          raw.delete(key, true);
+          raw.delete(key);
           yield Answer.DONE;
         }
         case Call.CompareAndSwap swap -> {
-          RawClient.SwapResult result =
-              raw.compareAndSwap(key, swap.expected().map(Keys::bytes), Keys.bytes(swap.value()));
-          yield Answer.swap(result.swapped(), result.found().map(Keys::text));
+          SwapResult result =
+              raw.compareAndSwap(key, swap.expected().map(Bytes::of), Bytes.of(swap.value()));
+          yield Answer.swap(result.swapped(), result.previous().map(Bytes::toUtf8));
         }
       };
     }

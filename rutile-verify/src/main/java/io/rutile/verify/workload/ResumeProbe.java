@@ -1,6 +1,7 @@
 package io.rutile.verify.workload;
 
-import io.rutile.base.error.RutileException;
+import io.rutile.client.Bytes;
+import io.rutile.client.RutileClientException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -35,9 +36,9 @@ public final class ResumeProbe {
   private void step(int region) throws InterruptedException {
     long from = System.nanoTime();
     try {
-      connections.raw().put(Keys.key(name, region), Keys.bytes(Long.toString(from)));
+      connections.raw().put(Bytes.of(Keys.key(name, region)), Bytes.of(Long.toString(from)));
       acknowledgedNanos[region].set(from);
-    } catch (RutileException e) {
+    } catch (RutileClientException e) {
       if (!Clients.bearable(e)) {
         throw e;
       }

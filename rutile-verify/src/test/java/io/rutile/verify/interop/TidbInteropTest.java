@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.testing.FreePorts;
-import io.rutile.client.kv.RawClient;
+import io.rutile.client.Bytes;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
@@ -82,7 +84,7 @@ class TidbInteropTest {
         addIndex.get();
       }
       expected = checkAccounts(tidb);
-      restoredTs = patiently(kv.txn()::timestamp);
+      restoredTs = patiently(kv.db()::timestamp);
       tidb.run("DELETE FROM bank.accounts WHERE id % 2 = 0");
       checkFeed(feed, tidb, kv);
       await("the log checkpoint")
@@ -193,19 +195,18 @@ class TidbInteropTest {
                     "SELECT tidb_table_id FROM information_schema.tables"
                         + " WHERE table_schema = 'bank' AND table_name = 'accounts'")
                 .getFirst());
-    long now = patiently(kv.txn()::timestamp);
+    long now = patiently(kv.db()::timestamp);
     await("the feed's resolved ts").atMost(PATIENCE).until(() -> feed.resolved() >= now);
     Map<ByteString, Row> changes = feed.take(now);
     byte[] start = tableKey(table, "_r");
     changes.keySet().removeIf(key -> !key.startsWith(ByteString.copyFrom(start)));
     changes.values().removeIf(row -> row.getOpType() != Row.OpType.PUT);
-    List<RawClient.Pair> rows =
-        patiently(
-            () -> kv.txn().snapshot(now).scan(start, tableKey(table, "_s"), Transfers.ACCOUNTS));
+    List<KeyValue> rows =
+        patiently(() -> kv.db().snapshot(now).scan(Range.prefix(Bytes.of(start))).toList());
     assertThat(rows).hasSize(Transfers.ACCOUNTS / 2).hasSameSizeAs(changes.keySet());
-    for (RawClient.Pair row : rows) {
-      assertThat(changes.get(ByteString.copyFrom(row.key())).getValue().toByteArray())
-          .isEqualTo(row.value());
+    for (KeyValue row : rows) {
+      assertThat(changes.get(ByteString.copyFrom(row.key().toByteArray())).getValue().toByteArray())
+          .isEqualTo(row.value().toByteArray());
     }
     assertThat(feed.wrong()).isEmpty();
   }

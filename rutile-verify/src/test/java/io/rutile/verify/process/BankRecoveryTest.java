@@ -4,12 +4,12 @@ import static io.rutile.verify.workload.Connections.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.cli.Main;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.Transaction;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
@@ -51,7 +51,6 @@ class BankRecoveryTest {
 
   private static final int ROW_BYTES = 1_000;
   private static final int ROWS_AT_A_TIME = 500;
-  private static final int SCAN_MAX = 10_000;
   private static final String OFTEN =
       """
 
@@ -101,11 +100,11 @@ class BankRecoveryTest {
         }
         int moves = bank.moves();
         cluster.await("money moves", () -> bank.moves() > moves);
-        timestamps.add(patiently(connections.txn()::timestamp));
+        timestamps.add(patiently(connections.db()::timestamp));
       }
       BankWorkload.Result result = bank.end();
       assertThat(result.wrong()).as("seed %d", seed).isEmpty();
-      long last = patiently(connections.txn()::timestamp);
+      long last = patiently(connections.db()::timestamp);
       cluster.await(
           "the log is complete",
           () -> timestamp(run(cluster.pdEndpoint(), "log-backup", "status")) >= last);
@@ -146,8 +145,8 @@ class BankRecoveryTest {
       }
       long unused =
           patiently(() -> {
-            Transaction transaction = connections.txn().begin(TxnOptions.DEFAULT);
-            rows.forEach(transaction::put);
+            Transaction transaction = connections.db().begin();
+            rows.forEach((key, value) -> transaction.put(Bytes.of(key), Bytes.of(value)));
             return transaction.commit();
           });
     }
@@ -165,12 +164,10 @@ class BankRecoveryTest {
 
   private static Map<String, String> content(Connections cluster, long timestamp) {
     Map<String, String> found = new HashMap<>();
-    for (RawClient.Pair pair :
-        patiently(
-            () -> cluster.txn().snapshot(timestamp).scan(Bytes.EMPTY, Bytes.EMPTY, SCAN_MAX))) {
+    for (KeyValue pair :
+        patiently(() -> cluster.db().snapshot(timestamp).scan(Range.all()).toList())) {
       found.put(
-          new String(pair.key(), StandardCharsets.UTF_8),
-          new String(pair.value(), StandardCharsets.ISO_8859_1));
+          pair.key().toUtf8(), new String(pair.value().toByteArray(), StandardCharsets.ISO_8859_1));
     }
     return found;
   }

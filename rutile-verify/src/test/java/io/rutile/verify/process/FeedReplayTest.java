@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.RutileException;
 import io.rutile.cli.pdctl.PdHttp;
-import io.rutile.client.kv.RawClient;
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.Transaction;
 import io.rutile.client.pd.PdException;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.cdcpb.Event.Row;
@@ -25,7 +25,7 @@ import io.rutile.verify.workload.Keys;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -38,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
  * every point of comparison both have the same.
  */
 class FeedReplayTest {
-  private static final int SCAN_MAX = 1000;
   private static final int ROUNDS = 2;
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
@@ -90,7 +89,7 @@ class FeedReplayTest {
     List<RegionInfo> regions = source.regions();
     for (int i = 1; i < regions.size(); i++) {
       byte[] start = regions.get(i).region().getStartKey().toByteArray();
-      if (Bytes.compare(start, border) == 0) {
+      if (Arrays.equals(start, border)) {
         order(pages, regions.get(i), regions.get(i - 1));
         return false;
       }
@@ -115,12 +114,12 @@ class FeedReplayTest {
 
   /** Brings the copy up to a moment from now on, and compares all keys. */
   private static void compare(ClusterFollower follower, Connections source, Connections copy) {
-    long now = patiently(source.txn()::timestamp);
+    long now = patiently(source.db()::timestamp);
     until(() -> follower.resolved() >= now);
     long moment = follower.resolved();
     Map<ByteString, Row> changes = follower.take(moment);
     patiently(() -> apply(changes, copy));
-    assertThat(content(copy, patiently(copy.txn()::timestamp)))
+    assertThat(content(copy, patiently(copy.db()::timestamp)))
         .as("at %d", moment)
         .isNotEmpty()
         .isEqualTo(content(source, moment));
@@ -128,24 +127,18 @@ class FeedReplayTest {
 
   /** Returns when the copy has the changes. */
   private static long apply(Map<ByteString, Row> changes, Connections copy) {
-    Transaction transaction = copy.txn().begin(TxnOptions.DEFAULT);
+    Transaction transaction = copy.db().begin();
     changes.forEach((key, row) -> {
       if (row.getOpType() == Row.OpType.PUT) {
-        transaction.put(key.toByteArray(), row.getValue().toByteArray());
+        transaction.put(Bytes.of(key.toByteArray()), Bytes.of(row.getValue().toByteArray()));
       } else {
-        transaction.delete(key.toByteArray());
+        transaction.delete(Bytes.of(key.toByteArray()));
       }
     });
     return transaction.commit();
   }
 
-  private static Map<ByteString, ByteString> content(Connections cluster, long timestamp) {
-    Map<ByteString, ByteString> found = new HashMap<>();
-    for (RawClient.Pair pair :
-        patiently(
-            () -> cluster.txn().snapshot(timestamp).scan(Bytes.EMPTY, Bytes.EMPTY, SCAN_MAX))) {
-      found.put(ByteString.copyFrom(pair.key()), ByteString.copyFrom(pair.value()));
-    }
-    return found;
+  private static List<KeyValue> content(Connections cluster, long timestamp) {
+    return patiently(() -> cluster.db().snapshot(timestamp).scan(Range.all()).toList());
   }
 }

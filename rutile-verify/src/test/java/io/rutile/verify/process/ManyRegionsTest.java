@@ -3,7 +3,8 @@ package io.rutile.verify.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FreePorts;
-import io.rutile.client.kv.RawClient;
+import io.rutile.client.Bytes;
+import io.rutile.client.RawKv;
 import io.rutile.verify.workload.Connections;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,6 +26,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -80,7 +82,7 @@ class ManyRegionsTest {
           List<byte[]> part = keys.subList(i, Math.min(REGIONS, i + SPLIT_KEYS));
           await("a split", () -> connections.split(part));
         }
-        connections.raw().batchPut(keys.stream().map(key -> new RawClient.Pair(key, key)).toList());
+        connections.raw().putAll(keys.stream().collect(Collectors.toMap(Bytes::of, Bytes::of)));
         await("all regions sleep", this::allSleep);
         report("before", store);
         store.kill();
@@ -113,9 +115,11 @@ class ManyRegionsTest {
   }
 
   /** Reads one key of each region, some at a time. */
-  private static void readAll(RawClient raw, List<byte[]> keys) {
+  private static void readAll(RawKv raw, List<byte[]> keys) {
     List<Callable<Boolean>> reads =
-        keys.stream().<Callable<Boolean>>map(key -> () -> raw.get(key).isPresent()).toList();
+        keys.stream()
+            .<Callable<Boolean>>map(key -> () -> raw.get(Bytes.of(key)).isPresent())
+            .toList();
     try (ExecutorService readers = Executors.newFixedThreadPool(READERS)) {
       for (Future<Boolean> read : readers.invokeAll(reads)) {
         assertThat(read.get()).isTrue();

@@ -2,12 +2,10 @@ package io.rutile.verify.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.client.kv.Transaction;
-import io.rutile.client.kv.TxnOptions;
+import io.rutile.client.Bytes;
 import io.rutile.verify.workload.Connections;
 import io.rutile.verify.workload.Keys;
 import io.rutile.verify.workload.PutLatency;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,9 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 class UnsafeRecoveryProcessTest {
   private static final int KEYS = 40;
   private static final Pattern APPLIED = Pattern.compile("\"applied_index\"\\s*:\\s*(\\d+)");
-  private static final byte[] ACCOUNT = "z-account".getBytes(StandardCharsets.UTF_8);
+  private static final Bytes ACCOUNT = Bytes.of("z-account");
 
-  private static final byte[] FRESH = "fresh".getBytes(StandardCharsets.UTF_8);
+  private static final Bytes FRESH = Bytes.of("fresh");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -53,7 +51,7 @@ class UnsafeRecoveryProcessTest {
         cluster.await("a split", () -> connections.split(key));
       }
       keys = new PutLatency(connections, "kept", KEYS).keys();
-      keys.forEach(key -> connections.raw().put(key, key));
+      keys.forEach(key -> connections.raw().put(Bytes.of(key), Bytes.of(key)));
       commit(connections, "100");
       cluster.await("all replicas have all", () -> equallyApplied(cluster, connections));
       lost =
@@ -68,14 +66,14 @@ class UnsafeRecoveryProcessTest {
     /** What the third store had is read, and written again. */
     void goesOn() {
       for (byte[] key : keys) {
-        assertThat(connections.raw().get(key)).hasValue(key);
+        assertThat(connections.raw().get(Bytes.of(key))).hasValue(Bytes.of(key));
       }
       assertThat(read(connections)).isEqualTo("100");
       commit(connections, "70");
       assertThat(read(connections)).isEqualTo("70");
-      keys.forEach(key -> connections.raw().put(key, FRESH));
+      keys.forEach(key -> connections.raw().put(Bytes.of(key), FRESH));
       for (byte[] key : keys) {
-        assertThat(connections.raw().get(key)).hasValue(FRESH);
+        assertThat(connections.raw().get(Bytes.of(key))).hasValue(FRESH);
       }
     }
 
@@ -91,7 +89,7 @@ class UnsafeRecoveryProcessTest {
               assertThat(region.region().getPeersList())
                   .noneMatch(peer -> lost.contains(peer.getStoreId())));
       for (byte[] key : keys) {
-        assertThat(connections.raw().get(key)).hasValue(FRESH);
+        assertThat(connections.raw().get(Bytes.of(key))).hasValue(FRESH);
       }
       return millis;
     }
@@ -163,14 +161,11 @@ class UnsafeRecoveryProcessTest {
   }
 
   private static void commit(Connections connections, String balance) {
-    Transaction transaction = connections.txn().begin(TxnOptions.DEFAULT);
-    transaction.put(ACCOUNT, balance.getBytes(StandardCharsets.UTF_8));
-    transaction.commit();
+    connections.db().update(txn -> txn.put(ACCOUNT, Bytes.of(balance)));
   }
 
   private static String read(Connections connections) {
-    byte[] value = connections.txn().begin(TxnOptions.DEFAULT).get(ACCOUNT).orElseThrow();
-    return new String(value, StandardCharsets.UTF_8);
+    return connections.db().snapshot().get(ACCOUNT).orElseThrow().toUtf8();
   }
 
   /** Whether all stores have applied the same entries of every region. */

@@ -87,7 +87,7 @@ class BadRequestTest {
 
   @AfterEach
   void theConnectionServesOn() {
-    client.raw.put("k".getBytes(UTF_8), "v".getBytes(UTF_8), 0, false);
+    client.put("k".getBytes(UTF_8), "v".getBytes(UTF_8));
     assertThat(rawGet("k")).isEqualTo("v");
     assertThat(node.fatal).isEmpty();
   }

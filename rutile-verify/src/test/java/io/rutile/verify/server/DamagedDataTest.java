@@ -66,7 +66,7 @@ class DamagedDataTest {
     data = directory.resolve("tikv");
     try (OneNode.Client client = node.client()) {
       for (int i = 0; i < KEYS; i++) {
-        client.raw.put(key(i), "value".repeat(200).getBytes(UTF_8), 0, false);
+        client.put(key(i), "value".repeat(200).getBytes(UTF_8));
       }
     }
     node.store.close();

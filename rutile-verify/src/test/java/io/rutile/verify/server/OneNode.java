@@ -2,8 +2,12 @@ package io.rutile.verify.server;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.thread.Fatal;
-import io.rutile.client.kv.KeyMode;
-import io.rutile.client.kv.RawClient;
+import io.rutile.client.internal.raw.RawOps;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Entry;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Router;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.pd.PdServer;
@@ -21,6 +25,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -95,12 +100,25 @@ public final class OneNode implements AutoCloseable {
   public final class Client implements AutoCloseable {
     public final ChannelPool channels;
     final GrpcPdClient pdClient;
-    final RawClient raw;
+    private final RawOps raw;
 
     private Client(ChannelOptions options) {
       channels = new ChannelPool(options);
       pdClient = GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), PATIENCE);
-      raw = new RawClient(channels, pdClient, KeyMode.RAW_V1, Clock.system());
+      Cluster cluster = new Cluster(channels, pdClient, Clock.system());
+      raw = new RawOps(new Router(cluster, Keyspace.RAW_V1), PATIENCE, false);
+    }
+
+    void put(byte[] key, byte[] value) {
+      Futures.awaitWrite(raw.put(key, value, RawOps.NO_TTL));
+    }
+
+    Optional<byte[]> get(byte[] key) {
+      return Futures.await(raw.get(key));
+    }
+
+    void putAll(List<Entry> entries) {
+      Futures.awaitWrite(raw.putAll(entries, RawOps.NO_TTL));
     }
 
     /** The store's services, without any retries. */

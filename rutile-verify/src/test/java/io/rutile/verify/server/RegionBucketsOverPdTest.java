@@ -3,7 +3,7 @@ package io.rutile.verify.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.rutile.client.kv.RawClient;
+import io.rutile.client.internal.route.Entry;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.proto.coprocessor.KeyRange;
 import io.rutile.proto.coprocessor.Request;
@@ -45,9 +45,8 @@ class RegionBucketsOverPdTest {
             "raftstore.report-region-buckets-tick-interval", "1s");
     try (OneNode node = OneNode.start(directory, items);
         OneNode.Client client = node.client()) {
-      List<RawClient.Pair> pairs =
-          IntStream.range(0, KEYS).mapToObj(i -> new RawClient.Pair(key(i), VALUE)).toList();
-      client.raw.batchPut(pairs);
+      List<Entry> pairs = IntStream.range(0, KEYS).mapToObj(i -> new Entry(key(i), VALUE)).toList();
+      client.putAll(pairs);
       PDGrpc.PDBlockingStub pd =
           PDGrpc.newBlockingStub(
               client.channels.channel(node.pd.clientUrl().replaceFirst("^https?://", "")));

@@ -33,7 +33,7 @@ class TikvCtlOnlineTest {
   static void start() {
     node = OneNode.start(directory, Map.of());
     try (OneNode.Client client = node.client()) {
-      client.raw.put("k".getBytes(UTF_8), "v".getBytes(UTF_8), 0, false);
+      client.put("k".getBytes(UTF_8), "v".getBytes(UTF_8));
       Context context = client.context(new byte[] {'k'});
       region = context.getRegionId();
       client.tikv().kvPrewrite(prewrite(context, 10));

@@ -90,8 +90,8 @@ class TlsTest {
   void onlyAdmittedNamesGetThroughAndNewCertificatesAreTakenWhileRunning() throws Exception {
     assertThat(node.pd.clientUrl()).startsWith("https://");
     try (OneNode.Client kv = node.client(ChannelOptions.DEFAULT.withTls(client.clientContext()))) {
-      kv.raw.put("key".getBytes(UTF_8), "value".getBytes(UTF_8), 0, false);
-      assertThat(kv.raw.get("key".getBytes(UTF_8)).orElseThrow()).asString().isEqualTo("value");
+      kv.put("key".getBytes(UTF_8), "value".getBytes(UTF_8));
+      assertThat(kv.get("key".getBytes(UTF_8)).orElseThrow()).asString().isEqualTo("value");
 
       assertThat(http(client, node.store.statusAddress(), "/status")).startsWith("HTTP/1.1 200");
       assertThat(http(client, pdAddress(), "/pd/api/v1/version")).startsWith("HTTP/1.1 200");
@@ -106,8 +106,8 @@ class TlsTest {
       for (String address : new String[] {node.store.address(), node.store.statusAddress()}) {
         await().atMost(30, TimeUnit.SECONDS).until(() -> !serial(address).equals(before));
       }
-      kv.raw.put("key".getBytes(UTF_8), "later".getBytes(UTF_8), 0, false);
-      assertThat(kv.raw.get("key".getBytes(UTF_8)).orElseThrow()).asString().isEqualTo("later");
+      kv.put("key".getBytes(UTF_8), "later".getBytes(UTF_8));
+      assertThat(kv.get("key".getBytes(UTF_8)).orElseThrow()).asString().isEqualTo("later");
     }
     assertThat(node.fatal).isEmpty();
   }

@@ -1,0 +1,139 @@
+package io.rutile.client.internal.route;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Visits the leader of each region of a range in key order, for bulk and administrative calls. When
+ * a region refuses, it may have split, merged or moved, so the rest of the range is looked up again
+ * after a {@link Backoff#delay}.
+ *
+ * <p>Unlike the {@link Router}, it blocks, and waits only through its clock, so that a simulation
+ * can run it. Keys are region bounds. Immutable.
+ *
+ * @param patience how long it pauses in all, without progress, before it gives up
+ */
+public record RegionWalk(Regions regions, Clock clock, Duration patience) {
+  private static final int PAGE_REGIONS = 128;
+  private static final long LARGEST_PAUSE_MILLIS = 500;
+
+  /** PD's region map. */
+  @FunctionalInterface
+  public interface Regions {
+    /** At most {@code limit} regions of [start, end) in key order; an empty end is no bound. */
+    List<RegionInfo> scan(byte[] start, byte[] end, int limit);
+  }
+
+  /**
+   * A region and its share of the walked range.
+   *
+   * @param end empty for no bound
+   */
+  public record Slice(Region region, Peer leader, ByteString start, ByteString end) {
+    public Context context() {
+      return Route.contextOf(region, leader);
+    }
+  }
+
+  /** The work on one region. It must be idempotent. */
+  @FunctionalInterface
+  public interface Visitor {
+    /** Returns why it has to be retried; empty on success. */
+    Optional<String> visit(Slice slice);
+  }
+
+  /**
+   * @param end empty for no bound
+   * @return why the walk gave up; empty when the whole range is done
+   */
+  public Optional<String> run(byte[] start, byte[] end, Visitor visitor) {
+    Deque<RegionInfo> page = new ArrayDeque<>();
+    byte[] from = start;
+    Duration paused = Duration.ZERO;
+    for (int pauses = 0; ; ) {
+      Optional<String> refusal = visitNext(page, from, end, visitor);
+      if (refusal.isEmpty()) {
+        from = page.remove().region().getEndKey().toByteArray();
+        if (isPast(from, end)) {
+          return refusal;
+        }
+        pauses = 0;
+        paused = Duration.ZERO;
+      } else if (paused.compareTo(patience) >= 0) {
+        return refusal;
+      } else {
+        long now = clock.monotonicNanos();
+        Duration delay = Backoff.delay(pauses++, LARGEST_PAUSE_MILLIS, now);
+        if (!clock.awaitMonotonic(now + delay.toNanos())) {
+          return Optional.of("interrupted");
+        }
+        paused = paused.plus(delay);
+        page.clear();
+      }
+    }
+  }
+
+  private Optional<String> visitNext(
+      Deque<RegionInfo> page, byte[] from, byte[] end, Visitor visitor) {
+    try {
+      if (page.isEmpty()) {
+        page.addAll(regions.scan(from, end, PAGE_REGIONS));
+      }
+      return visit(page.peek(), from, end, visitor);
+    } catch (RutileException e) {
+      if (!e.category().isTransient()) {
+        throw e;
+      }
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static Optional<String> visit(
+      @Nullable RegionInfo info, byte[] from, byte[] end, Visitor visitor) {
+    // Right after a split, PD's map may have a hole. Skipping it would lose its keys.
+    if (info == null || !contains(info.region(), from)) {
+      return Optional.of("PD has no region for key [" + Bytes.hex(from) + "]");
+    }
+    Peer leader = info.leader();
+    if (leader == null) {
+      return Optional.of("region " + info.region().getId() + " has no leader");
+    }
+    byte[] to = Bytes.smallerEnd(info.region().getEndKey().toByteArray(), end);
+    return visitor.visit(
+        new Slice(info.region(), leader, ByteString.copyFrom(from), ByteString.copyFrom(to)));
+  }
+
+  private static boolean contains(Region region, byte[] key) {
+    return Bytes.inRange(key, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
+  }
+
+  private static boolean isPast(byte[] regionEnd, byte[] end) {
+    return regionEnd.length == 0 || (end.length > 0 && Bytes.compare(regionEnd, end) >= 0);
+  }
+
+  /** The regions that PD knows in a range. */
+  public List<Region> list(byte[] start, byte[] end) {
+    List<Region> found = new ArrayList<>();
+    for (byte[] from = start; ; ) {
+      List<RegionInfo> page = regions.scan(from, end, PAGE_REGIONS);
+      page.forEach(info -> found.add(info.region()));
+      from = page.isEmpty() ? Bytes.EMPTY : found.get(found.size() - 1).getEndKey().toByteArray();
+      if (isPast(from, end)) {
+        return found;
+      }
+    }
+  }
+}
