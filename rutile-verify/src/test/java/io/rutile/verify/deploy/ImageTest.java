@@ -1,0 +1,287 @@
+package io.rutile.verify.deploy;
+
+import static io.rutile.verify.deploy.Programs.PROJECT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The image under TiDB Operator's start sequences, the Helm chart's and the Compose file's. */
+@Tag("night")
+class ImageTest {
+  private static final long MEMORY_LIMIT = 1L << 30;
+  private static final String PD_API = "http://127.0.0.1:2379/pd/api/";
+
+  @TempDir static Path unpacked;
+  private static Path root;
+  private static JsonNode image;
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
+
+  private Pods pods;
+
+  @BeforeAll
+  static void unpackImage() throws Exception {
+    Programs.assumeInstalled("mmdebstrap", "dnsmasq", "ip", "unshare", "nsenter");
+    assumeTrue(
+        Programs.attempt("unshare", "-nmu", "ip", "link", "add", "type", "veth").exitCode() == 0,
+        "namespaces need root");
+    Programs.run("tar", "-xzf", Programs.makePackage("image", unpacked), "-C", unpacked);
+    root = Files.createDirectory(unpacked.resolve("root"));
+    Programs.run("tar", "-xf", unpacked.resolve("layer.tar"), "-C", root);
+    image = JsonMapper.shared().readTree(unpacked.resolve("config.json")).get("config");
+  }
+
+  @BeforeEach
+  void createNetwork() throws IOException {
+    pods = new Pods(root, image, directory);
+  }
+
+  @AfterEach
+  void killPods() {
+    pods.close();
+  }
+
+  @Test
+  void theVolumeBelongsToTheUserAndDebiansPackagesKeepTheirLicences() throws IOException {
+    assertThat(image.get("User").asString()).isEqualTo("1000:1000");
+    assertThat(Files.getAttribute(root.resolve("var/lib/rutile"), "unix:uid")).isEqualTo(1000);
+    assertThat(Files.readAllLines(root.resolve("var/lib/dpkg/status")))
+        .filteredOn(line -> line.startsWith("Package: "))
+        .map(line -> line.substring("Package: ".length()))
+        .contains("libc6", "bash")
+        .allSatisfy(name ->
+            assertThat(root.resolve("usr/share/doc/" + name + "/copyright")).isRegularFile());
+  }
+
+  @Test
+  void operatorV1StartsAClusterAndRestartsItWithoutDiscovery() throws Exception {
+    Files.writeString(
+        pods.volume("podinfo").resolve("annotations"), "a.io/b=\"c\"\nrunmode=\"normal\"\n");
+    Files.writeString(pods.volume("config").resolve("pd.toml"), "");
+    Files.writeString(pods.volume("config").resolve("tikv.toml"), "storage.reserve-space = 0\n");
+    Process discovery = pods.serve("discovery", "db-discovery.test.svc", 10261);
+    answer("db-pd-0", "--initial-cluster=db-pd-0=http://db-pd-0.db-pd-peer.test.svc:2380");
+    answer("db-pd-1", "--join=http://db-pd-0.db-pd-peer.test.svc:2379");
+    Pod first = operatorPod("pd", 0);
+    first.curl(PD_API + "v2/ready");
+    pods.name("db-pd", first.address());
+    Pod second = operatorPod("pd", 1);
+    Pod store = operatorPod("tikv", 0);
+    second.curl(PD_API + "v2/ready");
+    store.curl("http://127.0.0.1:20180/ready");
+    long cluster = first.json(PD_API + "v1/cluster").get("id").asLong();
+
+    assertThat(store.status("Uid")).isEqualTo(1000);
+    assertThat(store.exec(List.of("touch", "/tmp/x")).output()).contains("Read-only file system");
+    assertThat(store.status("VmHWM") << 10).isLessThan(MEMORY_LIMIT);
+    assertThat(store.log())
+        .content()
+        .contains("memory_bytes=" + MEMORY_LIMIT)
+        .doesNotContain("not found", "Exception");
+    assertThat(store.curl("http://127.0.0.1:20180/debug/pprof/cmdline"))
+        .contains("-XX:MaxRAMPercentage=25");
+    assertThat(store.awaitSuccess(List.of("/pd-ctl", "-u", "http://db-pd:2379", "store")))
+        .contains("\"git_hash\": \"rutile-" + Programs.version() + "\"");
+    assertThat(store.awaitSuccess(List.of("/tikv-ctl", "--host", "127.0.0.1:20160", "store")))
+        .contains("store id");
+
+    discovery.destroy();
+    Programs.stop(second.process());
+    Programs.stop(first.process());
+    first = operatorPod("pd", 0);
+    operatorPod("pd", 1);
+    pods.name("db-pd", first.address());
+    assertThat(first.json(PD_API + "v1/cluster").get("id").asLong()).isEqualTo(cluster);
+    awaitHealthyMembers(first, PD_API, 2);
+    Programs.stop(store.process());
+    operatorPod("tikv", 0).curl("http://127.0.0.1:20180/ready");
+  }
+
+  /** Sets what the discovery service tells a new PD pod. */
+  private void answer(String pod, String flag) throws IOException {
+    byte[] address = (pod + ".db-pd-peer.test.svc:2380\n").getBytes(UTF_8);
+    Path page = pods.volume("discovery/new").resolve(Base64.getEncoder().encodeToString(address));
+    Files.writeString(page, flag);
+  }
+
+  private Pod operatorPod(String component, int ordinal) throws IOException {
+    String name = "db-" + component + "-" + ordinal;
+    return pods.start(
+        name + ".db-" + component + "-peer.test.svc",
+        MEMORY_LIMIT,
+        List.of(
+            pods.writable(name, "/var/lib/" + component),
+            pods.readOnly("config", "/etc/" + component),
+            pods.readOnly("podinfo", "/etc/podinfo"),
+            pods.readOnly("scripts", "/usr/local/bin")),
+        List.of("/bin/sh", "/usr/local/bin/operator-" + component + ".sh"));
+  }
+
+  /** Version 2 has no start script: everything is in the file, and the servers listen on IPv6. */
+  @Test
+  void operatorV2StartsAClusterFromConfigurationFiles() throws Exception {
+    assumeTrue(Files.exists(Path.of("/proc/net/if_inet6")), "the kernel has no IPv6");
+    Pod pd =
+        configuredPod(
+            "pd",
+            """
+            name = "pd"
+            data-dir = "/var/lib/pd"
+            client-urls = "http://[::]:2379"
+            peer-urls = "http://[::]:2380"
+            advertise-client-urls = "http://pd.test:2379"
+            advertise-peer-urls = "http://pd.test:2380"
+            initial-cluster = "pd=http://pd.test:2380"
+            initial-cluster-state = "new"
+            initial-cluster-token = "db"
+            """);
+    Pod store =
+        configuredPod(
+            "tikv",
+            """
+            server.addr = "[::]:20160"
+            server.advertise-addr = "tikv.test:20160"
+            server.status-addr = "[::]:20180"
+            server.advertise-status-addr = "tikv.test:20180"
+            storage.data-dir = "/var/lib/tikv"
+            storage.reserve-space = 0
+            pd.endpoints = ["http://pd.test:2379"]
+            """);
+    pd.curl(PD_API + "v2/readyz");
+    store.curl("http://127.0.0.1:20180/ready");
+    assertThat(pd.json(PD_API + "v1/stores").at("/stores/0/store/address").asString())
+        .isEqualTo("tikv.test:20160");
+  }
+
+  private Pod configuredPod(String component, String config) throws IOException {
+    Files.writeString(pods.volume(component + "-config").resolve("config.toml"), config);
+    return pods.start(
+        component + ".test",
+        MEMORY_LIMIT,
+        List.of(
+            pods.writable(component, "/var/lib/" + component),
+            pods.readOnly(component + "-config", "/etc/" + component)),
+        List.of("/" + component + "-server", "--config", "/etc/" + component + "/config.toml"));
+  }
+
+  @Test
+  void theChartsScriptsFormOneClusterOverTls() throws Exception {
+    Programs.assumeInstalled("openssl");
+    createCertificate("DNS:db-pd.test.svc,DNS:*.db-pd-peer.test.svc,DNS:*.db-store-peer.test.svc");
+    String secure =
+        "--cacert /etc/rutile-tls/ca.crt --cert /etc/rutile-tls/tls.crt"
+            + " --key /etc/rutile-tls/tls.key https://127.0.0.1:";
+    Pod founder = chartPod("pd", 0, "");
+    chartPod("pd", 1, "");
+    Pod joiner = chartPod("pd", 2, "");
+    Pod store =
+        chartPod(
+            "store",
+            0,
+            """
+            storage.reserve-space = 0
+            security.ca-path = "/etc/rutile-tls/ca.crt"
+            security.cert-path = "/etc/rutile-tls/tls.crt"
+            security.key-path = "/etc/rutile-tls/tls.key"
+            """);
+    founder.curl(secure + "2379/pd/api/v2/ready");
+    pods.name("db-pd.test.svc", founder.address());
+    awaitHealthyMembers(joiner, secure + "2379/pd/api/", 3);
+    store.curl(secure + "20180/ready");
+
+    Programs.stop(founder.process());
+    pods.name("db-pd.test.svc", joiner.address());
+    awaitHealthyMembers(chartPod("pd", 0, ""), secure + "2379/pd/api/", 3);
+  }
+
+  /** A self-signed certificate, which is its own CA. */
+  private void createCertificate(String names) throws Exception {
+    String script =
+        """
+        cd "$0" && openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=db -keyout tls.key \
+          -out tls.crt -addext "subjectAltName=IP:127.0.0.1,$1" && cp tls.crt ca.crt && chmod a+r *
+        """;
+    Programs.run("sh", "-ec", script, pods.volume("tls"), names);
+  }
+
+  private Pod chartPod(String role, int ordinal, String config) throws IOException {
+    String name = "db-" + role + "-" + ordinal;
+    String domain = "db-" + role + "-peer.test.svc";
+    Path files = pods.volume(name + "-config");
+    Path script = PROJECT.resolve("deploy/helm/rutile/files/start-" + role + ".sh");
+    Files.writeString(files.resolve("start.sh"), Files.readString(script));
+    Files.writeString(files.resolve("config.toml"), config);
+    return pods.start(
+        name + "." + domain,
+        MEMORY_LIMIT,
+        List.of(
+            pods.writable(name, "/var/lib/rutile"),
+            pods.writable(name + "-tmp", "/tmp"),
+            pods.readOnly(name + "-config", "/etc/rutile"),
+            pods.readOnly("tls", "/etc/rutile-tls")),
+        List.of(
+            "PD_URL=https://db-pd.test.svc:2379",
+            "PEER_DOMAIN=" + domain,
+            "/bin/bash",
+            "/etc/rutile/start.sh"));
+  }
+
+  @Test
+  void theComposeFilesServicesBecomeHealthy() throws Exception {
+    Programs.assumeInstalled("docker-compose");
+    Path file = PROJECT.resolve("deploy/compose.yaml");
+    JsonNode services =
+        JsonMapper.shared()
+            .readTree(Programs.run("docker-compose", "-f", file, "config", "--format", "json"))
+            .get("services");
+    Map<String, Pod> started = new LinkedHashMap<>();
+    for (String name : services.propertyNames()) {
+      JsonNode service = services.get(name);
+      String volume = pods.writable(name, service.at("/volumes/0/target").asString());
+      List<String> command = new ArrayList<>(words(service.get("entrypoint")).toList());
+      command.addAll(words(service.get("command")).toList());
+      started.put(
+          name, pods.start(name, service.get("mem_limit").asLong(), List.of(volume), command));
+    }
+    started.forEach((name, pod) ->
+        pod.awaitSuccess(words(services.get(name).at("/healthcheck/test")).skip(1).toList()));
+    awaitHealthyMembers(started.get("pd0"), PD_API, 3);
+    assertThat(started.get("pd0").json(PD_API + "v1/stores").get("count").asInt()).isEqualTo(3);
+  }
+
+  private static Stream<String> words(JsonNode array) {
+    return array.valueStream().map(JsonNode::asString);
+  }
+
+  private static void awaitHealthyMembers(Pod pd, String api, int count) {
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(() ->
+            assertThat(pd.json(api + "v1/health").findValuesAsString("health"))
+                .hasSize(count)
+                .containsOnly("true"));
+  }
+}

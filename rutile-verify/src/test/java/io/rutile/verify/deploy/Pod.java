@@ -1,0 +1,55 @@
+package io.rutile.verify.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** A running container of {@link Pods}. */
+record Pod(Process process, String address, Path log) {
+  /** Runs a command of the image inside, as {@code kubectl exec} and probes do. */
+  Programs.Result exec(List<String> command) throws IOException, InterruptedException {
+    String enter = "nsenter -t " + process.pid() + " -n -m -u -r -w -S 1000 -G 1000";
+    return Programs.attempt(
+        Stream.of(
+                List.of(enter.split(" ")), List.of("/usr/bin/env", "-i", "PATH=/usr/bin"), command)
+            .flatMap(List::stream)
+            .toArray());
+  }
+
+  /** Repeats a command until it succeeds, and returns its output. */
+  String awaitSuccess(List<String> command) {
+    return await(String.join(" ", command))
+        .atMost(Duration.ofSeconds(90))
+        .pollInterval(Duration.ofMillis(500))
+        .failFast(() -> assertThat(process.isAlive()).as(Files.readString(log)).isTrue())
+        .until(() -> exec(command), result -> result.exitCode() == 0)
+        .output();
+  }
+
+  /** The body of the first successful answer to curl with these arguments. */
+  String curl(String arguments) {
+    return awaitSuccess(List.of(("curl --fail -sS --max-time 5 " + arguments).split(" ")));
+  }
+
+  JsonNode json(String curlArguments) {
+    return JsonMapper.shared().readTree(curl(curlArguments));
+  }
+
+  /** The first number of a line in the process's {@code /proc/PID/status}. */
+  long status(String field) throws IOException {
+    String status = Files.readString(Path.of("/proc/" + process.pid() + "/status"));
+    Matcher value = Pattern.compile(field + ":\\s+(\\d+)").matcher(status);
+    assertThat(value.find()).as(field).isTrue();
+    return Long.parseLong(value.group(1));
+  }
+}

@@ -1,0 +1,121 @@
+package io.rutile.verify.deploy;
+
+import static java.util.Objects.requireNonNull;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Runs an unpacked image without a container engine. Each pod has its own namespaces, the image's
+ * user and environment, a read-only root and a memory limit. As in Kubernetes, it gets a new IP
+ * address at every start, and others find it through DNS. The network is private, so the servers
+ * use their standard ports. Needs root.
+ */
+final class Pods implements AutoCloseable {
+  private static final String GATEWAY = "10.0.0.1";
+
+  private final Path root;
+  private final JsonNode image;
+  private final Path directory;
+  private final Process network;
+  private final List<Process> started = new ArrayList<>();
+
+  /**
+   * @param root the image's layer, unpacked
+   * @param image the {@code config} object of its configuration
+   * @param directory for volumes and logs
+   */
+  Pods(Path root, JsonNode image, Path directory) throws IOException {
+    this.root = root;
+    this.image = image;
+    this.directory = directory;
+    for (String script : List.of("network", "container", "operator-pd", "operator-tikv")) {
+      try (InputStream in = requireNonNull(Pods.class.getResourceAsStream(script + ".sh"))) {
+        Files.copy(in, volume("scripts").resolve(script + ".sh"));
+      }
+    }
+    Files.writeString(root.resolve("etc/resolv.conf"), "nameserver " + GATEWAY + "\n");
+    Path log = directory.resolve("network.log");
+    network = Programs.start(log, "unshare", "--net", "sh", script("network"), volume("hosts"));
+    started.add(network);
+    await().until(() -> Files.readString(log), text -> text.contains("started"));
+  }
+
+  private Path script(String name) throws IOException {
+    return volume("scripts").resolve(name + ".sh");
+  }
+
+  /** A directory that outlives the pods that mount it. Any user can write to it. */
+  Path volume(String name) throws IOException {
+    Path volume = Files.createDirectories(directory.resolve(name));
+    return Files.setPosixFilePermissions(volume, PosixFilePermissions.fromString("rwxrwxrwx"));
+  }
+
+  String writable(String volume, String target) throws IOException {
+    return "rw:" + volume(volume) + ":" + target;
+  }
+
+  String readOnly(String volume, String target) throws IOException {
+    return "ro:" + volume(volume) + ":" + target;
+  }
+
+  /** Points a DNS name at an address, as a Service does. */
+  void name(String name, String address) throws IOException {
+    Files.writeString(volume("hosts").resolve(name), address + " " + name + "\n");
+  }
+
+  /** Serves the files of a volume over HTTP under a DNS name. */
+  Process serve(String volume, String name, int port) throws IOException {
+    name(name, GATEWAY);
+    Path server = Path.of(System.getProperty("java.home"), "bin/jwebserver");
+    return launch(
+        directory.resolve(name + ".log"),
+        List.of("nsenter", "-t", network.pid(), "-n", server, "-b", GATEWAY, "-p", port),
+        List.of("-d", volume(volume)));
+  }
+
+  /**
+   * @param name in DNS; its first label is the host name
+   * @param mounts from {@link #writable} and {@link #readOnly}
+   * @param command may begin with {@code NAME=VALUE} variables
+   */
+  Pod start(String name, long memoryBytes, List<String> mounts, List<String> command)
+      throws IOException {
+    String address = "10.0.0." + (started.size() + 1);
+    name(name, address);
+    Path limit = Files.writeString(directory.resolve(address + ".limit"), memoryBytes + "\n");
+    Path log = directory.resolve(name + "-" + address + ".log");
+    String host = name.split("\\.", -1)[0];
+    Process process =
+        launch(
+            log,
+            List.of("unshare", "--net", "--mount", "--uts", "sh", script("container")),
+            List.of(root, network.pid(), address, host, image.get("User").asString(), limit),
+            mounts,
+            List.of("--", Programs.QUICK_START, "POD_NAME=" + host),
+            image.get("Env").valueStream().map(JsonNode::asString).toList(),
+            command);
+    return new Pod(process, address, log);
+  }
+
+  private Process launch(Path log, List<?>... words) throws IOException {
+    Process process = Programs.start(log, List.of(words).stream().flatMap(List::stream).toArray());
+    started.add(process);
+    return process;
+  }
+
+  @Override
+  public void close() {
+    for (Process process : started.reversed()) {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly().onExit().join();
+    }
+  }
+}
