@@ -23,6 +23,7 @@ import io.rutile.meta.etcd.EtcdMaintenanceService;
 import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
 import io.rutile.meta.etcd.LeaderCalls;
+import io.rutile.meta.etcd.PeerMemberList;
 import io.rutile.meta.peer.GrpcPeerTransport;
 import io.rutile.meta.peer.JoinClient;
 import io.rutile.meta.peer.PeerProbes;
@@ -160,13 +161,7 @@ public final class PdServer implements AutoCloseable {
     this.clock = clock;
     this.metrics = metrics;
     try {
-      Path directory = config.dataDir().resolve("pd");
-      MemberFiles.prepare(directory);
-      if (config.join().isEmpty()
-          && MemberFiles.isNew(directory)
-          && !new Inheritance(directory).exists()) {
-        EtcdLayout.requireNoLog(config.dataDir());
-      }
+      Path directory = prepareDirectory(config);
       TempDirectory.configureLibraries(directory);
       this.tls = config.tls().map(TlsIdentity::load).orElse(null);
       if (tls != null) {
@@ -195,7 +190,9 @@ public final class PdServer implements AutoCloseable {
       transport.attach(store);
       this.meta = new MetaKv(store);
       loadAccessPolicy();
+      EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), config.quota());
       peerServer.addService(new PeerService(store, setup.groupId()));
+      peerServer.addService(new PeerMemberList(new EtcdClusterService(etcd, clock)));
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
       this.regions = opened(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
       this.cycle = opened(leaderCycle(directory));
@@ -205,7 +202,7 @@ public final class PdServer implements AutoCloseable {
           new MemberDirectory(meta, config.name(), memberId, cycle::clusterId);
       this.regionSync = opened(new RegionSyncClient(store, members, channels, regions));
       URI clientListen = URI.create(config.clientUrl());
-      OnePortServer server = opened(listen(clientListen, setup.groupId(), members, channels));
+      OnePortServer server = opened(listen(clientListen, etcd, members, channels));
       this.clientPort = server.port();
       String urls = advertised(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
@@ -230,6 +227,16 @@ public final class PdServer implements AutoCloseable {
 
   private @Nullable LeaderSession session() {
     return cycle.session();
+  }
+
+  private static Path prepareDirectory(PdServerConfig config) {
+    Path directory = config.dataDir().resolve("pd");
+    MemberFiles.prepare(directory);
+    boolean founding = config.join().isEmpty() && MemberFiles.isNew(directory);
+    if (founding && !new Inheritance(directory).exists()) {
+      EtcdLayout.requireNoLog(config.dataDir());
+    }
+    return directory;
   }
 
   private LeaderCycle leaderCycle(Path directory) {
@@ -374,8 +381,7 @@ public final class PdServer implements AutoCloseable {
   }
 
   private OnePortServer listen(
-      URI address, long groupId, MemberDirectory members, ChannelPool channels) {
-    EtcdNode etcd = new EtcdNode(store, memberId, groupId, config.quota());
+      URI address, EtcdNode etcd, MemberDirectory members, ChannelPool channels) {
     Gate gate = new Gate(cycle, etcd);
     MemoryQuota inFlight = new MemoryQuota(GrpcServerConfig.defaults().memoryQuotaBytes());
     return OnePortServer.builder()

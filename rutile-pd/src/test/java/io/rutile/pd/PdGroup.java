@@ -105,7 +105,15 @@ public final class PdGroup implements AutoCloseable {
 
   /** A new member that joins by the URLs of those that run. */
   PdServer join(String name) {
-    List<String> urls = running.values().stream().map(PdServer::clientUrl).toList();
+    return join(name, running.values().stream().map(PdServer::clientUrl).toList());
+  }
+
+  /** A new member that joins by the peer URL of another. */
+  PdServer joinByPeerUrl(String name, String other) {
+    return join(name, List.of(configs.get(other).peerUrl()));
+  }
+
+  private PdServer join(String name, List<String> urls) {
     configs.put(name, config(name, "http://127.0.0.1:" + FreePorts.next(), List.of(), urls));
     return start(name);
   }

@@ -209,19 +209,19 @@ class PdGroupTest {
       long first = group.timestamp();
       group.join("second");
       group.awaitComplete();
-      group.join("third");
+      PdServer third = group.joinByPeerUrl("third", "second");
       group.awaitComplete();
       Awaitility.await().atMost(PATIENCE).until(() -> allVote(group));
 
       assertThat(request("POST", group.follower(), "/pd/api/v1/leader/transfer/third", "").body())
           .contains("The transfer command is submitted.");
-      Awaitility.await().atMost(PATIENCE).until(() -> group.leader().name().equals("third"));
+      // As in TiUP's rolling restart, the next request follows as soon as the leader is named.
+      Awaitility.await()
+          .atMost(PATIENCE)
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> request("GET", third, "/pd/api/v1/leader", "").body().contains("third"));
       assertThat(
-              request(
-                      "POST",
-                      group.leader(),
-                      "/pd/api/v1/members/name/second",
-                      "{\"leader-priority\": 5}")
+              request("POST", third, "/pd/api/v1/members/name/second", "{\"leader-priority\": 5}")
                   .statusCode())
           .isEqualTo(200);
       Awaitility.await().atMost(PATIENCE).until(() -> group.leader().name().equals("second"));

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.text.Causes;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.proto.etcdserverpb.ClusterGrpc;
 import io.rutile.proto.etcdserverpb.Member;
@@ -36,7 +37,7 @@ public final class JoinClient {
   /**
    * Joins.
    *
-   * @param clientUrls of the cluster's members
+   * @param clientUrls of the cluster's members; peer URLs work too
    * @param name of this member
    * @param peerUrls where the others reach this member
    * @throws MetaStoreException when the cluster refuses or does not answer
@@ -52,13 +53,13 @@ public final class JoinClient {
       for (int turn = 0; ; turn++) {
         String url = clientUrls.get(turn % clientUrls.size());
         try {
-          return join(channels, url, name, peerUrls);
+          return join(channels, clientUrl(channels, url), name, peerUrls);
         } catch (StatusRuntimeException e) {
           Status.Code code = e.getStatus().getCode();
           boolean passing =
               code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
           if (!passing || clock.monotonicNanos() >= deadline) {
-            throw refused("cannot join the cluster at " + url + ": " + e.getStatus());
+            throw refused("cannot join the cluster at " + url + ": " + reason(e));
           }
         }
         LockSupport.parkNanos(PAUSE_NANOS);
@@ -66,14 +67,28 @@ public final class JoinClient {
     }
   }
 
+  /** The client URL of the member that answers at {@code url}, which may be its peer URL. */
+  private static String clientUrl(ChannelPool channels, String url) {
+    MemberListResponse list = members(channels, url, false);
+    return list.getMembersList().stream()
+        .filter(member -> member.getID() == list.getHeader().getMemberId())
+        .flatMap(member -> member.getClientURLsList().stream())
+        .findFirst()
+        .orElse(url);
+  }
+
+  private static MemberListResponse members(
+      ChannelPool channels, String url, boolean linearizable) {
+    return ClientCalls.blockingUnaryCall(
+        channels.channel(url),
+        ClusterGrpc.getMemberListMethod(),
+        options(),
+        MemberListRequest.newBuilder().setLinearizable(linearizable).build());
+  }
+
   private static MemberIdentity join(
       ChannelPool channels, String url, String name, List<String> peerUrls) {
-    MemberListResponse present =
-        ClientCalls.blockingUnaryCall(
-            channels.channel(url),
-            ClusterGrpc.getMemberListMethod(),
-            options(),
-            MemberListRequest.newBuilder().setLinearizable(true).build());
+    MemberListResponse present = members(channels, url, true);
     for (Member member : present.getMembersList()) {
       boolean sameUrls = member.getPeerURLsList().stream().anyMatch(peerUrls::contains);
       if (member.getName().equals(name) || (sameUrls && !member.getName().isEmpty())) {
@@ -90,6 +105,11 @@ public final class JoinClient {
             options(),
             MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).build());
     return identity(added.getHeader().getClusterId(), added.getMember(), added.getMembersList());
+  }
+
+  private static String reason(StatusRuntimeException e) {
+    Throwable cause = e.getCause();
+    return cause == null ? String.valueOf(e.getMessage()) : Causes.describe(cause);
   }
 
   private static CallOptions options() {

@@ -50,7 +50,11 @@ public final class ConfigRoutes {
         .post(
             CONFIG + "/" + page,
             leading.handler((session, request) -> {
-              session.config().change(Map.of(section, Body.object(request)));
+              Map<String, Object> items = Body.object(request);
+              if (section.equals("replication-mode")) {
+                items.remove("set"); // TiUP sends it around a rolling restart, and PD ignores it
+              }
+              session.config().change(Map.of(section, items));
               return HttpResponse.json(done);
             }));
   }

@@ -88,6 +88,12 @@ public final class LeaderRedirect implements AutoCloseable {
     }
   }
 
+  /** Whether this member is the one that requests are forwarded to. */
+  boolean isLeader() {
+    Member leader = members.leader();
+    return leader != null && leader.getMemberId() == members.selfId();
+  }
+
   HttpResponse forward(HttpRequest request, Duration timeout) throws InterruptedException {
     Member leader = members.leader();
     if (leader == null || leader.getMemberId() == members.selfId()) {

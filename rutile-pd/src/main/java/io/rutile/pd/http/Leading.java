@@ -10,6 +10,7 @@ import io.rutile.rpc.http.HttpHandler;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handlers that only the leader can run, and PD's refusals as HTTP statuses. Another member hands
@@ -17,6 +18,8 @@ import java.time.Duration;
  */
 public final class Leading {
   private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
+  private static final int SESSION_POLLS = 100;
+  private static final Duration SESSION_POLL_INTERVAL = Duration.ofMillis(20);
 
   private final LeaderCycle cycle;
   private final LeaderRedirect redirect;
@@ -41,7 +44,7 @@ public final class Leading {
    */
   HttpHandler handler(Call call, Duration timeout) {
     return request -> {
-      LeaderSession session = cycle.session();
+      LeaderSession session = awaitSession();
       if (session == null) {
         return redirect.forward(request, timeout);
       }
@@ -54,6 +57,19 @@ public final class Leading {
         throw new HttpException(status(e, message), message);
       }
     };
+  }
+
+  /**
+   * A newly elected member is named as the leader before it has loaded its state. TiUP sends its
+   * next request as soon as it sees the name and aborts on an error, so that request waits.
+   */
+  private @Nullable LeaderSession awaitSession() throws InterruptedException {
+    LeaderSession session = cycle.session();
+    for (int poll = 0; session == null && poll < SESSION_POLLS && redirect.isLeader(); poll++) {
+      Thread.sleep(SESSION_POLL_INTERVAL);
+      session = cycle.session();
+    }
+    return session;
   }
 
   private static int status(RutileException failure, String message) {

@@ -115,6 +115,8 @@ class ArchiveTest {
             .at("/stores/0/store/id")
             .asString();
     String evict = "{\"name\": \"evict-leader-scheduler\", \"store_id\": " + id + "}";
+    String limit = "{\"set\": {\"leader-schedule-limit\": 36}}";
+    Programs.run("curl", "-fsS", "-d", limit, api + "v1/config/replication-mode");
     Programs.run("curl", "-fsS", "-d", evict, api + "v1/schedulers");
     Programs.stop(store);
     start(runStore, addresses);

@@ -210,6 +210,7 @@ class ImageTest {
     pods.name("db-pd.test.svc", founder.address());
     awaitHealthyMembers(joiner, secure + "2379/pd/api/", 3);
     store.curl(secure + "20180/ready");
+    assertThat(store.log()).content().doesNotContain("UnknownHostException");
 
     Programs.stop(founder.process());
     pods.name("db-pd.test.svc", joiner.address());
