@@ -34,7 +34,13 @@ class CommandErrorsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"backup DIR --pd PD", "log-backup status --pd PD", "pd-ctl -u PD store"})
+  @ValueSource(
+      strings = {
+        "backup DIR --pd PD",
+        "log-backup status --pd PD",
+        "pd-ctl -u PD store",
+        "tikv-ctl --host PD store"
+      })
   @Timeout(20)
   void aWrongPortIsReportedWithoutWaitingForALeader(String command) throws IOException {
     // Bound but not listening, so the port refuses connections and stays reserved.

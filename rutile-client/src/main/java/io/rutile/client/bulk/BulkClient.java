@@ -28,6 +28,7 @@ import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelPool;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +66,7 @@ public final class BulkClient {
     } catch (StatusRuntimeException e) {
       addresses.remove(storeId);
       throw new BulkException(
-          "store " + storeId + " at " + address + ": " + e.getStatus().getDescription(), e);
+          "store " + storeId + " at " + address + ": " + CallFailures.describe(e), e);
     }
   }
 

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rutile.proto.debugpb.DebugGrpc;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelPool;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -47,10 +48,8 @@ public final class DebugClient {
     try {
       return call.get();
     } catch (StatusRuntimeException e) {
-      Status status = e.getStatus();
-      String reason = status.getDescription() == null ? "" : ": " + status.getDescription();
-      throw new DebugException(
-          address + ": " + status.getCode() + reason, status.getCode() == Status.Code.NOT_FOUND, e);
+      boolean notFound = e.getStatus().getCode() == Status.Code.NOT_FOUND;
+      throw new DebugException(address + ": " + CallFailures.describe(e), notFound, e);
     }
   }
 }

@@ -9,6 +9,7 @@ import io.rutile.proto.pdpb.GetMembersRequest;
 import io.rutile.proto.pdpb.GetMembersResponse;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelPool;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -145,7 +146,7 @@ final class LeaderTracker {
       askForMembers(url)
           .whenComplete((response, failure) -> {
             if (failure != null) {
-              failed(url, String.valueOf(failure.getMessage()));
+              failed(url, CallFailures.describe(failure));
             } else if (!response.hasLeader() || response.getLeader().getClientUrlsCount() == 0) {
               failed(url, "knows no leader");
             } else if (response.getHeader().getClusterId() == 0) { // it has only just started

@@ -5,7 +5,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.text.Causes;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.proto.etcdserverpb.ClusterGrpc;
 import io.rutile.proto.etcdserverpb.Member;
@@ -15,6 +14,7 @@ import io.rutile.proto.etcdserverpb.MemberListRequest;
 import io.rutile.proto.etcdserverpb.MemberListResponse;
 import io.rutile.proto.pdmetapb.MemberIdentity;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ public final class JoinClient {
           boolean passing =
               code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
           if (!passing || clock.monotonicNanos() >= deadline) {
-            throw refused("cannot join the cluster at " + url + ": " + reason(e));
+            throw refused("cannot join the cluster at " + url + ": " + CallFailures.describe(e));
           }
         }
         LockSupport.parkNanos(PAUSE_NANOS);
@@ -105,11 +105,6 @@ public final class JoinClient {
             options(),
             MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).build());
     return identity(added.getHeader().getClusterId(), added.getMember(), added.getMembersList());
-  }
-
-  private static String reason(StatusRuntimeException e) {
-    Throwable cause = e.getCause();
-    return cause == null ? String.valueOf(e.getMessage()) : Causes.describe(cause);
   }
 
   private static CallOptions options() {
