@@ -9,6 +9,7 @@ import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.cdcpb.Error;
+import io.rutile.proto.kvrpcpb.ExtraOp;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.RegionContext;
 import io.rutile.region.observe.AppliedBatch;
@@ -50,6 +51,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    */
   private static final long BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  private static final long WATCH_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
   private static final long SPLIT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final int SPLIT_POLLS = 100;
 
@@ -88,7 +90,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private final ScanScheduler scans;
   private final AtomicLong connectionCount = new AtomicLong();
   private final List<Connection> connections = new CopyOnWriteArrayList<>();
-  private final Map<Long, List<Subscription>> byRegion = new ConcurrentHashMap<>();
+  private final Map<Long, RegionSubscriptions> byRegion = new ConcurrentHashMap<>();
   private volatile CdcSettings settings;
   private volatile @Nullable Running running;
   private volatile boolean closed;
@@ -115,9 +117,10 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * Starts to accept subscriptions.
    *
    * @param onInitialized called when a subscription is ready for its first resolved ts
+   * @param resolver serves watches in between the calls of {@link #onResolved}
    */
-  public void start(Parts parts, Runnable onInitialized) {
-    running = new Running(parts, onInitialized);
+  public void start(Parts parts, Runnable onInitialized, OnDemandResolver resolver) {
+    running = new Running(parts, onInitialized, resolver);
     parts.timers().after(TICK_NANOS, () -> tick(parts.timers()));
   }
 
@@ -133,13 +136,11 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * @param multiplexed whether the client may subscribe to a region under several request ids
    * @param wake called when the connection has a message; must not block
    */
-  public Connection connect(boolean multiplexed, Runnable wake) {
+  public Connection connect(Connection.Kind kind, Runnable wake) {
     Connection connection =
-        new Connection(
-            connectionCount.incrementAndGet(), this, memory.openAccount(), multiplexed, wake);
+        new Connection(connectionCount.incrementAndGet(), this, memory.openAccount(), kind, wake);
     connections.add(connection);
     return connection;
   }
@@ -193,7 +194,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
     KeyRange range =
         new KeyRange(request.getStartKey().toByteArray(), request.getEndKey().toByteArray());
-    RowDecoder decoder = decoder(now.parts, request, range);
+    RowDecoder decoder = decoder(now.parts, connection.kind(), request, range);
     if (decoder == null) {
       return CdcErrors.incompatible(RAW_KV_VERSION);
     }
@@ -227,10 +228,13 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
   /** Null if the store does not have this kind of data. */
   private static @Nullable RowDecoder decoder(
-      Parts parts, ChangeDataRequest request, KeyRange range) {
+      Parts parts, Connection.Kind kind, ChangeDataRequest request, KeyRange range) {
     long checkpointTs = request.getCheckpointTs();
     if (request.getKvApi() != ChangeDataRequest.KvAPI.RawKV) {
-      return new TxnRowDecoder(parts.engine(), range, checkpointTs, request.getFilterLoop());
+      boolean oldValues =
+          kind != Connection.Kind.WATCH || request.getExtraOp() == ExtraOp.ReadOldValue;
+      return new TxnRowDecoder(
+          parts.engine(), range, checkpointTs, request.getFilterLoop(), oldValues);
     }
     LongUnaryOperator resolver = parts.rawResolver();
     return resolver == null ? null : new RawRowDecoder(range, checkpointTs, resolver);
@@ -245,11 +249,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private void add(Subscription subscription) {
     byRegion.compute(
         subscription.id().regionId(),
-        (_, existing) -> {
-          List<Subscription> all = existing == null ? new CopyOnWriteArrayList<>() : existing;
-          all.add(subscription);
-          return all;
-        });
+        (_, existing) ->
+            Objects.requireNonNullElse(existing, RegionSubscriptions.NONE).with(subscription));
     subscription.connection().add(subscription);
     if (subscription.connection().isClosed()) {
       subscription.stop();
@@ -259,13 +260,13 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
   }
 
-  private List<Subscription> of(long regionId) {
-    return byRegion.getOrDefault(regionId, List.of());
+  private RegionSubscriptions of(long regionId) {
+    return byRegion.getOrDefault(regionId, RegionSubscriptions.NONE);
   }
 
   @Override
   public boolean wantsBefore(long regionId) {
-    return follows(regionId);
+    return of(regionId).hasChangefeeds();
   }
 
   @Override
@@ -274,9 +275,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       return;
     }
     for (AppliedBatch batch : batches) {
-      for (Subscription subscription : of(batch.region().getId())) {
-        subscription.onApplied(batch);
-      }
+      of(batch.region().getId()).onApplied(batch);
     }
   }
 
@@ -285,9 +284,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * earlier one has been passed to {@link #onApplied}.
    */
   public void onResolved(Region region, long timestamp) {
-    for (Subscription subscription : of(region.getId())) {
+    for (Subscription subscription : of(region.getId()).all()) {
       if (subscription.isOfEpoch(region)) {
-        subscription.onResolved(subscription.decoder().resolvedTs(timestamp));
+        subscription.onRegionResolved(timestamp);
       }
     }
   }
@@ -305,14 +304,14 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   private void endAll(long regionId, Error error) {
-    of(regionId).forEach(subscription -> subscription.end(error));
+    of(regionId).all().forEach(subscription -> subscription.end(error));
   }
 
   /** A split or merge ends the region's subscriptions; a change of its peers does not. */
   @Override
   public void onRegionChange(Region region) {
     Running now = running;
-    for (Subscription subscription : of(region.getId())) {
+    for (Subscription subscription : of(region.getId()).all()) {
       if (now != null && !subscription.isOfEpoch(region) && subscription.stop()) {
         sendEpochNotMatch(now.parts, subscription, SPLIT_POLLS);
       }
@@ -375,10 +374,12 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     private final Parts parts;
     private final Runnable onInitialized;
     private final IncrementalScan.Environment scanning;
-    private final Queue<Subscription> scheduled = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean timerSet = new AtomicBoolean();
+    private final WatchRounds rounds;
+    private final Batch changefeeds = new Batch(BATCH_NANOS);
+    private final Batch watches = new Batch(WATCH_BATCH_NANOS);
 
-    Running(Parts parts, Runnable onInitialized) {
+    Running(Parts parts, Runnable onInitialized, OnDemandResolver resolver) {
+      this.rounds = new WatchRounds(resolver, parts.timers());
       this.parts = parts;
       this.onInitialized = onInitialized;
       this.scanning =
@@ -392,17 +393,12 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
     @Override
     public void schedule(Subscription subscription) {
-      scheduled.add(subscription);
-      if (timerSet.compareAndSet(false, true)) {
-        parts.timers().after(BATCH_NANOS, this::resumeScheduled);
-      }
+      (subscription.isWatch() ? watches : changefeeds).add(subscription);
     }
 
-    private void resumeScheduled() {
-      timerSet.set(false);
-      for (Subscription next = scheduled.poll(); next != null; next = scheduled.poll()) {
-        resume(next);
-      }
+    @Override
+    public void requestRounds(Subscription watch, int attempts) {
+      rounds.request(watch, attempts);
     }
 
     @Override
@@ -435,10 +431,35 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       registrations.release(sizeOf(subscription));
       byRegion.computeIfPresent(
           subscription.id().regionId(),
-          (_, all) -> {
-            all.remove(subscription);
-            return all.isEmpty() ? null : all;
+          (_, existing) -> {
+            RegionSubscriptions left = existing.without(subscription);
+            return left.all().isEmpty() ? null : left;
           });
+    }
+
+    /** Subscriptions that get their workers together, after a delay. */
+    private final class Batch {
+      private final long delayNanos;
+      private final Queue<Subscription> scheduled = new ConcurrentLinkedQueue<>();
+      private final AtomicBoolean timerSet = new AtomicBoolean();
+
+      Batch(long delayNanos) {
+        this.delayNanos = delayNanos;
+      }
+
+      void add(Subscription subscription) {
+        scheduled.add(subscription);
+        if (timerSet.compareAndSet(false, true)) {
+          parts.timers().after(delayNanos, this::resumeAll);
+        }
+      }
+
+      private void resumeAll() {
+        timerSet.set(false);
+        for (Subscription next = scheduled.poll(); next != null; next = scheduled.poll()) {
+          resume(next);
+        }
+      }
     }
   }
 }

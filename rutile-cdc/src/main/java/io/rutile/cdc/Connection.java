@@ -3,11 +3,13 @@ package io.rutile.cdc;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
+import io.rutile.proto.cdcpb.TxnStatus;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,40 +18,66 @@ import org.slf4j.LoggerFactory;
 public final class Connection {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-  private final long number;
-  private final ChangeFeeds feeds;
-  private final boolean multiplexed;
-  private final FeedMemory.Account memory;
-  private final EventSink sink;
-  private final Map<SubscriptionId, Subscription> subscriptions = new ConcurrentHashMap<>();
-  private volatile boolean closed;
-
-  Connection(
-      long number,
-      ChangeFeeds feeds,
-      FeedMemory.Account memory,
-      boolean multiplexed,
-      Runnable wake) {
-    this.number = number;
-    this.feeds = feeds;
-    this.multiplexed = multiplexed;
-    this.memory = memory;
-    this.sink = new EventSink(memory, multiplexed, wake);
+  /** What kind of client is at the other end. */
+  public enum Kind {
+    /** {@code EventFeed}: one subscription for each region. */
+    SINGLE,
+    /** {@code EventFeedV2}: a region can be subscribed to under several request ids. */
+    MULTIPLEXED,
+    /** Multiplexed, with the resolved ts advanced on demand, and old values only on request. */
+    WATCH
   }
 
-  /** Registers or deregisters subscriptions. A refusal is sent as an error event. */
+  private final long number;
+  private final ChangeFeeds feeds;
+  private final Kind kind;
+  private final FeedMemory.Account memory;
+  private final EventSink sink;
+  private final NavigableMap<SubscriptionId, Subscription> subscriptions =
+      new ConcurrentSkipListMap<>(
+          Comparator.comparingLong(SubscriptionId::requestId)
+              .thenComparingLong(SubscriptionId::regionId));
+  private volatile boolean closed;
+
+  Connection(long number, ChangeFeeds feeds, FeedMemory.Account memory, Kind kind, Runnable wake) {
+    this.number = number;
+    this.feeds = feeds;
+    this.kind = kind;
+    this.memory = memory;
+    this.sink = new EventSink(memory, kind != Kind.SINGLE, wake);
+  }
+
+  /** Serves a request. A refusal is sent as an error event. */
   public void request(ChangeDataRequest request) {
-    if (!request.hasDeregister()) {
-      feeds.register(this, request);
-      return;
-    }
-    for (Subscription subscription : subscriptions.values()) {
-      SubscriptionId id = subscription.id();
-      if (id.requestId() == request.getRequestId()
-          && (request.getRegionId() == 0 || id.regionId() == request.getRegionId())) {
-        subscription.end(CdcErrors.regionNotFound(id.regionId()));
+    switch (request.getRequestCase()) {
+      case REGISTER, REQUEST_NOT_SET -> feeds.register(this, request);
+      case DEREGISTER ->
+          named(request)
+              .forEach(subscription ->
+                  subscription.end(CdcErrors.regionNotFound(subscription.id().regionId())));
+      case NOTIFY_TXN_STATUS -> {
+        // A watch holds back a commit from one region until its other regions have passed it too.
+        long commitTs =
+            request.getNotifyTxnStatus().getTxnStatusList().stream()
+                .mapToLong(TxnStatus::getCommitTs)
+                .max()
+                .orElse(0);
+        named(request).forEach(watch -> watch.awaitResolved(commitTs, WatchRounds.ATTEMPTS));
       }
     }
+  }
+
+  /** The subscriptions with the request's id, in its region or, for region 0, in any. */
+  private List<Subscription> named(ChangeDataRequest request) {
+    long requestId = request.getRequestId();
+    long regionId = request.getRegionId();
+    SubscriptionId first =
+        slot(new SubscriptionId(requestId, regionId == 0 ? Long.MIN_VALUE : regionId));
+    SubscriptionId last =
+        slot(new SubscriptionId(requestId, regionId == 0 ? Long.MAX_VALUE : regionId));
+    return subscriptions.subMap(first, true, last, true).values().stream()
+        .filter(subscription -> subscription.id().requestId() == requestId)
+        .toList();
   }
 
   /** False while the client has left so many errors unread that its requests have to wait. */
@@ -96,6 +124,10 @@ public final class Connection {
         memory.usedBytes());
   }
 
+  Kind kind() {
+    return kind;
+  }
+
   EventSink sink() {
     return sink;
   }
@@ -122,7 +154,7 @@ public final class Connection {
 
   /** Without multiplexing, a region can be subscribed to only once, whatever the request id. */
   private SubscriptionId slot(SubscriptionId id) {
-    return multiplexed ? id : new SubscriptionId(0, id.regionId());
+    return kind != Kind.SINGLE ? id : new SubscriptionId(0, id.regionId());
   }
 
   /**

@@ -44,6 +44,9 @@ final class Subscription {
     /** The subscription is ready for its first resolved ts. */
     void onInitialized();
 
+    /** Advances the resolved ts while the watch {@link #isWaiting}, at most so many times. */
+    void requestRounds(Subscription watch, int attempts);
+
     /** Frees memory in the backlog, possibly by ending this subscription. */
     void onBacklogFull();
 
@@ -85,6 +88,7 @@ final class Subscription {
   private long backlogBytes;
   private long snapshotIndex;
   private long resolvedTs;
+  private long awaitedTs;
   private boolean working;
 
   // Owned by the worker.
@@ -145,6 +149,11 @@ final class Subscription {
     return resolvedTs;
   }
 
+  /** Whether an application waits for each commit, unlike a changefeed, which can lag. */
+  boolean isWatch() {
+    return connection.kind() == Connection.Kind.WATCH && decoder instanceof TxnRowDecoder;
+  }
+
   boolean hasEnded() {
     return phase == Phase.ENDED;
   }
@@ -193,6 +202,7 @@ final class Subscription {
     }
     scheduleIfIdle();
     host.onInitialized();
+    awaitResolved(1, WatchRounds.ATTEMPTS);
   }
 
   void onApplied(AppliedBatch batch) {
@@ -234,6 +244,36 @@ final class Subscription {
           OVERHEAD_BYTES + (hint instanceof ValueBefore.Known known ? known.value().length : 0);
     }
     return bytes;
+  }
+
+  /** A commit or rollback record with this timestamp was written in the range of a watch. */
+  synchronized void onLockReleased(long timestamp) {
+    // Even a rollback at an old timestamp can unblock commits that the client is holding back.
+    awaitResolved(Math.max(timestamp, resolvedTs + 1), WatchRounds.ATTEMPTS);
+  }
+
+  /** If this is a watch, hurries the resolved ts along until it reaches the timestamp. */
+  synchronized void awaitResolved(long timestamp, int attempts) {
+    if (isWatch()) {
+      awaitedTs = Math.max(awaitedTs, timestamp);
+      if (isWaiting()) {
+        host.requestRounds(this, attempts);
+      }
+    }
+  }
+
+  synchronized boolean isWaiting() {
+    return phase == Phase.INITIALIZED && resolvedTs < awaitedTs;
+  }
+
+  /** The periodic resolved ts, which any lock in the region holds back. */
+  void onRegionResolved(long timestamp) {
+    synchronized (this) {
+      if (timestamp <= resolvedTs) {
+        awaitResolved(resolvedTs + 1, 1); // The lock may be outside the range of a watch.
+      }
+    }
+    onResolved(decoder.resolvedTs(timestamp));
   }
 
   /** Every commit at or below the timestamp has been passed to {@link #onApplied}. */

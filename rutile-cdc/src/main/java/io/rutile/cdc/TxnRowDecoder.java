@@ -51,13 +51,20 @@ final class TxnRowDecoder implements RowDecoder {
   private final KeyRange range;
   private final long checkpointTs;
   private final long filteredSources;
+  private final boolean withOldValues;
   private final OldValueReader oldValues;
 
   /**
    * @param range encoded keys
    * @param filterLoop whether to skip the writes of TiCDC, for bidirectional replication
    */
-  TxnRowDecoder(KvEngine engine, KeyRange range, long checkpointTs, boolean filterLoop) {
+  TxnRowDecoder(
+      KvEngine engine,
+      KeyRange range,
+      long checkpointTs,
+      boolean filterLoop,
+      boolean withOldValues) {
+    this.withOldValues = withOldValues;
     this.engine = engine;
     this.range = range;
     this.checkpointTs = checkpointTs;
@@ -147,7 +154,7 @@ final class TxnRowDecoder implements RowDecoder {
       return PendingRow.of(
           header(change),
           new LazyValue(scanner.valueLength(change), () -> scanner.value(change)),
-          scanOldValues.at(change.key(), oldValueTs(change)));
+          withOldValues ? scanOldValues.at(change.key(), oldValueTs(change)) : LazyValue.EMPTY);
     }
 
     @Override
@@ -236,7 +243,8 @@ final class TxnRowDecoder implements RowDecoder {
       if (value == null || isFiltered(change)) {
         return null;
       }
-      LazyValue oldValue = oldValues.at(key, oldValueTs(change), hints.of(key));
+      LazyValue oldValue =
+          withOldValues ? oldValues.at(key, oldValueTs(change), hints.of(key)) : LazyValue.EMPTY;
       return PendingRow.of(header(change), LazyValue.of(value), oldValue);
     }
   }

@@ -48,6 +48,8 @@ final class CdcFixture {
   private final SingleEngineGate gate = new SingleEngineGate(engine);
 
   long safePoint;
+  long onDemandTs;
+  int rounds;
   boolean pdIsDown;
   long peakMemoryBytes;
 
@@ -67,7 +69,12 @@ final class CdcFixture {
             new QueuePool(),
             timers,
             timers),
-        () -> {});
+        () -> {},
+        (_, onResolved) -> {
+          rounds++;
+          onResolved.accept(REGION, _ -> onDemandTs);
+          return CompletableFuture.completedFuture(null);
+        });
   }
 
   /** Every region id names the same data. */
@@ -147,7 +154,11 @@ final class CdcFixture {
   }
 
   Client connect() {
-    return new Client();
+    return connect(Connection.Kind.MULTIPLEXED);
+  }
+
+  Client connect(Connection.Kind kind) {
+    return new Client(feeds.connect(kind, () -> {}));
   }
 
   Client subscribe(long checkpointTs) {
@@ -158,10 +169,14 @@ final class CdcFixture {
 
   /** Receives nothing until it reads. */
   final class Client {
-    final Connection connection = feeds.connect(true, () -> {});
+    final Connection connection;
     final List<Row> rows = new ArrayList<>();
     final List<Error> errors = new ArrayList<>();
     final List<ResolvedTs> resolved = new ArrayList<>();
+
+    Client(Connection connection) {
+      this.connection = connection;
+    }
 
     /** Reads until nothing more arrives. */
     Client read() {

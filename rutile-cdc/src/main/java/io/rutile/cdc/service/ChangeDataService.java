@@ -3,6 +3,7 @@ package io.rutile.cdc.service;
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -29,7 +30,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
   private static final Metadata.Key<String> FEATURES =
       Metadata.Key.of("features", Metadata.ASCII_STRING_MARSHALLER);
-  private static final Context.Key<String> REQUESTED_FEATURES = Context.key("features");
+  private static final Context.Key<Metadata> HEADERS =
+      Context.keyWithDefault("cdc-headers", new Metadata());
+
+  /**
+   * Marks the stream of a watch. It is not among the features because TiKV refuses unknown ones.
+   * The response echoes it, which tells the client that it may send {@code NotifyTxnStatus}.
+   */
+  private static final Metadata.Key<String> WATCH =
+      Metadata.Key.of("rutile-watch", Metadata.ASCII_STRING_MARSHALLER);
+
   private static final String MULTIPLEXING = "stream-multiplexing";
 
   private final ChangeFeeds feeds;
@@ -45,30 +55,42 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     this.streams = streams;
   }
 
-  /** The service with an interceptor that reads the {@code features} header. */
+  /** The service with an interceptor that reads the request headers. */
   public BindableService withFeatures() {
     ServerInterceptor reader =
         new ServerInterceptor() {
           @Override
           public <Q, R> ServerCall.Listener<Q> interceptCall(
               ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-            String features = Optional.ofNullable(headers.get(FEATURES)).orElse("");
             return Contexts.interceptCall(
-                Context.current().withValue(REQUESTED_FEATURES, features), call, headers, next);
+                Context.current().withValue(HEADERS, headers),
+                headers.containsKey(WATCH) ? echoingWatch(call) : call,
+                headers,
+                next);
           }
         };
     return () -> ServerInterceptors.intercept(this, reader);
   }
 
+  private static <Q, R> ServerCall<Q, R> echoingWatch(ServerCall<Q, R> call) {
+    return new SimpleForwardingServerCall<>(call) {
+      @Override
+      public void sendHeaders(Metadata headers) {
+        headers.put(WATCH, "1");
+        super.sendHeaders(headers);
+      }
+    };
+  }
+
   @Override
   public StreamObserver<ChangeDataRequest> eventFeed(StreamObserver<ChangeDataEvent> call) {
-    return new EventStream(false, call);
+    return new EventStream(Connection.Kind.SINGLE, call);
   }
 
   @Override
   public StreamObserver<ChangeDataRequest> eventFeedV2(StreamObserver<ChangeDataEvent> call) {
     Optional<String> unknown =
-        Arrays.stream(Optional.ofNullable(REQUESTED_FEATURES.get()).orElse("").split(","))
+        Arrays.stream(Optional.ofNullable(HEADERS.get().get(FEATURES)).orElse("").split(","))
             .map(String::strip)
             .filter(feature -> !feature.isEmpty() && !feature.equals(MULTIPLEXING))
             .findFirst();
@@ -79,7 +101,9 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
               .asRuntimeException());
       return new Ignored();
     }
-    return new EventStream(true, call);
+    return new EventStream(
+        HEADERS.get().containsKey(WATCH) ? Connection.Kind.WATCH : Connection.Kind.MULTIPLEXED,
+        call);
   }
 
   /** Passes requests to a {@link Connection} and writes its events, on one thread at a time. */
@@ -93,9 +117,9 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     /** Guarded by this object, like every write to the call. */
     private boolean shutDown;
 
-    EventStream(boolean multiplexed, StreamObserver<ChangeDataEvent> responses) {
+    EventStream(Connection.Kind kind, StreamObserver<ChangeDataEvent> responses) {
       this.call = (ServerCallStreamObserver<ChangeDataEvent>) responses;
-      this.connection = feeds.connect(multiplexed, this::write);
+      this.connection = feeds.connect(kind, this::write);
       call.setOnReadyHandler(this::write);
       call.setOnCancelHandler(this::close);
       call.disableAutoRequest();

@@ -127,7 +127,8 @@ final class DataMovement implements AutoCloseable {
             pools.create("cdc", FEED_THREADS, 1),
             with.clock(),
             with.timers()),
-        with.resolvedTs()::onFollowed);
+        with.resolvedTs()::onFollowed,
+        with.resolvedTs()::resolveNow);
     feeds.registerMetrics(with.metrics());
     started.push(feeds);
   }

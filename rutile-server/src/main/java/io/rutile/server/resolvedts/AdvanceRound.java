@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * majority does is resolved: the locks that are open then bound its timestamp, and the index that
  * is applied then tells replicas how far they must be. When every store has answered, or failed to,
  * the followers are told. TiKV tells them with the next round's question instead, which leaves them
- * one interval behind.
+ * one interval behind. A round for watches tells no followers, and does not wait for stores that no
+ * region needs for its majority.
  *
  * <p>Safe for use by any thread: answers come on any.
  */
@@ -41,6 +42,7 @@ final class AdvanceRound {
   private final Map<Long, Set<Long>> followers = new HashMap<>();
   private final List<Resolved> resolved = new ArrayList<>();
   private int unanswered;
+  private boolean forWatches;
 
   /**
    * @param timestamp drawn from the oracle before the regions were collected, and lowered to the
@@ -63,6 +65,11 @@ final class AdvanceRound {
     this.onResolved = onResolved;
     this.done = done;
     regions.forEach(region -> open.put(region.id(), region));
+  }
+
+  void startForWatches() {
+    forWatches = true;
+    start();
   }
 
   void start() {
@@ -104,9 +111,14 @@ final class AdvanceRound {
       if (response != null) {
         response.getRegionsList().forEach(region -> onFollowed(region, store));
       }
-      last = --unanswered == 0;
+      last = --unanswered == 0 || (forWatches && unanswered > 0 && open.isEmpty());
+      if (last) {
+        unanswered = 0; // Late answers count below zero.
+      }
     }
-    if (last) {
+    if (last && forWatches) {
+      done.run();
+    } else if (last) {
       tellFollowers();
     }
   }

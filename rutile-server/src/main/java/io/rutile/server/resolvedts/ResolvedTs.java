@@ -6,6 +6,8 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.cdc.OnDemandResolver;
+import io.rutile.engine.api.KeyRange;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionSnapshot;
@@ -19,13 +21,19 @@ import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.resolvedts.RegionResolver;
 import io.rutile.txn.storage.TxnStorage;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,6 +90,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private volatile @Nullable Parts parts;
   private volatile @Nullable RoundTimes times;
 
+  private volatile boolean withinQuota = true;
   private @Nullable Gauge minTs;
   private @Nullable Gauge gapMillis;
   private @Nullable Gauge minRegion;
@@ -192,25 +201,14 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   private void advance(Parts with, long timestamp) {
     try {
-      ConcurrencyManager concurrency = with.storage().concurrency();
-      concurrency.raiseMaxTs(timestamp);
-      long limit = timestamp;
-      OptionalLong inMemory = concurrency.globalMinLock();
-      if (inMemory.isPresent() && Long.compareUnsigned(inMemory.getAsLong(), limit) < 0) {
-        limit = inMemory.getAsLong();
-      }
-      boolean room = keepToQuota();
+      long limit = fence(with, timestamp);
+      withinQuota = keepToQuota();
       RoundTimes rounds = times;
       boolean all = rounds != null && rounds.beginForAll();
       List<LedRegion> ready = new ArrayList<>();
       for (LedRegion region : led.values()) {
-        if (!all && !with.followers().follows(region.id())) {
-          continue;
-        }
-        if (region.resolver().isReady()) {
+        if ((all || with.followers().follows(region.id())) && prepare(with, region)) {
           ready.add(region);
-        } else if (room) {
-          read(with, region);
         }
       }
       observe(ready.size());
@@ -227,6 +225,70 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       LOG.error("failed to advance the resolved ts", e);
       later();
     }
+  }
+
+  /** Steps 2 and 3: returns the timestamp above which every commit without an applied lock lies. */
+  private static long fence(Parts with, long timestamp) {
+    ConcurrencyManager concurrency = with.storage().concurrency();
+    concurrency.raiseMaxTs(timestamp);
+    OptionalLong inMemory = concurrency.globalMinLock();
+    return inMemory.isPresent() && Long.compareUnsigned(inMemory.getAsLong(), timestamp) < 0
+        ? inMemory.getAsLong()
+        : timestamp;
+  }
+
+  /** Whether the region's locks are known. If not, they are read for a later round. */
+  private boolean prepare(Parts with, LedRegion region) {
+    boolean ready = region.resolver().isReady();
+    if (!ready && withinQuota) {
+      read(with, region);
+    }
+    return ready;
+  }
+
+  /** Runs a round for watches, beside the periodic ones; see {@link OnDemandResolver}. */
+  public CompletionStage<Void> resolveNow(
+      Set<Long> regionIds, BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
+    Parts with = Objects.requireNonNull(parts);
+    return with.oracle()
+        .get()
+        .thenComposeAsync(
+            timestamp -> advanceForWatches(with, timestamp, regionIds, onResolved),
+            task -> with.worker().resume(Priority.HIGH, task));
+  }
+
+  private CompletionStage<Void> advanceForWatches(
+      Parts with,
+      long timestamp,
+      Set<Long> regionIds,
+      BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
+    long limit = fence(with, timestamp);
+    Map<Long, LedRegion> ready = new HashMap<>();
+    for (long regionId : regionIds) {
+      LedRegion region = led.get(regionId);
+      if (region != null && prepare(with, region)) {
+        ready.put(regionId, region);
+      }
+    }
+    ReadProgress progress = with.store().readProgress();
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    new AdvanceRound(
+            with.store().storeId(),
+            limit,
+            List.copyOf(ready.values()),
+            progress,
+            with.checks(),
+            (region, _) -> {
+              RegionResolver resolver =
+                  Objects.requireNonNull(ready.get(region.getId())).resolver();
+              ToLongFunction<KeyRange> ranges = resolver.resolveRanges(limit);
+              if (progress.isObserved(region.getId(), resolver.readIndex())) {
+                onResolved.accept(region, ranges);
+              }
+            },
+            () -> done.complete(null))
+        .startForWatches();
+    return done;
   }
 
   private void observe(int regions) {

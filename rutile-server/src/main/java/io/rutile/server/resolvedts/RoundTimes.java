@@ -21,6 +21,7 @@ final class RoundTimes implements AutoCloseable {
   private final Followers followers;
   private final Runnable round;
   private Timers.Timeout next = () -> false;
+  private long nextNanos;
   private boolean closed;
 
   /** Whether the round that runs is for all regions. */
@@ -62,11 +63,16 @@ final class RoundTimes implements AutoCloseable {
     if (closed) {
       return;
     }
-    long wait = followers.isEmpty() ? NEVER : followers.interval().toNanos();
-    if (settings.get().enabled()) {
-      wait = Math.min(wait, Math.max(0, dueNanos - clock.monotonicNanos()));
-    }
+    long wait = waitNanos();
+    nextNanos = wait == NEVER ? NEVER : clock.monotonicNanos() + wait;
     next = wait == NEVER ? () -> true : timers.after(wait, round);
+  }
+
+  private long waitNanos() {
+    long wait = followers.isEmpty() ? NEVER : followers.interval().toNanos();
+    return settings.get().enabled()
+        ? Math.min(wait, Math.max(0, dueNanos - clock.monotonicNanos()))
+        : wait;
   }
 
   /** Whether the round that begins now is for all regions, not only for those that are followed. */
@@ -80,17 +86,19 @@ final class RoundTimes implements AutoCloseable {
     long sooner = endedNanos + HURRIED_NANOS;
     if (sooner - dueNanos < 0) {
       dueNanos = sooner;
-      scheduleAnew();
+      reschedule();
     }
   }
 
   /** Somebody follows a region that nobody did: the next round comes as soon as he wants it. */
   synchronized void onFollowed() {
-    scheduleAnew();
+    reschedule();
   }
 
-  private void scheduleAnew() {
-    if (next.cancel()) {
+  /** Never postpones the next round, or a steady flow of new subscriptions would starve it. */
+  private void reschedule() {
+    boolean sooner = nextNanos == NEVER || waitNanos() < nextNanos - clock.monotonicNanos();
+    if (sooner && next.cancel()) {
       schedule();
     }
   }

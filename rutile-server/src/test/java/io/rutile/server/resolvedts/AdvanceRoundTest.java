@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** A timestamp becomes safe by the word of a majority, of both sides while peers change. */
@@ -39,6 +40,7 @@ class AdvanceRoundTest {
   private final ReadProgress progress = new ReadProgress(directory);
   private final List<Asked> asked = new ArrayList<>();
   private final Set<Long> following = new HashSet<>();
+  private final Set<Long> frozen = new HashSet<>();
   private boolean rangeChanging;
   private boolean observed = true;
 
@@ -101,8 +103,21 @@ class AdvanceRoundTest {
     assertThat(run(region(PeerRole.Voter))).isZero();
   }
 
-  /** The safe timestamp of the region after a round. */
+  @Test
+  void aRoundForWatchesNeitherWaitsForAFrozenStoreNorTellsFollowers() {
+    following.add(3L);
+    frozen.add(2L);
+    Region region = region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter);
+    assertThat(run(region, AdvanceRound::startForWatches)).isEqualTo(TIMESTAMP);
+    assertThat(asked).hasSize(2);
+  }
+
   private long run(Region region) {
+    return run(region, AdvanceRound::start);
+  }
+
+  /** The safe timestamp of the region after a round. */
+  private long run(Region region, Consumer<AdvanceRound> start) {
     RegionHandle handle = new RegionHandle(region.getId(), 1, 0);
     RegionImage image = new RegionImage(region, region.getPeers(0));
     SafeTs safeTs = new SafeTs(handle::appliedIndex);
@@ -121,21 +136,24 @@ class AdvanceRoundTest {
       led.resolver().read(number, new EmptyRegion(empty));
     }
     boolean[] done = new boolean[1];
-    new AdvanceRound(
+    start.accept(
+        new AdvanceRound(
             OWN_STORE,
             TIMESTAMP,
             List.of(led),
             progress,
             this::answer,
             (which, resolved) -> assertThat(resolved).isEqualTo(TIMESTAMP),
-            () -> done[0] = true)
-        .start();
+            () -> done[0] = true));
     assertThat(done[0]).isTrue();
     return safeTs.get();
   }
 
   private CompletableFuture<CheckLeaderResponse> answer(long store, CheckLeaderRequest request) {
     asked.add(new Asked(store, request));
+    if (frozen.contains(store)) {
+      return new CompletableFuture<>();
+    }
     if (!following.contains(store)) {
       return CompletableFuture.failedFuture(new IllegalStateException("store " + store));
     }

@@ -117,6 +117,17 @@ class RoundTimesTest {
   }
 
   @Test
+  void newSubscriptionsDoNotPostponeTheNextRound() {
+    times.start();
+    followed = true;
+    for (int i = 0; i < 7; i++) {
+      times.onFollowed();
+      pass(1);
+    }
+    assertThat(began).containsExactly("followed 3", "followed 6");
+  }
+
+  @Test
   void withoutSafeTimestampsOnlyFollowersHaveRounds() {
     enabled = false;
     times.start();

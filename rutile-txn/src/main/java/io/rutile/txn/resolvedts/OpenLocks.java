@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -56,6 +57,13 @@ final class OpenLocks {
   /** The least start_ts of all locks. */
   OptionalLong oldest() {
     return keysOfOwner.isEmpty() ? OptionalLong.empty() : OptionalLong.of(keysOfOwner.firstKey());
+  }
+
+  /** A copy of the locks: the start_ts by encoded key. */
+  List<Map.Entry<byte[], Long>> list() {
+    return owners.entrySet().stream()
+        .map(lock -> Map.entry(lock.getKey().toByteArray(), lock.getValue()))
+        .toList();
   }
 
   /** The start_ts of every owner, the least first. */

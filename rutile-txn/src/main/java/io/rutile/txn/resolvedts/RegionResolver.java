@@ -1,8 +1,10 @@
 package io.rutile.txn.resolvedts;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.Modify;
 import io.rutile.region.RegionSnapshot;
@@ -12,8 +14,10 @@ import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.LockType;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.LongUnaryOperator;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Safe for use by any thread.
  */
 public final class RegionResolver {
+  /** With more locks than this, searching them for every range is not worth it. */
+  private static final int SEARCHED_LOCKS_MAX = 1024;
+
   private enum Phase {
     /** Knows nothing. */
     IDLE,
@@ -164,7 +171,33 @@ public final class RegionResolver {
       return 0;
     }
     OptionalLong oldest = locks.oldest();
-    long resolved = oldest.isPresent() ? lesser(oldest.getAsLong(), timestamp) : timestamp;
+    return belowPipelined(oldest.isPresent() ? lesser(oldest.getAsLong(), timestamp) : timestamp);
+  }
+
+  /**
+   * Like {@link #resolve}, for any range of encoded keys, which locks outside it need not hold
+   * back. The function reflects the locks as they are now.
+   */
+  public synchronized ToLongFunction<KeyRange> resolveRanges(long timestamp) {
+    long ofRegion = resolve(timestamp);
+    if (phase != Phase.READY || locks.size() > SEARCHED_LOCKS_MAX) {
+      return _ -> ofRegion;
+    }
+    long limit = belowPipelined(timestamp);
+    List<Map.Entry<byte[], Long>> open = locks.list();
+    return range -> {
+      long resolved = limit;
+      for (Map.Entry<byte[], Long> lock : open) {
+        if (Bytes.inRange(lock.getKey(), range.start(), range.end())) {
+          resolved = lesser(resolved, lock.getValue());
+        }
+      }
+      return resolved;
+    };
+  }
+
+  private long belowPipelined(long timestamp) {
+    long resolved = timestamp;
     for (long startTs : pipelined.owners()) {
       resolved = lesser(resolved, pipelinedFloor.applyAsLong(startTs));
     }

@@ -6,6 +6,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.TxnStatus;
@@ -22,6 +23,7 @@ import io.rutile.txn.testing.TestStorage;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -65,6 +67,18 @@ class RegionResolverTest {
     assertThat(resolver.resolve(5)).as("never above what was asked for").isEqualTo(5);
     apply(new Modify.DeleteRange(Cf.LOCK, Bytes.EMPTY, key("b"), false));
     assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
+  }
+
+  @Test
+  void aRangeIsHeldBackOnlyByItsOwnLocks() {
+    assertThat(resolver.resolveRanges(NOW).applyAsLong(new KeyRange(key("a"), key("b")))).isZero();
+    ready();
+    apply(lock("b", LockType.PUT, 10));
+    apply(lock("d", LockType.PUT, 20));
+    ToLongFunction<KeyRange> resolved = resolver.resolveRanges(NOW);
+    assertThat(resolved.applyAsLong(new KeyRange(key("a"), key("b")))).isEqualTo(NOW);
+    assertThat(resolved.applyAsLong(new KeyRange(key("b"), key("z")))).isEqualTo(10);
+    assertThat(resolved.applyAsLong(new KeyRange(key("c"), Bytes.EMPTY))).isEqualTo(20);
   }
 
   @Test

@@ -138,7 +138,8 @@ final class FeedConsumer {
 
   private FeedStream connect(int index) {
     MovementStore store = cluster.store(index);
-    return new FeedStream(store, store.feeds.connect(true, () -> {}), new TreeMap<>());
+    return new FeedStream(
+        store, store.feeds.connect(Connection.Kind.MULTIPLEXED, () -> {}), new TreeMap<>());
   }
 
   private void poll(int index, boolean drop) {

@@ -166,7 +166,8 @@ final class MovementStore implements SimUpper.Extension {
             with.pool(),
             with.fibers(),
             with.timers()),
-        resolvedTs::onFollowed);
+        resolvedTs::onFollowed,
+        resolvedTs::resolveNow);
   }
 
   private void startLog(SimUpper.Parts with, LogCluster others) {

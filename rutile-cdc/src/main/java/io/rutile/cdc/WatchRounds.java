@@ -1,0 +1,89 @@
+package io.rutile.cdc;
+
+import io.rutile.base.clock.Timers;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Advances the resolved ts for the watches that are waiting for it. A watch delivers a commit only
+ * once the resolved ts has passed it, so {@code cdc.min-ts-interval} would be its latency. Rounds
+ * run only while a watch waits, and only the waiting watches get their result, so idle watches and
+ * changefeeds pay nothing for them.
+ *
+ * <p>Safe for use by any thread. The monitor is never held while calling out.
+ */
+final class WatchRounds {
+  /** Under load, all commits of this long share a round. */
+  static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /**
+   * A watch that is still blocked after about a second waits for a lock. It asks again when that
+   * lock is released.
+   */
+  static final int ATTEMPTS = 50;
+
+  private final OnDemandResolver resolver;
+  private final Timers timers;
+  private Map<Subscription, Integer> attemptsLeft = new LinkedHashMap<>();
+  private boolean running;
+
+  WatchRounds(OnDemandResolver resolver, Timers timers) {
+    this.resolver = resolver;
+    this.timers = timers;
+  }
+
+  /** Includes the watch in the next rounds, for as long as it waits. */
+  void request(Subscription watch, int attempts) {
+    synchronized (this) {
+      attemptsLeft.merge(watch, attempts, Math::max);
+      if (running) {
+        return;
+      }
+      running = true;
+    }
+    timers.after(0, this::run);
+  }
+
+  private void run() {
+    Map<Subscription, Integer> requested;
+    synchronized (this) {
+      requested = attemptsLeft;
+      attemptsLeft = new LinkedHashMap<>();
+      running = !requested.isEmpty();
+    }
+    if (requested.isEmpty()) {
+      return;
+    }
+    Map<Long, List<Subscription>> byRegion = new LinkedHashMap<>();
+    requested.forEach((watch, attempts) -> {
+      if (watch.isWaiting()) {
+        byRegion.computeIfAbsent(watch.id().regionId(), _ -> new ArrayList<>()).add(watch);
+        if (attempts > 1) {
+          request(watch, attempts - 1);
+        }
+      }
+    });
+    if (byRegion.isEmpty()) {
+      timers.after(0, this::run);
+    } else {
+      resolve(byRegion);
+    }
+  }
+
+  private void resolve(Map<Long, List<Subscription>> byRegion) {
+    resolver
+        .resolve(
+            byRegion.keySet(),
+            (region, resolvedTs) -> {
+              for (Subscription watch : byRegion.getOrDefault(region.getId(), List.of())) {
+                if (watch.isOfEpoch(region)) {
+                  watch.onResolved(resolvedTs.applyAsLong(watch.range()));
+                }
+              }
+            })
+        .whenComplete((_, _) -> timers.after(PAUSE_NANOS, this::run));
+  }
+}
