@@ -18,25 +18,33 @@ public final class ClientOptions {
   /** No TLS and no keyspace; 10 seconds to connect, and 20 seconds for a request. */
   public static final ClientOptions DEFAULT =
       new ClientOptions(
-          null, null, Duration.ofSeconds(10), Duration.ofSeconds(20), ForkJoinPool.commonPool());
+          null,
+          null,
+          Duration.ofSeconds(10),
+          Duration.ofSeconds(20),
+          ForkJoinPool.commonPool(),
+          Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8));
 
   final @Nullable String keyspace;
   final @Nullable TlsFiles tls;
   final Duration connectTimeout;
   final Duration timeout;
   final Executor executor;
+  final long watchMemoryBytes;
 
   private ClientOptions(
       @Nullable String keyspace,
       @Nullable TlsFiles tls,
       Duration connectTimeout,
       Duration timeout,
-      Executor executor) {
+      Executor executor,
+      long watchMemoryBytes) {
     this.keyspace = keyspace;
     this.tls = tls;
     this.connectTimeout = connectTimeout;
     this.timeout = timeout;
     this.executor = executor;
+    this.watchMemoryBytes = watchMemoryBytes;
   }
 
   /**
@@ -45,7 +53,8 @@ public final class ClientOptions {
    * none.
    */
   public ClientOptions withKeyspace(String name) {
-    return new ClientOptions(requireNonNull(name, "name"), tls, connectTimeout, timeout, executor);
+    return new ClientOptions(
+        requireNonNull(name, "name"), tls, connectTimeout, timeout, executor, watchMemoryBytes);
   }
 
   /**
@@ -62,13 +71,18 @@ public final class ClientOptions {
             requireNonNull(certificate, "certificate"),
             requireNonNull(key, "key"),
             AllowedNames.ANY);
-    return new ClientOptions(keyspace, files, connectTimeout, timeout, executor);
+    return new ClientOptions(keyspace, files, connectTimeout, timeout, executor, watchMemoryBytes);
   }
 
   /** Sets how long {@link Rutile#connect} keeps trying to reach PD. */
   public ClientOptions withConnectTimeout(Duration limit) {
     return new ClientOptions(
-        keyspace, tls, Calls.positive("connect timeout", limit), timeout, executor);
+        keyspace,
+        tls,
+        Calls.positive("connect timeout", limit),
+        timeout,
+        executor,
+        watchMemoryBytes);
   }
 
   /**
@@ -77,7 +91,12 @@ public final class ClientOptions {
    */
   public ClientOptions withTimeout(Duration limit) {
     return new ClientOptions(
-        keyspace, tls, connectTimeout, Calls.positive("timeout", limit), executor);
+        keyspace,
+        tls,
+        connectTimeout,
+        Calls.positive("timeout", limit),
+        executor,
+        watchMemoryBytes);
   }
 
   /**
@@ -87,6 +106,23 @@ public final class ClientOptions {
    */
   public ClientOptions withExecutor(Executor callbacks) {
     return new ClientOptions(
-        keyspace, tls, connectTimeout, timeout, requireNonNull(callbacks, "executor"));
+        keyspace,
+        tls,
+        connectTimeout,
+        timeout,
+        requireNonNull(callbacks, "executor"),
+        watchMemoryBytes);
+  }
+
+  /**
+   * Sets how much memory all watches together may hold; by default 64 MB, or an eighth of a smaller
+   * heap. Each watch can exceed it by one change. Changes that do not fit are read from the stores
+   * again, so more memory makes catching up with a long history faster.
+   */
+  public ClientOptions withWatchMemory(long bytes) {
+    if (bytes <= 0) {
+      throw new IllegalArgumentException("watch memory must be positive: " + bytes);
+    }
+    return new ClientOptions(keyspace, tls, connectTimeout, timeout, executor, bytes);
   }
 }

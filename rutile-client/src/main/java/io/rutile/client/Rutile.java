@@ -11,6 +11,7 @@ import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.txn.SafePoint;
 import io.rutile.client.internal.txn.Txns;
+import io.rutile.client.internal.watch.Watches;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -43,6 +44,7 @@ public final class Rutile implements AutoCloseable {
   private final SafePoint safePoint;
   private final Txns txns;
   private final RawKv raw;
+  private final Watches watches;
 
   private Rutile(Connection connection, ClientOptions options, Keyspace txnKeys, Keyspace rawKeys) {
     this.connection = connection;
@@ -51,6 +53,7 @@ public final class Rutile implements AutoCloseable {
     this.router = new Router(connection.cluster(), txnKeys);
     this.safePoint = new SafePoint(router);
     this.txns = new Txns(router, safePoint);
+    this.watches = new Watches(router, safePoint, txns.resolver(), options.watchMemoryBytes);
     RawOps rawOps = new RawOps(new Router(connection.cluster(), rawKeys), timeout, false);
     this.raw = new RawKv(rawOps, calls, RawOps.NO_TTL);
   }
@@ -214,12 +217,16 @@ public final class Rutile implements AutoCloseable {
    * @throws IllegalArgumentException if the timestamp is negative or in the future
    */
   public Snapshot snapshot(long timestamp) {
+    requirePast(timestamp);
+    return new Snapshot(txns.snapshot(timestamp, timeout), calls);
+  }
+
+  private void requirePast(long timestamp) {
     long now = timestamp();
     if (timestamp < 0 || timestamp > now) {
       throw new IllegalArgumentException(
           "timestamp " + timestamp + " is not between 0 and the cluster's current one, " + now);
     }
-    return new Snapshot(txns.snapshot(timestamp, timeout), calls);
   }
 
   /**
@@ -242,17 +249,37 @@ public final class Rutile implements AutoCloseable {
     return Calls.await(txns.timestamp(timeout));
   }
 
+  /** Watches the transactional keys with a prefix for commits from now on. */
+  public Watch watch(Bytes prefix) {
+    return new Watch(watches, watches.open(prefix.array(), timestamp()), router);
+  }
+
+  /**
+   * Watches the transactional keys with a prefix for commits after {@code fromTimestamp}: exactly
+   * those that {@code snapshot(fromTimestamp)} does not have. An empty prefix means all keys.
+   *
+   * @throws IllegalArgumentException if the timestamp is negative or in the future
+   * @throws SnapshotTooOldException if it is below the GC safe point
+   */
+  public Watch watch(Bytes prefix, long fromTimestamp) {
+    requirePast(fromTimestamp);
+    Calls.await(watches.checkHistory(fromTimestamp, timeout));
+    return new Watch(watches, watches.open(prefix.array(), fromTimestamp), router);
+  }
+
   /** Returns the raw keys of the cluster or keyspace. */
   public RawKv raw() {
     return raw;
   }
 
   /**
-   * Closes the connection. It first waits up to 5 seconds for the locks of finished transactions to
-   * be removed. Requests in flight fail, and later ones throw {@link IllegalStateException}.
+   * Closes the connection and its watches. It first waits up to 5 seconds for the locks of finished
+   * transactions to be removed. Requests in flight fail, and later ones throw {@link
+   * IllegalStateException}.
    */
   @Override
   public void close() {
+    watches.close();
     connection.close();
   }
 }

@@ -352,6 +352,11 @@ public final class GrpcPdClient implements PdClient {
   }
 
   @Override
+  public CompletableFuture<Long> keyspaceGcSafePoint(int keyspaceId) {
+    return safePoints.ofKeyspace(keyspaceId);
+  }
+
+  @Override
   public CompletableFuture<Long> updateGcSafePoint(long safePoint) {
     return call(
             PDGrpc.getUpdateGCSafePointMethod(),

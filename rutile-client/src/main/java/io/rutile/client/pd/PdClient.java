@@ -103,6 +103,9 @@ public interface PdClient extends AutoCloseable {
   /** Safe points of the keyspaces that keep their own, by keyspace id. */
   CompletableFuture<Map<Integer, Long>> keyspaceGcSafePoints();
 
+  /** The safe point that applies to one keyspace. Unlike the list, it needs no admin rights. */
+  CompletableFuture<Long> keyspaceGcSafePoint(int keyspaceId);
+
   /** Raises the safe point; the answer is the one in force, which may be another. */
   CompletableFuture<Long> updateGcSafePoint(long safePoint);
 

@@ -11,8 +11,11 @@ import io.rutile.proto.pdpb.GetAllKeyspacesGCStatesRequest;
 import io.rutile.proto.pdpb.GetAllKeyspacesGCStatesResponse;
 import io.rutile.proto.pdpb.GetGCSafePointRequest;
 import io.rutile.proto.pdpb.GetGCSafePointResponse;
+import io.rutile.proto.pdpb.GetGCSafePointV2Request;
+import io.rutile.proto.pdpb.GetGCSafePointV2Response;
 import io.rutile.proto.pdpb.GetGCStateRequest;
 import io.rutile.proto.pdpb.GetGCStateResponse;
+import io.rutile.proto.pdpb.KeyspaceScope;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RequestHeader;
 import java.util.Map;
@@ -38,16 +41,7 @@ final class SafePointCalls {
 
   CompletableFuture<Long> ofCluster() {
     return orElse(
-        calls
-            .call(
-                PDGrpc.getGetGCStateMethod(),
-                id ->
-                    GetGCStateRequest.newBuilder()
-                        .setHeader(header(id))
-                        .setExcludeGcBarriers(true)
-                        .build(),
-                GetGCStateResponse::getHeader)
-            .thenApply(response -> response.getGcState().getGcSafePoint()),
+        state(GetGCStateRequest.getDefaultInstance()),
         () ->
             calls
                 .call(
@@ -55,6 +49,41 @@ final class SafePointCalls {
                     id -> GetGCSafePointRequest.newBuilder().setHeader(header(id)).build(),
                     GetGCSafePointResponse::getHeader)
                 .thenApply(GetGCSafePointResponse::getSafePoint));
+  }
+
+  /** The keyspace's own if it is collected on its own, and otherwise the cluster's. */
+  CompletableFuture<Long> ofKeyspace(int keyspaceId) {
+    GetGCStateRequest scoped =
+        GetGCStateRequest.newBuilder()
+            .setKeyspaceScope(KeyspaceScope.newBuilder().setKeyspaceId(keyspaceId))
+            .build();
+    return orElse(
+        state(scoped),
+        () ->
+            orElse(safePointV2(keyspaceId), () -> completedFuture(0L))
+                .thenCompose(own -> own == 0 ? ofCluster() : completedFuture(own)));
+  }
+
+  private CompletableFuture<Long> state(GetGCStateRequest scope) {
+    return calls
+        .call(
+            PDGrpc.getGetGCStateMethod(),
+            id -> scope.toBuilder().setHeader(header(id)).setExcludeGcBarriers(true).build(),
+            GetGCStateResponse::getHeader)
+        .thenApply(response -> response.getGcState().getGcSafePoint());
+  }
+
+  private CompletableFuture<Long> safePointV2(int keyspaceId) {
+    return calls
+        .call(
+            PDGrpc.getGetGCSafePointV2Method(),
+            id ->
+                GetGCSafePointV2Request.newBuilder()
+                    .setHeader(header(id))
+                    .setKeyspaceId(keyspaceId)
+                    .build(),
+            GetGCSafePointV2Response::getHeader)
+        .thenApply(GetGCSafePointV2Response::getSafePoint);
   }
 
   /** Those of keyspaces that are collected on their own, of which PD 6.5 has none. */

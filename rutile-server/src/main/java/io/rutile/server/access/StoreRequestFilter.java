@@ -174,7 +174,7 @@ public final class StoreRequestFilter implements RequestFilter {
 
   /** A subscription's bounds are encoded keys. */
   private static void checkFeed(Caller tenant, ChangeDataRequest feed) {
-    if (feed.hasDeregister()) {
+    if (feed.hasDeregister() || feed.hasNotifyTxnStatus()) {
       return;
     }
     List<Range> encoded =

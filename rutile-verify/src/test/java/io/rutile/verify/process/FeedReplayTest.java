@@ -80,12 +80,12 @@ class FeedReplayTest {
     }
   }
 
-  private static void until(Callable<Boolean> condition) {
+  static void until(Callable<Boolean> condition) {
     await().atMost(PATIENCE).ignoreExceptionsInstanceOf(PdException.class).until(condition);
   }
 
   /** Has the region that begins at the key become part of the one before it; true when it has. */
-  private static boolean isMerged(PdHttp pages, Connections source, byte[] border) {
+  static boolean isMerged(PdHttp pages, Connections source, byte[] border) {
     List<RegionInfo> regions = source.regions();
     for (int i = 1; i < regions.size(); i++) {
       byte[] start = regions.get(i).region().getStartKey().toByteArray();

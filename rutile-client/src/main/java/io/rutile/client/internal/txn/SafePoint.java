@@ -7,7 +7,6 @@ import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.pd.PdClient;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +45,12 @@ public final class SafePoint {
     if (cached != null && now - cached.askedNanos() < CACHED_NANOS) {
       return completedFuture(cached.safePoint());
     }
+    return fresh(backoff);
+  }
+
+  /** The safe point as PD has it after this call. */
+  public CompletableFuture<Long> fresh(Backoff backoff) {
+    long now = router.cluster().clock().monotonicNanos();
     return router
         .cluster()
         .askPd(this::load, backoff)
@@ -56,14 +61,6 @@ public final class SafePoint {
   }
 
   private CompletableFuture<Long> load(PdClient pd) {
-    Optional<Integer> keyspace = router.keyspace().id();
-    if (keyspace.isEmpty()) {
-      return pd.getGcSafePoint();
-    }
-    return pd.keyspaceGcSafePoints()
-        .thenCompose(own ->
-            own.containsKey(keyspace.get())
-                ? completedFuture(own.get(keyspace.get()))
-                : pd.getGcSafePoint());
+    return router.keyspace().id().map(pd::keyspaceGcSafePoint).orElseGet(pd::getGcSafePoint);
   }
 }

@@ -1,0 +1,206 @@
+package io.rutile.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.watch.ChangeBuffer;
+import io.rutile.client.internal.watch.Version;
+import io.rutile.client.internal.watch.Watches;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The committed changes of the keys with a prefix, each exactly once, ordered by commit timestamp
+ * and then by key.
+ *
+ * <pre>{@code
+ * try (Watch watch = db.watch(Bytes.of("jobs/"))) {
+ *   for (Change change : watch) {
+ *     System.out.println(change);
+ *   }
+ * }
+ * }</pre>
+ *
+ * <p>A watch follows splits, merges and failovers, and waits out an outage of any length. It may be
+ * consumed as slowly as you like, provided that garbage collection does not overtake it; then it
+ * throws {@link SnapshotTooOldException}. A watch that has thrown stays failed.
+ *
+ * <p>Any thread may use it. If several consume it, each change goes to one of them.
+ */
+public final class Watch implements AutoCloseable, Iterable<Change> {
+  /** A listener gives its executor's thread to other tasks after this many changes. */
+  private static final int CHANGES_PER_TASK = 256;
+
+  private final Watches watches;
+  private final ChangeBuffer buffer;
+  private final Keyspace keyspace;
+  private final Clock clock;
+  private final AtomicBoolean listening = new AtomicBoolean();
+
+  Watch(Watches watches, ChangeBuffer buffer, Router router) {
+    this.watches = watches;
+    this.buffer = buffer;
+    this.keyspace = router.keyspace();
+    this.clock = router.cluster().clock();
+  }
+
+  /**
+   * Waits for the next change.
+   *
+   * @throws IllegalStateException if the watch is closed, before or during the wait
+   * @throws InterruptedException if the thread is interrupted; no change is lost
+   */
+  public Change take() throws InterruptedException {
+    return next(Long.MAX_VALUE).orElseThrow(Watch::closed);
+  }
+
+  /**
+   * Waits for the next change, for at most {@code timeout}, which may be zero.
+   *
+   * @return empty if there was none in time
+   * @throws IllegalStateException if the watch is closed, before or during the wait
+   * @throws InterruptedException if the thread is interrupted; no change is lost
+   */
+  public Optional<Change> poll(Duration timeout) throws InterruptedException {
+    Optional<Change> change = next(Math.max(0, TimeUnit.NANOSECONDS.convert(timeout)));
+    if (change.isEmpty() && buffer.isClosed()) {
+      throw closed();
+    }
+    return change;
+  }
+
+  private static IllegalStateException closed() {
+    return new IllegalStateException("the watch is closed");
+  }
+
+  /** Empty at the timeout, or once the watch is closed. */
+  private Optional<Change> next(long timeoutNanos) throws InterruptedException {
+    long startNanos = clock.monotonicNanos();
+    while (true) {
+      Optional<Change> change = ready();
+      long leftNanos = timeoutNanos - (clock.monotonicNanos() - startNanos);
+      if (change.isPresent() || leftNanos <= 0 || buffer.isClosed()) {
+        return change;
+      }
+      buffer.await(leftNanos);
+    }
+  }
+
+  private Optional<Change> ready() {
+    try {
+      return Optional.ofNullable(buffer.poll()).map(this::toChange);
+    } catch (RequestException e) {
+      throw Calls.translate(e);
+    }
+  }
+
+  private Change toChange(ChangeBuffer.Delivery delivery) {
+    Version version = delivery.version();
+    return new Change(
+        Bytes.wrap(keyspace.fromResponse(version.key())),
+        Optional.ofNullable(version.value()).map(value -> Bytes.wrap(value.toByteArray())),
+        version.commitTs(),
+        delivery.lastInCommit());
+  }
+
+  /**
+   * Returns an iterator that waits for each change, and ends when the watch is closed. If the
+   * thread is interrupted, it throws {@link RutileClientException} and leaves the interrupt status
+   * set.
+   */
+  @Override
+  public Iterator<Change> iterator() {
+    return Stream.generate(this::nextUntilClosed)
+        .takeWhile(Optional::isPresent)
+        .map(Optional::orElseThrow)
+        .iterator();
+  }
+
+  private Optional<Change> nextUntilClosed() {
+    try {
+      return next(Long.MAX_VALUE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new RutileClientException("interrupted while waiting for a change");
+    }
+  }
+
+  /**
+   * Passes the changes to {@code listener}, one at a time, without tying up a thread in between.
+   *
+   * @param executor runs the listener. If it runs tasks on the calling thread, a listener that
+   *     blocks holds up all watches of the client.
+   * @return completes when the watch is closed, or fails with what the watch or the listener threw.
+   *     However it completes, including by cancellation, the watch is then closed.
+   * @throws IllegalStateException if the watch already has a listener
+   */
+  public CompletableFuture<Void> listen(Executor executor, Consumer<Change> listener) {
+    requireNonNull(executor, "executor");
+    requireNonNull(listener, "listener");
+    if (listening.getAndSet(true)) {
+      throw new IllegalStateException("the watch already has a listener");
+    }
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    ended.whenComplete((done, failure) -> close());
+    awaitChanges(executor, listener, ended);
+    return ended;
+  }
+
+  private void awaitChanges(
+      Executor executor, Consumer<Change> listener, CompletableFuture<Void> ended) {
+    watches.whenReady(
+        buffer,
+        () -> {
+          try {
+            executor.execute(() -> deliver(executor, listener, ended));
+          } catch (RuntimeException rejected) {
+            ended.completeExceptionally(rejected);
+          }
+        });
+  }
+
+  private void deliver(
+      Executor executor, Consumer<Change> listener, CompletableFuture<Void> ended) {
+    try {
+      for (int i = 0; i < CHANGES_PER_TASK; i++) {
+        Optional<Change> change = ready();
+        if (change.isEmpty()) {
+          break;
+        }
+        listener.accept(change.get());
+      }
+    } catch (RuntimeException | Error e) {
+      ended.completeExceptionally(e);
+    }
+    if (buffer.isClosed()) {
+      ended.complete(null);
+    } else {
+      awaitChanges(executor, listener, ended);
+    }
+  }
+
+  /**
+   * Returns the timestamp up to which every change has been handed out. It advances even while
+   * nothing changes, and stays valid after the watch has failed or been closed. A new watch from it
+   * misses nothing; it repeats nothing if the latest change was {@link Change#lastInCommit}.
+   */
+  public long checkpoint() {
+    return buffer.checkpoint();
+  }
+
+  /** Ends the watch and wakes its consumer. Closing the client does the same. */
+  @Override
+  public void close() {
+    watches.close(buffer);
+  }
+}

@@ -1,0 +1,87 @@
+package io.rutile.client.internal.watch;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.client.internal.txn.LockResolver;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Resolves the locks of transactions that have ended or expired. Readers do that for the keys they
+ * need, but a lock that no one reads would hold back a resolved ts until the next GC. Safe for use
+ * by any thread.
+ */
+final class AbandonedLocks {
+  private static final int PAGE_LOCKS = 256;
+
+  private final Router router;
+  private final LockResolver resolver;
+
+  AbandonedLocks(Router router, LockResolver resolver) {
+    this.router = router;
+    this.resolver = resolver;
+  }
+
+  /** Covers the part of the range that is in the region of its first key. */
+  CompletableFuture<Void> resolve(byte[] start, byte[] end, Backoff backoff) {
+    return router
+        .cluster()
+        .timestamp(backoff)
+        .thenCompose(now ->
+            resolveFrom(
+                ScanLockRequest.newBuilder()
+                    .setStartKey(unsafeWrap(start))
+                    .setEndKey(unsafeWrap(end))
+                    .setMaxVersion(now)
+                    .setLimit(PAGE_LOCKS)
+                    .build(),
+                new HashSet<>(),
+                backoff));
+  }
+
+  /**
+   * @param checked the start ts of the transactions that earlier pages have dealt with
+   */
+  private CompletableFuture<Void> resolveFrom(
+      ScanLockRequest page, Set<Long> checked, Backoff backoff) {
+    return router
+        .send(
+            page.getStartKey().toByteArray(),
+            Rpc.SCAN_LOCK,
+            context -> page.toBuilder().setContext(context).build(),
+            backoff)
+        .thenCompose(response -> {
+          List<LockInfo> locks = response.getLocksList();
+          CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+          for (LockInfo lock : locks) {
+            if (changesValue(lock) && checked.add(lock.getLockVersion())) {
+              // A failure, such as a primary key that is unavailable, must not shield later locks.
+              done =
+                  done.thenCompose(previous ->
+                      resolver.resolveRegion(lock, backoff).exceptionally(failure -> false));
+            }
+          }
+          if (locks.size() < PAGE_LOCKS) {
+            return done.thenAccept(last -> {});
+          }
+          byte[] next = Bytes.next(locks.get(locks.size() - 1).getKey().toByteArray());
+          return done.thenCompose(last ->
+              resolveFrom(
+                  page.toBuilder().setStartKey(unsafeWrap(next)).build(), checked, backoff));
+        });
+  }
+
+  /** Other locks do not hold back the resolved ts. */
+  private static boolean changesValue(LockInfo lock) {
+    return lock.getLockType() == Op.Put || lock.getLockType() == Op.Del;
+  }
+}

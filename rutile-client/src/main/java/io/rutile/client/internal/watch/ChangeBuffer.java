@@ -1,0 +1,216 @@
+package io.rutile.client.internal.watch;
+
+import com.google.protobuf.ByteString;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sorts the changes of a watch, and hands them to its consumer once nothing can precede them.
+ *
+ * <p>It holds the changes from {@link #floor} up to {@link #ceiling}. Normally there is no ceiling.
+ * When a change is dropped for lack of memory, or arrives without its value, the ceiling comes down
+ * to it and everything from there on is ignored. Once the consumer reaches the ceiling, it becomes
+ * the floor of a {@link #rewind}. The first change is never dropped, so each pass makes progress.
+ *
+ * <p>The watch thread fills it and any thread may consume. Callbacks run outside the monitor.
+ */
+public final class ChangeBuffer {
+  private static final Version NO_CEILING = Version.position(Long.MAX_VALUE, ByteString.EMPTY);
+
+  /**
+   * @param lastInCommit whether every later change has a higher commit ts
+   */
+  public record Delivery(Version version, boolean lastInCommit) {}
+
+  private final NavigableSet<Version> changes = new TreeSet<>(Version.ORDER);
+  private final MemoryUse memory;
+  private final Runnable onExhausted;
+  private Version floor;
+  private Version ceiling = NO_CEILING;
+  private long resolvedTs;
+  private long bytes;
+  private @Nullable Runnable onReady;
+  private @Nullable RuntimeException failure;
+  private boolean closed;
+
+  /**
+   * @param onExhausted called when the consumer has taken the last change below the ceiling
+   */
+  ChangeBuffer(long fromTs, MemoryUse memory, Runnable onExhausted) {
+    this.floor = Version.position(fromTs, ByteString.EMPTY);
+    this.resolvedTs = fromTs;
+    this.memory = memory;
+    this.onExhausted = onExhausted;
+  }
+
+  // The watch thread's side.
+
+  /** Adds a change above the resolved ts. Duplicates are ignored. */
+  synchronized void add(Version change) {
+    if (isWanted(change) && changes.add(change)) {
+      account(change.bytes());
+    }
+  }
+
+  /** There is a change at this position, but its value is unknown. */
+  synchronized void addMissing(Version position) {
+    if (isWanted(position) && !changes.contains(position)) {
+      while (!changes.isEmpty() && position.isBefore(changes.last())) {
+        dropLast();
+      }
+      ceiling = position;
+    }
+  }
+
+  private boolean isWanted(Version change) {
+    return !closed && !change.isBefore(floor) && change.isBefore(ceiling);
+  }
+
+  /** Drops the newest quarter of the changes. */
+  synchronized void shed() {
+    long target = bytes - bytes / 4;
+    while (changes.size() > 1 && bytes >= target) {
+      dropLast();
+    }
+  }
+
+  private void dropLast() {
+    Version last = changes.pollLast();
+    account(-last.bytes());
+    ceiling = Version.position(last.commitTs(), last.key());
+  }
+
+  synchronized long bytes() {
+    return bytes;
+  }
+
+  /** The size of the first change, which cannot be shed. */
+  synchronized long pinnedBytes() {
+    return changes.isEmpty() ? 0 : changes.first().bytes();
+  }
+
+  /** Every change up to the timestamp has been added. */
+  void advance(long timestamp) {
+    synchronized (this) {
+      resolvedTs = Math.max(resolvedTs, timestamp);
+    }
+    wakeConsumer();
+  }
+
+  /** Whether it has everything below its ceiling, so that subscriptions are of no use. */
+  synchronized boolean isFull() {
+    return resolvedTs >= ceiling.commitTs();
+  }
+
+  synchronized boolean isExhausted() {
+    return isFull() && changes.isEmpty();
+  }
+
+  /**
+   * Opens an exhausted buffer for what it had ignored; returns the checkpoint to subscribe from.
+   */
+  synchronized long rewind() {
+    floor = ceiling;
+    ceiling = NO_CEILING;
+    resolvedTs = floor.commitTs() - 1;
+    return resolvedTs;
+  }
+
+  /** The consumer gets the failure after the changes that are complete. */
+  void fail(RuntimeException cause) {
+    synchronized (this) {
+      failure = failure == null ? cause : failure;
+    }
+    wakeConsumer();
+  }
+
+  private void wakeConsumer() {
+    Runnable callback;
+    synchronized (this) {
+      if (!isReady()) {
+        return;
+      }
+      notifyAll();
+      callback = onReady;
+      onReady = null;
+    }
+    if (callback != null) {
+      callback.run();
+    }
+  }
+
+  private void account(long delta) {
+    bytes += delta;
+    memory.add(delta);
+  }
+
+  // The consumer's side.
+
+  private boolean hasComplete() {
+    return !changes.isEmpty() && changes.first().commitTs() <= resolvedTs;
+  }
+
+  private boolean isReady() {
+    return closed || failure != null || hasComplete();
+  }
+
+  /** The next change; null if there is none yet, or if the buffer is closed. */
+  public @Nullable Delivery poll() {
+    Delivery delivery;
+    boolean exhausted;
+    synchronized (this) {
+      if (!hasComplete()) {
+        if (failure != null && !closed) {
+          throw failure;
+        }
+        return null;
+      }
+      Version change = changes.pollFirst();
+      account(-change.bytes());
+      delivery = new Delivery(change, checkpoint() >= change.commitTs());
+      exhausted = isExhausted();
+    }
+    if (exhausted) {
+      onExhausted.run();
+    }
+    return delivery;
+  }
+
+  /** Waits until {@link #poll} has something to say, for at most so long; may return early. */
+  public synchronized void await(long nanos) throws InterruptedException {
+    if (!isReady()) {
+      TimeUnit.NANOSECONDS.timedWait(this, nanos);
+    }
+  }
+
+  /** Runs the callback once, as soon as {@link #poll} has something to say. It must not block. */
+  void whenReady(Runnable callback) {
+    synchronized (this) {
+      onReady = callback;
+    }
+    wakeConsumer();
+  }
+
+  /** The highest timestamp up to which every change has been consumed. */
+  public synchronized long checkpoint() {
+    Version next = changes.isEmpty() ? ceiling : changes.first();
+    return Math.min(resolvedTs, next.commitTs() - 1);
+  }
+
+  public synchronized boolean isClosed() {
+    return closed;
+  }
+
+  /** Drops all changes, but keeps the checkpoint. */
+  void close() {
+    synchronized (this) {
+      closed = true;
+      while (!changes.isEmpty()) {
+        dropLast();
+      }
+    }
+    wakeConsumer();
+  }
+}

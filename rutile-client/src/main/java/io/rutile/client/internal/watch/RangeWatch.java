@@ -1,0 +1,259 @@
+package io.rutile.client.internal.watch;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.watch.Spans.Span;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Keeps every key of a range subscribed to, and the range's {@link ChangeBuffer} informed of how
+ * far it is complete.
+ *
+ * <p>A subscription ends at any split, merge or change of leader. Its span is then subscribed to
+ * again from its own resolved ts, so nothing is lost; what arrives twice is still in the buffer,
+ * which ignores it. Owned by the watch thread.
+ */
+final class RangeWatch implements Subscription.Owner {
+  /** Limits the requests that one tick causes when a store with many regions stops responding. */
+  private static final int UNBLOCKS_PER_TICK = 64;
+
+  /**
+   * Regions that are subscribed to together share a request id, and so their resolved ts events.
+   */
+  private record Request(long id, Set<Long> regions) {}
+
+  private final WatchGroup group;
+  private final byte[] start;
+  private final byte[] end;
+  private final MemoryUse memory;
+  private final ChangeBuffer buffer;
+  private final Spans spans = new Spans();
+  private final Map<Span, Subscription> subscriptions = new LinkedHashMap<>();
+  private long newestCommitTs;
+  private boolean stopped;
+
+  RangeWatch(WatchGroup group, byte[] start, byte[] end, long fromTs) {
+    this.group = group;
+    this.start = start;
+    this.end = end;
+    this.memory = new MemoryUse(group.usedBytes());
+    this.buffer = new ChangeBuffer(fromTs, memory, () -> group.thread().execute(this::regulate));
+  }
+
+  /** Any thread may call this. */
+  ChangeBuffer buffer() {
+    return buffer;
+  }
+
+  void start() {
+    subscribe(spans.add(start, end, buffer.checkpoint()), newRequest());
+  }
+
+  private Request newRequest() {
+    return new Request(group.nextRequestId(), new HashSet<>());
+  }
+
+  private void subscribe(Span span, Request request) {
+    whenDone(
+        () -> group.feeds().locate(span.start),
+        () -> spans.contains(span),
+        leader -> subscribe(span, leader, request));
+  }
+
+  /** Subscribes to the part of the span that is in this region, and continues with the rest. */
+  private void subscribe(Span whole, Feeds.Leader leader, Request request) {
+    Span span = whole;
+    byte[] cut = Bytes.smallerEnd(whole.end, leader.end());
+    if (!Arrays.equals(cut, whole.end)) {
+      spans.remove(whole);
+      span = spans.add(whole.start, cut, whole.resolvedTs());
+      subscribe(spans.add(cut, whole.end, whole.resolvedTs()), request);
+    }
+    span = joinNeighbors(span, leader);
+    long requestId = request.regions().add(leader.regionId()) ? request.id() : newRequest().id();
+    RowMatcher matcher = new RowMatcher(span.resolvedTs(), buffer, memory);
+    subscriptions.put(span, new Subscription(span, leader, requestId, matcher, this));
+  }
+
+  /** Undoes splits after a merge; otherwise a long-lived watch would collect ever more spans. */
+  private Span joinNeighbors(Span span, Feeds.Leader leader) {
+    Span joined = span;
+    for (Span neighbor : spans.neighbors(span)) {
+      Subscription other = subscriptions.get(neighbor);
+      if (other != null && other.isWithin(leader)) {
+        unsubscribe(neighbor);
+        spans.remove(neighbor);
+        spans.remove(joined);
+        long resolvedTs = Math.min(joined.resolvedTs(), neighbor.resolvedTs());
+        joined =
+            Bytes.compare(neighbor.start, joined.start) < 0
+                ? spans.add(neighbor.start, joined.end, resolvedTs)
+                : spans.add(joined.start, neighbor.end, resolvedTs);
+      }
+    }
+    return joined;
+  }
+
+  private void unsubscribe(Span span) {
+    Subscription subscription = subscriptions.remove(span);
+    if (subscription != null) {
+      subscription.close();
+    }
+  }
+
+  private boolean isCurrent(Subscription subscription) {
+    return subscriptions.get(subscription.span()) == subscription;
+  }
+
+  @Override
+  public void checkSafePoint(Subscription subscription, long checkpointTs, Runnable then) {
+    whenDone(
+        () ->
+            group
+                .feeds()
+                .safePoint()
+                .thenAccept(safePoint -> requireHistory(checkpointTs, safePoint)),
+        () -> isCurrent(subscription),
+        passed -> then.run());
+  }
+
+  static void requireHistory(long checkpointTs, long safePoint) {
+    if (checkpointTs < safePoint) {
+      throw new RequestException(
+          RequestException.Kind.SNAPSHOT_TOO_OLD,
+          "cannot watch from timestamp "
+              + checkpointTs
+              + ": it is below the GC safe point "
+              + safePoint
+              + ", so changes may have been garbage collected");
+    }
+  }
+
+  @Override
+  public void onRows(long commitTs) {
+    if (commitTs > newestCommitTs) {
+      newestCommitTs = commitTs;
+      subscriptions.values().forEach(subscription -> subscription.hurry(commitTs));
+    }
+    group.enforceLimit();
+    regulate();
+  }
+
+  @Override
+  public void onResolved(Subscription subscription, long timestamp) {
+    spans.advance(subscription.span(), timestamp);
+    subscription.hurry(newestCommitTs);
+    buffer.advance(spans.resolvedTs());
+    regulate();
+  }
+
+  @Override
+  public void onEnded(Subscription subscription, Supplier<CompletableFuture<Void>> verdict) {
+    Span span = subscription.span();
+    unsubscribe(span);
+    int failures = span.failures++;
+    whenDone(
+        () -> verdict.get().thenCompose(passed -> group.feeds().pause(failures)),
+        () -> spans.contains(span),
+        due -> subscribe(span, newRequest()));
+  }
+
+  /** Backpressure: unsubscribes while the buffer is full, and resubscribes once it is consumed. */
+  private void regulate() {
+    if (!stopped && buffer.isFull()) {
+      dropSpans();
+      if (buffer.isExhausted()) {
+        buffer.rewind();
+        start();
+      }
+    }
+  }
+
+  private void dropSpans() {
+    for (Span span : List.copyOf(spans.all())) {
+      unsubscribe(span);
+      spans.remove(span);
+    }
+  }
+
+  /** To be called every second. Looks into subscriptions whose resolved ts has stopped. */
+  void tick() {
+    int left = UNBLOCKS_PER_TICK;
+    for (Subscription subscription : subscriptions.values()) {
+      if (subscription.tick() && left-- > 0) {
+        whenDone(
+            subscription::unblock,
+            () -> isCurrent(subscription),
+            moved -> {
+              subscription.onUnblocked();
+              if (moved) {
+                onEnded(subscription, () -> CompletableFuture.completedFuture(null));
+              }
+            });
+      }
+    }
+  }
+
+  /** How much memory {@link #shed} could free if it were called often enough. */
+  long sheddableBytes() {
+    return memory.bytes() - buffer.pinnedBytes();
+  }
+
+  /** Drops either the prewrites or some of the changes, whichever take more memory. */
+  void shed() {
+    if (memory.bytes() - buffer.bytes() >= buffer.bytes() - buffer.pinnedBytes()) {
+      subscriptions.values().forEach(Subscription::shed);
+    } else {
+      buffer.shed();
+    }
+    regulate();
+  }
+
+  void fail(RuntimeException failure) {
+    stop();
+    buffer.fail(failure);
+  }
+
+  void stop() {
+    stopped = true;
+    dropSpans();
+  }
+
+  /**
+   * Makes a call, and continues on the watch thread if its result is still wanted. A watch outlasts
+   * any outage, so a timeout repeats the call; other failures end the watch.
+   */
+  private <T> void whenDone(
+      Supplier<CompletableFuture<T>> call, BooleanSupplier wanted, Consumer<T> then) {
+    call.get()
+        .whenComplete((result, failure) ->
+            group
+                .thread()
+                .execute(() -> {
+                  if (!wanted.getAsBoolean()) {
+                    return;
+                  }
+                  if (failure == null) {
+                    then.accept(result);
+                  } else if (RequestException.is(failure, RequestException.Kind.TIMEOUT)) {
+                    whenDone(call, wanted, then);
+                  } else {
+                    Throwable cause = Futures.unwrap(failure);
+                    fail(
+                        cause instanceof RuntimeException known
+                            ? known
+                            : new IllegalStateException(cause));
+                  }
+                }));
+  }
+}

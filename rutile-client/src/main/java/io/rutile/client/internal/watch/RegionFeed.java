@@ -1,0 +1,216 @@
+package io.rutile.client.internal.watch;
+
+import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.route.Route;
+import io.rutile.client.internal.route.Router;
+import io.rutile.proto.cdcpb.ChangeDataRequest;
+import io.rutile.proto.cdcpb.Error;
+import io.rutile.proto.cdcpb.Event.Row;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * One subscription on a {@link StoreStream}. When it ends, it corrects the region cache and decides
+ * whether another attempt makes sense. Owned by the watch thread.
+ */
+final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
+  private static final Duration UNBLOCK_TIMEOUT = Duration.ofSeconds(10);
+
+  /** What is subscribed to, and where. The bounds are request keys. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  record Target(Route route, StoreStream stream, long requestId, byte[] start, byte[] end) {}
+
+  private final Target target;
+  private final Route route;
+  private final Router router;
+  private final AbandonedLocks locks;
+  private final Feeds.Listener listener;
+  private final Supplier<StoreStream> privateStreams;
+  private boolean cancelled;
+  private int unblocks;
+
+  /**
+   * @param privateStreams opens another stream to the same store
+   */
+  RegionFeed(
+      Target target,
+      Router router,
+      AbandonedLocks locks,
+      Feeds.Listener listener,
+      Supplier<StoreStream> privateStreams) {
+    this.target = target;
+    this.route = target.route();
+    this.router = router;
+    this.locks = locks;
+    this.listener = listener;
+    this.privateStreams = privateStreams;
+  }
+
+  void register(long checkpointTs) {
+    target.stream()
+        .register(
+            requestForRange()
+                .setRegionId(route.meta().getId())
+                .setRegionEpoch(route.meta().getRegionEpoch())
+                .setCheckpointTs(checkpointTs),
+            this);
+  }
+
+  private ChangeDataRequest.Builder requestForRange() {
+    Keyspace keyspace = router.keyspace();
+    return ChangeDataRequest.newBuilder()
+        .setRequestId(target.requestId())
+        .setStartKey(unsafeWrap(keyspace.toRegion(target.start())))
+        .setEndKey(
+            target.end().length == 0
+                ? ByteString.EMPTY
+                : unsafeWrap(keyspace.toRegion(target.end())));
+  }
+
+  @Override
+  public void hurry(long timestamp) {
+    target.stream().hurry(target.requestId(), timestamp);
+  }
+
+  /** Scanning for locks also finds the new leader if this one has frozen or been cut off. */
+  @Override
+  public CompletableFuture<Boolean> unblock() {
+    byte[] start = target.start();
+    byte[] end = target.end();
+    if (unblocks++ % 2 == 1) {
+      // A store may compute one resolved ts for the whole region, so that any of its locks counts.
+      byte[] first = router.keyspace().toRequest(Bytes.EMPTY);
+      start = Bytes.compare(route.start(), first) > 0 ? route.start() : first;
+      end = Bytes.smallerEnd(route.end(), router.keyspace().endToRequest(Bytes.EMPTY));
+    }
+    return locks
+        .resolve(start, end, router.backoff(UNBLOCK_TIMEOUT))
+        .handle((done, failure) -> hasMoved()); // After a failure, the next attempt will tell.
+  }
+
+  private boolean hasMoved() {
+    Route current = router.regions().cached(target.start());
+    return current != null
+        && (current.meta().getId() != route.meta().getId()
+            || current.leader().getStoreId() != route.leader().getStoreId());
+  }
+
+  @Override
+  public void cancel() {
+    cancelled = true;
+    target.stream().deregister(target.requestId(), route.meta().getId());
+  }
+
+  @Override
+  public void onRows(List<Row> rows) {
+    listener.onRows(rows);
+  }
+
+  @Override
+  public void onResolved(long timestamp) {
+    listener.onResolved(timestamp);
+  }
+
+  @Override
+  public void onError(Error error) {
+    if (error.hasCompatibility()) {
+      // The protocol has no error for a checkpoint that is too old, so Rutile puts it in this one.
+      String text = error.getCompatibility().getRequiredVersion();
+      fail(
+          text.contains("GC safe point") ? Kind.SNAPSHOT_TOO_OLD : Kind.REJECTED,
+          "the store refused the watch: " + text);
+    } else if (error.hasClusterIdMismatch()) {
+      router.regions().unreachable(route); // A store of another cluster has taken over the address.
+      retry();
+    } else if (error.hasRegionNotFound()) {
+      router.regions().invalidate(route);
+      retry();
+    } else {
+      correctRoute(error);
+      retry();
+    }
+  }
+
+  /** Other errors, such as congestion, leave the route valid. */
+  private void correctRoute(Error error) {
+    if (error.hasNotLeader() || error.hasEpochNotMatch()) {
+      var regionError = io.rutile.proto.errorpb.Error.newBuilder();
+      if (error.hasNotLeader()) {
+        regionError.setNotLeader(error.getNotLeader());
+      } else {
+        regionError.setEpochNotMatch(error.getEpochNotMatch());
+      }
+      // The watch makes its own pause.
+      router.onRegionError(route, regionError.build(), router.backoff(UNBLOCK_TIMEOUT));
+    }
+  }
+
+  @Override
+  public void onStreamClosed(Status status) {
+    if (cancelled) {
+      return;
+    }
+    switch (status.getCode()) {
+      case UNIMPLEMENTED ->
+          fail(Kind.REJECTED, "the store does not serve EventFeedV2, which a watch needs");
+      case PERMISSION_DENIED -> listener.onEnded(this::checkPermission);
+      default -> {
+        router.regions().unreachable(route);
+        retry();
+      }
+    }
+  }
+
+  /**
+   * One forbidden range closes the stream that all watches share. To see whether it was this one,
+   * asks for it on a stream of its own, in region 0, which does not exist.
+   */
+  private CompletableFuture<Void> checkPermission() {
+    CompletableFuture<Void> verdict = new CompletableFuture<>();
+    StoreStream stream = privateStreams.get();
+    stream.register(
+        requestForRange(),
+        new StoreStream.Receiver() {
+          @Override
+          public void onRows(List<Row> rows) {}
+
+          @Override
+          public void onResolved(long timestamp) {}
+
+          @Override
+          public void onError(Error regionNotFound) {
+            stream.closeIfUnused();
+            verdict.complete(null);
+          }
+
+          @Override
+          public void onStreamClosed(Status status) {
+            if (status.getCode() == Status.Code.PERMISSION_DENIED) {
+              verdict.completeExceptionally(
+                  new RequestException(
+                      Kind.PERMISSION_DENIED, String.valueOf(status.getDescription())));
+            } else {
+              verdict.complete(null);
+            }
+          }
+        });
+    return verdict;
+  }
+
+  private void retry() {
+    listener.onEnded(() -> CompletableFuture.completedFuture(null));
+  }
+
+  private void fail(Kind kind, String message) {
+    listener.onEnded(() -> CompletableFuture.failedFuture(new RequestException(kind, message)));
+  }
+}

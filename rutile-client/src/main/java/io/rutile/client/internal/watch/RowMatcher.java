@@ -1,0 +1,138 @@
+package io.rutile.client.internal.watch;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.cdcpb.Event.LogType;
+import io.rutile.proto.cdcpb.Event.Row;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Turns the rows of one subscription into changes. A two-phase commit arrives as a PREWRITE, which
+ * has the value, and a COMMIT, which has the timestamp.
+ *
+ * <p>Until INITIALIZED, TiKV interleaves new rows with those of its scan, so a COMMIT or ROLLBACK
+ * can overtake its PREWRITE; they are put off until then. Owned by the watch thread.
+ */
+final class RowMatcher {
+  private record LockId(long startTs, ByteString key) {
+    static LockId of(Row row) {
+      return new LockId(row.getStartTs(), row.getKey());
+    }
+  }
+
+  private final ChangeBuffer buffer;
+  private final MemoryUse memory;
+  private final Map<LockId, Row> prewrites = new HashMap<>();
+  private final List<Row> deferred = new ArrayList<>();
+  private long bytes;
+  private long resolvedTs;
+  private boolean initialized;
+
+  /** Whether prewrites were dropped, so that a COMMIT without one says nothing about the scan. */
+  private boolean lossy;
+
+  RowMatcher(long checkpointTs, ChangeBuffer buffer, MemoryUse memory) {
+    this.resolvedTs = checkpointTs;
+    this.buffer = buffer;
+    this.memory = memory;
+  }
+
+  /** Commits up to the timestamp are already known, and are ignored from now on. */
+  void advance(long timestamp) {
+    resolvedTs = timestamp;
+  }
+
+  void onRow(Row row) {
+    switch (row.getType()) {
+      case PREWRITE -> onPrewrite(row);
+      case COMMITTED -> emit(row.getCommitTs(), row);
+      case COMMIT, ROLLBACK -> {
+        if (initialized) {
+          settle(row);
+        } else {
+          deferred.add(row);
+          account(sizeOf(row));
+        }
+      }
+      case INITIALIZED -> {
+        settleDeferred();
+        initialized = true;
+      }
+      case UNKNOWN, UNRECOGNIZED -> {}
+    }
+  }
+
+  /**
+   * A lock can be sent again. TiKV does that for a heartbeat, without the value, and a pipelined
+   * transaction overwrites its own locks with higher generations.
+   */
+  private void onPrewrite(Row row) {
+    boolean mayBeHeartbeat = row.getOpType() == Row.OpType.PUT && row.getValue().isEmpty();
+    if (lossy && (mayBeHeartbeat || row.getGeneration() > 0)) {
+      return; // The row that it has to be compared with may be gone.
+    }
+    Row known = prewrites.get(LockId.of(row));
+    if (known == null
+        || row.getGeneration() > known.getGeneration()
+        || (row.getGeneration() == known.getGeneration() && !mayBeHeartbeat)) {
+      prewrites.put(LockId.of(row), row);
+      account(sizeOf(row) - (known == null ? 0 : sizeOf(known)));
+    }
+  }
+
+  private void settleDeferred() {
+    for (Row row : deferred) {
+      account(-sizeOf(row));
+      settle(row);
+    }
+    deferred.clear();
+  }
+
+  private void settle(Row outcome) {
+    Row prewrite = prewrites.remove(LockId.of(outcome));
+    if (prewrite != null) {
+      account(-sizeOf(prewrite));
+    }
+    if (outcome.getType() == LogType.ROLLBACK) {
+      return;
+    }
+    if (prewrite != null) {
+      emit(outcome.getCommitTs(), prewrite);
+    } else if ((initialized || lossy) && outcome.getCommitTs() > resolvedTs) {
+      buffer.addMissing(Version.position(outcome.getCommitTs(), outcome.getKey()));
+    } // Otherwise the scan has found it committed.
+  }
+
+  private void emit(long commitTs, Row row) {
+    if (commitTs > resolvedTs) {
+      ByteString value = row.getOpType() == Row.OpType.DELETE ? null : row.getValue();
+      buffer.add(new Version(commitTs, row.getKey(), value));
+    }
+  }
+
+  /** Frees all memory. The changes that this affects are read from the store again later. */
+  void shed() {
+    lossy |= bytes > 0;
+    prewrites.values().forEach(row -> account(-sizeOf(row)));
+    prewrites.clear();
+    settleDeferred();
+  }
+
+  /** Frees all memory for good. */
+  void close() {
+    prewrites.clear();
+    deferred.clear();
+    account(-bytes);
+  }
+
+  private static long sizeOf(Row row) {
+    return MemoryUse.OVERHEAD_BYTES + row.getSerializedSize();
+  }
+
+  private void account(long delta) {
+    bytes += delta;
+    memory.add(delta);
+  }
+}

@@ -1,0 +1,85 @@
+package io.rutile.client.internal.watch;
+
+import io.rutile.base.bytes.Bytes;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Divides the keys of a watch into adjacent spans, each complete up to its own resolved ts. Owned
+ * by the watch thread.
+ */
+final class Spans {
+  /** A range of keys within one region, or one whose regions are not known yet. */
+  static final class Span {
+    final byte[] start;
+    final byte[] end;
+    private long resolvedTs;
+
+    /** Subscriptions that have ended since the span last advanced. */
+    int failures;
+
+    private Span(byte[] start, byte[] end, long resolvedTs) {
+      this.start = start;
+      this.end = end;
+      this.resolvedTs = resolvedTs;
+    }
+
+    long resolvedTs() {
+      return resolvedTs;
+    }
+  }
+
+  private final NavigableMap<byte[], Span> byStart = new TreeMap<>(Bytes.ORDER);
+  private final NavigableMap<Long, Integer> countByResolvedTs = new TreeMap<>();
+
+  /** Adds a span, which overlaps no other. */
+  Span add(byte[] start, byte[] end, long resolvedTs) {
+    Span span = new Span(start, end, resolvedTs);
+    byStart.put(start, span);
+    count(resolvedTs, 1);
+    return span;
+  }
+
+  void remove(Span span) {
+    byStart.remove(span.start);
+    count(span.resolvedTs, -1);
+  }
+
+  boolean contains(Span span) {
+    return byStart.get(span.start) == span;
+  }
+
+  void advance(Span span, long resolvedTs) {
+    count(span.resolvedTs, -1);
+    span.resolvedTs = resolvedTs;
+    span.failures = 0;
+    count(resolvedTs, 1);
+  }
+
+  private void count(long resolvedTs, int change) {
+    countByResolvedTs.merge(resolvedTs, change, (a, b) -> a + b == 0 ? null : a + b);
+  }
+
+  /** The timestamp up to which all spans are complete. */
+  long resolvedTs() {
+    return countByResolvedTs.firstKey();
+  }
+
+  /** The spans on either side of one. */
+  List<Span> neighbors(Span span) {
+    return Stream.of(byStart.lowerEntry(span.start), byStart.higherEntry(span.start))
+        .filter(Objects::nonNull)
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
+  /** In key order; a view. */
+  Collection<Span> all() {
+    return byStart.values();
+  }
+}

@@ -1,0 +1,149 @@
+package io.rutile.client.internal.watch;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.Route;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.txn.SafePoint;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link Feeds} of a real cluster. Owned by the watch thread. */
+final class StoreFeeds implements Feeds {
+  /** How long a lookup runs before its watch checks whether it is still needed. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private static final long PAUSE_MILLIS_MAX = 500;
+
+  /** Starts the pauses at 16 ms, because a thousand watches may be retrying together. */
+  private static final int PAUSE_HEAD_START = 3;
+
+  private final Router router;
+  private final SafePoint safePoint;
+  private final AbandonedLocks locks;
+  private final Executor thread;
+  private final Map<String, StoreStream> streams = new HashMap<>();
+  private @Nullable CompletableFuture<Long> nextSafePoint;
+  private CompletableFuture<Long> lastSafePoint = completedFuture(0L);
+
+  StoreFeeds(Router router, SafePoint safePoint, AbandonedLocks locks, Executor thread) {
+    this.router = router;
+    this.safePoint = safePoint;
+    this.locks = locks;
+    this.thread = thread;
+  }
+
+  @Override
+  public CompletableFuture<Leader> locate(byte[] key) {
+    Backoff backoff = router.backoff(TIMEOUT);
+    return router
+        .regions()
+        .locate(key, backoff)
+        .thenCompose(route ->
+            router
+                .regions()
+                .address(route.leader().getStoreId())
+                .<Leader>thenApply(address -> new StoreLeader(route, address))
+                .exceptionallyCompose(failure -> {
+                  router.regions().invalidate(route); // The store may have left the cluster.
+                  return pause(0)
+                      .thenCompose(due ->
+                          CompletableFuture.failedFuture(
+                              new RequestException(
+                                  RequestException.Kind.TIMEOUT,
+                                  "no address for a store",
+                                  failure)));
+                }));
+  }
+
+  /** Calls that are made while a request is in flight share the next one. */
+  @Override
+  public CompletableFuture<Long> safePoint() {
+    if (nextSafePoint == null) {
+      lastSafePoint =
+          lastSafePoint
+              .exceptionally(failure -> 0L)
+              .thenComposeAsync(
+                  previous -> {
+                    nextSafePoint = null;
+                    return safePoint.fresh(router.backoff(TIMEOUT));
+                  },
+                  thread);
+      nextSafePoint = lastSafePoint;
+    }
+    return nextSafePoint;
+  }
+
+  @Override
+  public CompletableFuture<Void> pause(int failures) {
+    long entropy = router.cluster().clock().monotonicNanos();
+    Duration delay = Backoff.delay(PAUSE_HEAD_START + failures, PAUSE_MILLIS_MAX, entropy);
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    router.cluster().watchdog().schedule(() -> due.complete(null), delay.toNanos());
+    return due;
+  }
+
+  void closeUnusedStreams() {
+    streams.values().forEach(StoreStream::closeIfUnused);
+    streams.values().removeIf(StoreStream::isClosed);
+  }
+
+  private StoreStream openStream(String address) {
+    Cluster cluster = router.cluster();
+    return new StoreStream(cluster.channels().channel(address), cluster.pd().clusterId(), thread);
+  }
+
+  private final class StoreLeader implements Leader {
+    private final Route route;
+    private final String address;
+
+    StoreLeader(Route route, String address) {
+      this.route = route;
+      this.address = address;
+    }
+
+    @Override
+    public long regionId() {
+      return route.meta().getId();
+    }
+
+    @Override
+    public long version() {
+      return route.meta().getRegionEpoch().getVersion();
+    }
+
+    @Override
+    public byte[] start() {
+      return route.start();
+    }
+
+    @Override
+    public byte[] end() {
+      return route.end();
+    }
+
+    @Override
+    public Feed subscribe(
+        long requestId, byte[] start, byte[] end, long checkpointTs, Listener listener) {
+      StoreStream stream =
+          streams.compute(
+              address, (key, open) -> open == null || open.isClosed() ? openStream(address) : open);
+      RegionFeed feed =
+          new RegionFeed(
+              new RegionFeed.Target(route, stream, requestId, start, end),
+              router,
+              locks,
+              listener,
+              () -> openStream(address));
+      feed.register(checkpointTs);
+      return feed;
+    }
+  }
+}

@@ -1,0 +1,147 @@
+package io.rutile.client.internal.watch;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.proto.cdcpb.Event.LogType;
+import io.rutile.proto.cdcpb.Event.Row;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * A watch's subscription to one span. It passes no resolved ts on until the store has finished its
+ * scan and PD has then confirmed that GC had not passed the checkpoint, which TiKV does not check.
+ * Owned by the watch thread.
+ */
+final class Subscription implements Feeds.Listener {
+  /** Stores send a resolved ts every second, so this many ticks of silence are suspicious. */
+  private static final int FIRST_PATIENCE_TICKS = 2;
+
+  private static final int LAST_PATIENCE_TICKS = 8;
+
+  /** What a subscription reports to. */
+  interface Owner {
+    /** Runs {@code then} on the watch thread, unless the GC safe point is above the checkpoint. */
+    void checkSafePoint(Subscription subscription, long checkpointTs, Runnable then);
+
+    /** Rows have arrived, the newest of them committed at this timestamp, or 0. */
+    void onRows(long commitTs);
+
+    void onResolved(Subscription subscription, long timestamp);
+
+    void onEnded(Subscription subscription, Supplier<CompletableFuture<Void>> verdict);
+  }
+
+  private final Spans.Span span;
+  private final Feeds.Leader leader;
+  private final RowMatcher matcher;
+  private final Owner owner;
+  private final Feeds.Feed feed;
+  private boolean verified;
+  private long receivedTs;
+
+  /** The store is hurrying its resolved ts to here, as it does by itself for its own commits. */
+  private long hurriedTs;
+
+  private int silentTicks;
+  private int patienceTicks = FIRST_PATIENCE_TICKS;
+  private boolean unblocking;
+
+  Subscription(
+      Spans.Span span, Feeds.Leader leader, long requestId, RowMatcher matcher, Owner owner) {
+    this.span = span;
+    this.leader = leader;
+    this.matcher = matcher;
+    this.owner = owner;
+    this.feed = leader.subscribe(requestId, span.start, span.end, span.resolvedTs(), this);
+  }
+
+  Spans.Span span() {
+    return span;
+  }
+
+  /** Whether a subscription to the other region could take the place of this one. */
+  boolean isWithin(Feeds.Leader other) {
+    return leader.regionId() == other.regionId()
+        && leader.version() <= other.version()
+        && Bytes.compare(other.start(), span.start) <= 0
+        && Arrays.equals(Bytes.smallerEnd(span.end, other.end()), span.end);
+  }
+
+  @Override
+  public void onRows(List<Row> rows) {
+    long newest = 0;
+    for (Row row : rows) {
+      if (row.getType() == LogType.INITIALIZED) {
+        matcher.onRow(row);
+        owner.checkSafePoint(this, span.resolvedTs(), this::onVerified);
+      } else if (Bytes.inRange(row.getKey().toByteArray(), span.start, span.end)) {
+        matcher.onRow(row); // TiKV sends the whole region if the range has no end.
+        newest = Math.max(newest, row.getCommitTs());
+      }
+    }
+    hurriedTs = verified ? Math.max(hurriedTs, newest) : hurriedTs;
+    owner.onRows(newest);
+  }
+
+  private void onVerified() {
+    verified = true;
+    passOn();
+  }
+
+  @Override
+  public void onResolved(long timestamp) {
+    if (timestamp > receivedTs) {
+      receivedTs = timestamp;
+      silentTicks = 0;
+      patienceTicks = FIRST_PATIENCE_TICKS;
+      passOn();
+    }
+  }
+
+  private void passOn() {
+    if (verified && receivedTs > span.resolvedTs()) {
+      matcher.advance(receivedTs);
+      owner.onResolved(this, receivedTs);
+    }
+  }
+
+  @Override
+  public void onEnded(Supplier<CompletableFuture<Void>> verdict) {
+    owner.onEnded(this, verdict);
+  }
+
+  /** Asks for the resolved ts that a commit waits for, unless an earlier request is still open. */
+  void hurry(long commitTs) {
+    if (verified && commitTs > span.resolvedTs() && hurriedTs <= span.resolvedTs()) {
+      hurriedTs = commitTs;
+      feed.hurry(commitTs);
+    }
+  }
+
+  /** Counts a second, and returns whether it is time to {@link #unblock}. */
+  boolean tick() {
+    return !unblocking && ++silentTicks >= patienceTicks;
+  }
+
+  /** See {@link Feeds.Feed#unblock}. No other attempt is due until {@link #onUnblocked}. */
+  CompletableFuture<Boolean> unblock() {
+    unblocking = true;
+    silentTicks = 0;
+    patienceTicks = Math.min(patienceTicks + 1, LAST_PATIENCE_TICKS);
+    return feed.unblock();
+  }
+
+  void onUnblocked() {
+    unblocking = false;
+  }
+
+  void shed() {
+    matcher.shed();
+  }
+
+  void close() {
+    feed.cancel();
+    matcher.close();
+  }
+}

@@ -1,0 +1,230 @@
+package io.rutile.client.internal.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.RequestException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Watches against {@link ModelCluster}: whatever happens, they deliver its history exactly. */
+class WatchModelTest {
+  private static final int SEEDS = 150;
+  private static final int STEPS = 2_000;
+  private static final int STEPS_PER_TICK = 100;
+  private static final int SETTLING_STEPS_MAX = 1_000_000;
+
+  /** More than any change of the model takes. */
+  private static final long CHANGE_BYTES = MemoryUse.OVERHEAD_BYTES + 10;
+
+  private final Queue<Runnable> thread = new ArrayDeque<>();
+  private final List<Reader> readers = new ArrayList<>();
+  private SplittableRandom random;
+  private ModelCluster cluster;
+  private WatchGroup group;
+  private long limitBytes;
+  private long steps;
+
+  private void start(long seed, long limit) {
+    thread.clear();
+    readers.clear();
+    steps = 0;
+    random = new SplittableRandom(seed);
+    cluster = new ModelCluster(random.split());
+    limitBytes = limit;
+    group = new WatchGroup(cluster, thread::add, limit);
+  }
+
+  private void forSeeds(int count, LongConsumer run) {
+    Long only = Long.getLong("rutile.seed");
+    for (long seed : only == null ? LongStream.range(0, count).toArray() : new long[] {only}) {
+      try {
+        run.accept(seed);
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("seed " + seed, e);
+      }
+    }
+  }
+
+  @Test
+  void everyWatchDeliversTheHistoryInOrderWithinTheMemoryLimit() {
+    forSeeds(SEEDS, this::runWithFaults);
+  }
+
+  @Test
+  @Tag("night")
+  void theSameHoldsForManyMoreSeeds() {
+    forSeeds(40 * SEEDS, this::runWithFaults);
+  }
+
+  private void runWithFaults(long seed) {
+    start(seed, new long[] {0, 4 * CHANGE_BYTES, 25 * CHANGE_BYTES, 1 << 20}[(int) (seed & 3)]);
+    for (int i = 0; i < STEPS; i++) {
+      int dice = random.nextInt(400);
+      if (dice < 8) {
+        cluster.write();
+      } else if (dice < 16) {
+        cluster.touchLock();
+      } else if (dice < 19) {
+        cluster.splitOrMerge();
+      } else if (dice < 21) {
+        cluster.failOver();
+      } else if (dice < 23 && readers.size() < 3) {
+        int from = random.nextInt(ModelCluster.KEYS);
+        int to = random.nextInt(from, ModelCluster.KEYS) + 1;
+        readers.add(new Reader(from, to, random.nextLong(cluster.timestamp())));
+      } else if (dice < 60 && !readers.isEmpty()) {
+        readers.get(random.nextInt(readers.size())).readOrResume();
+      }
+      step();
+    }
+    readers.forEach(this::catchUp);
+    readers.forEach(Reader::close);
+    assertThat(group.usedBytes()).hasValue(0);
+    assertThat(cluster.subscriptions()).isZero();
+  }
+
+  @Test
+  void aConsumerThatStopsIsUnsubscribedAndHoldsUpNoOther() {
+    start(1, 10 * CHANGE_BYTES);
+    Reader stopped = new Reader(0, ModelCluster.KEYS, 0);
+    Reader running = new Reader(0, ModelCluster.KEYS, 0);
+    readers.addAll(List.of(stopped, running));
+    for (int i = 0; i < 100; i++) {
+      cluster.write();
+      catchUp(running);
+    }
+    assertThat(cluster.subscriptions()).isOne();
+    catchUp(stopped);
+    assertThat(stopped.received).hasSizeGreaterThan(100).isEqualTo(running.received);
+  }
+
+  @Test
+  void regionsThatMergeShareOneSubscriptionAgain() {
+    forSeeds(
+        20,
+        seed -> {
+          start(seed, 1 << 20);
+          Reader reader = new Reader(0, ModelCluster.KEYS, 0);
+          for (int i = 0; i < 20; i++) {
+            cluster.splitOrMerge();
+            catchUp(reader);
+          }
+          cluster.mergeAll();
+          catchUp(reader);
+          catchUp(reader);
+          assertThat(cluster.subscriptions()).isOne();
+        });
+  }
+
+  @Test
+  void aWatchThatGcOvertakesFailsWithoutSkippingAnything() {
+    start(2, 10 * CHANGE_BYTES);
+    Reader slow = new Reader(0, ModelCluster.KEYS, 0);
+    readers.add(slow);
+    for (int i = 0; i < 10_000; i++) {
+      if (i % 100 == 0) {
+        cluster.write();
+      }
+      step();
+    }
+    cluster.safePoint = cluster.timestamp();
+    assertThatThrownBy(() -> catchUp(slow))
+        .matches(failure -> RequestException.is(failure, RequestException.Kind.SNAPSHOT_TOO_OLD));
+    assertThat(slow.received).isNotEmpty();
+    slow.verify();
+  }
+
+  private void step() {
+    cluster.step();
+    if (++steps % STEPS_PER_TICK == 0) {
+      group.tick();
+    }
+    while (!thread.isEmpty() && random.nextInt(4) > 0) {
+      thread.remove().run();
+    }
+    assertThat(group.usedBytes().get()).isBetween(0L, limitBytes + readers.size() * CHANGE_BYTES);
+  }
+
+  private void catchUp(Reader reader) {
+    long target = cluster.timestamp();
+    for (int i = 0; reader.watch.buffer().checkpoint() < target; i++) {
+      assertThat(i).as("steps without catching up").isLessThan(SETTLING_STEPS_MAX);
+      step();
+      reader.read();
+    }
+    reader.verify();
+  }
+
+  /** An application that watches a range, and sometimes restarts from its checkpoint. */
+  private final class Reader {
+    final byte[] start;
+    final byte[] end;
+    final long fromTs;
+    final List<Version> received = new ArrayList<>();
+    RangeWatch watch;
+    boolean betweenCommits = true;
+
+    Reader(int from, int to, long fromTs) {
+      this.start = ModelCluster.bound(from);
+      this.end = ModelCluster.bound(to);
+      this.fromTs = fromTs;
+      open(fromTs);
+    }
+
+    void open(long timestamp) {
+      watch = new RangeWatch(group, start, end, timestamp);
+      group.add(watch);
+    }
+
+    void close() {
+      watch.buffer().close();
+      group.remove(watch);
+    }
+
+    void read() {
+      ChangeBuffer.Delivery delivery = watch.buffer().poll();
+      if (delivery != null) {
+        long commitTs = delivery.version().commitTs();
+        boolean newCommit =
+            received.isEmpty() || received.get(received.size() - 1).commitTs() < commitTs;
+        assertThat(newCommit)
+            .as("the previous change was last in its commit")
+            .isEqualTo(betweenCommits);
+        received.add(delivery.version());
+        betweenCommits = delivery.lastInCommit();
+      }
+    }
+
+    void readOrResume() {
+      read();
+      verify();
+      if (betweenCommits && random.nextInt(30) == 0) {
+        close();
+        open(watch.buffer().checkpoint());
+      }
+    }
+
+    /** It has a prefix of the history, which includes everything up to its checkpoint. */
+    void verify() {
+      List<Version> expected =
+          cluster.history.stream()
+              .filter(version ->
+                  version.commitTs() > fromTs
+                      && Bytes.inRange(version.key().toByteArray(), start, end))
+              .toList();
+      long checkpoint = watch.buffer().checkpoint();
+      int due = (int) expected.stream().filter(version -> version.commitTs() <= checkpoint).count();
+      assertThat(received.size()).isBetween(due, expected.size());
+      assertThat(received).isEqualTo(expected.subList(0, received.size()));
+    }
+  }
+}

@@ -1,0 +1,221 @@
+package io.rutile.verify.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.client.Bytes;
+import io.rutile.client.Change;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.Rutile;
+import io.rutile.client.SnapshotTooOldException;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
+import io.rutile.client.Watch;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.verify.server.OneNode;
+import io.rutile.verify.workload.Connections;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The client's watches against a running store. Each test has a prefix of its own. */
+@Timeout(120)
+class WatchTest {
+  /** So long that nothing arrives unless the store advances the resolved ts on demand. */
+  private static final Map<String, String> NO_PERIODIC_RESOLVED_TS =
+      Map.of("cdc.min-ts-interval", "1h", "resolved-ts.advance-ts-interval", "1h");
+
+  private static final TransactionOptions TWO_PHASES =
+      TransactionOptions.OPTIMISTIC.withAsyncCommit(false).withOnePhaseCommit(false);
+
+  private static OneNode node;
+  private static Connections admin;
+  private static Rutile db;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) {
+    node = OneNode.start(directory, NO_PERIODIC_RESOLVED_TS);
+    admin = new Connections(node.pd.clientUrl());
+    db = Rutile.connect(node.pd.clientUrl());
+  }
+
+  @AfterAll
+  static void stop() {
+    db.close();
+    admin.close();
+    node.close();
+  }
+
+  private static long put(Rutile client, TransactionOptions options, String value, String... keys) {
+    try (Transaction txn = client.begin(options)) {
+      for (String key : keys) {
+        txn.put(Bytes.of(key), Bytes.of(value));
+      }
+      return txn.commit();
+    }
+  }
+
+  private static long put(String value, String... keys) {
+    return put(db, TransactionOptions.OPTIMISTIC, value, keys);
+  }
+
+  private static Change change(String key, String value, long commitTs, boolean last) {
+    return new Change(Bytes.of(key), Optional.of(Bytes.of(value)), commitTs, last);
+  }
+
+  @Test
+  void deliversHistoryAndThenNewCommitsInOrderAcrossRegions() throws InterruptedException {
+    long before = put("old", "order/b");
+    long first = put("1", "order/z", "order/a", "other");
+    try (Watch watch = db.watch(Bytes.of("order/"), before)) {
+      assertThat(watch.take()).isEqualTo(change("order/a", "1", first, false));
+      assertThat(watch.checkpoint()).isLessThan(first);
+      assertThat(watch.take()).isEqualTo(change("order/z", "1", first, true));
+      assertThat(watch.checkpoint()).isGreaterThanOrEqualTo(first);
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> admin.split(KeyCodec.encode(Bytes.of("order/m").toByteArray())));
+      for (String value : List.of("", "short", "long".repeat(100))) {
+        long right = put(db, TWO_PHASES, value, "order/y");
+        assertThat(watch.take()).isEqualTo(change("order/y", value, right, true));
+        long left = put(value, "order/c");
+        assertThat(watch.take()).isEqualTo(change("order/c", value, left, true));
+      }
+      db.update(txn -> txn.delete(Bytes.of("order/a")));
+      assertThat(watch.take().isDelete()).isTrue();
+      assertThat(watch.poll(Duration.ZERO)).isEmpty();
+    }
+  }
+
+  @Test
+  void aTransactionLargerThanTheMemoryLimitArrivesWhole() throws InterruptedException {
+    String[] keys = IntStream.range(100, 160).mapToObj(i -> "large/" + i).toArray(String[]::new);
+    try (Rutile small =
+            Rutile.connect(node.pd.clientUrl(), ClientOptions.DEFAULT.withWatchMemory(16_000));
+        Watch watch = small.watch(Bytes.of("large/"))) {
+      String value = "x".repeat(1000);
+      long commitTs = put(db, TWO_PHASES, value, keys);
+      for (String key : keys) {
+        assertThat(watch.take()).isEqualTo(change(key, value, commitTs, key.equals("large/159")));
+      }
+    }
+  }
+
+  @Test
+  @Tag("night")
+  void anAbandonedLockDelaysOnlyTheWatchesThatCoverIt() throws InterruptedException {
+    try (Watch covering = db.watch(Bytes.of("lock/"));
+        Watch beside = db.watch(Bytes.of("lock/b"))) {
+      abandonLock("lock/a", Duration.ofHours(1));
+      long first = put("1", "lock/b");
+      assertThat(beside.take().commitTimestamp()).isEqualTo(first);
+      assertThat(covering.poll(Duration.ZERO)).isEmpty();
+      assertThat(covering.checkpoint()).isLessThan(first);
+    }
+    try (Watch watch = db.watch(Bytes.of("expired/"))) {
+      abandonLock("expired/a", Duration.ofMillis(1));
+      long commitTs = put("1", "expired/b");
+      assertThat(watch.take()).isEqualTo(change("expired/b", "1", commitTs, true));
+    }
+  }
+
+  private static void abandonLock(String name, Duration ttl) {
+    ByteString key = ByteString.copyFromUtf8(name);
+    long startTs = db.timestamp();
+    try (OneNode.Client client = node.client()) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> {
+            PrewriteRequest prewrite =
+                PrewriteRequest.newBuilder()
+                    .setContext(client.context(KeyCodec.encode(key.toByteArray())))
+                    .setStartVersion(startTs)
+                    .setPrimaryLock(key)
+                    .setLockTtl(ttl.toMillis())
+                    .addMutations(Mutation.newBuilder().setOp(Op.Put).setKey(key).setValue(key))
+                    .build();
+            return !client.tikv().kvPrewrite(prewrite).hasRegionError();
+          });
+    }
+  }
+
+  @Test
+  void timestampsOutsideTheHistoryAreRefused() {
+    long safePoint = db.timestamp();
+    admin.pd().updateGcSafePoint(safePoint).join();
+    assertThatThrownBy(() -> db.watch(Bytes.EMPTY, safePoint - 1))
+        .isInstanceOf(SnapshotTooOldException.class)
+        .hasMessageContaining("GC safe point " + safePoint);
+    assertThatThrownBy(() -> db.watch(Bytes.EMPTY, Long.MAX_VALUE))
+        .isInstanceOf(IllegalArgumentException.class);
+    db.watch(Bytes.EMPTY, safePoint).close();
+  }
+
+  @Test
+  void aListenerThatThrowsEndsItsWatch() {
+    Watch watch = db.watch(Bytes.of("listen/"));
+    CompletableFuture<Void> ended =
+        watch.listen(
+            Runnable::run,
+            change -> {
+              throw new ArithmeticException(change.key().toUtf8());
+            });
+    put("1", "listen/a");
+    assertThatThrownBy(ended::join).hasRootCauseMessage("listen/a");
+    await()
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> watch.poll(Duration.ZERO)).hasMessage("the watch is closed"));
+  }
+
+  @Test
+  void closingTheClientEndsIteratorsAndListeners() {
+    Rutile client = Rutile.connect(node.pd.clientUrl());
+    Iterator<Change> changes = client.watch(Bytes.of("close/")).iterator();
+    CompletableFuture<Boolean> hasNext =
+        CompletableFuture.supplyAsync(changes::hasNext, Thread::startVirtualThread);
+    CompletableFuture<Void> listener =
+        client.watch(Bytes.of("close/")).listen(Runnable::run, _ -> {});
+    client.close();
+    assertThat(hasNext.join()).isFalse();
+    assertThat(listener).succeedsWithin(Duration.ofMinutes(1));
+  }
+
+  @Test
+  @Tag("night")
+  void aWatchSeesOnlyItsOwnKeyspace(@TempDir Path directory) throws InterruptedException {
+    try (OneNode v2 =
+            OneNode.start(
+                directory, Map.of("storage.api-version", "2", "storage.enable-ttl", "true"));
+        PdHttp pd = new PdHttp(v2.pd.clientUrl(), null)) {
+      assertThat(pd.post("/pd/api/v2/keyspaces", Map.of("name", "other"))).contains("other");
+      try (Rutile mine =
+              Rutile.connect(v2.pd.clientUrl(), ClientOptions.DEFAULT.withKeyspace("DEFAULT"));
+          Rutile other =
+              Rutile.connect(v2.pd.clientUrl(), ClientOptions.DEFAULT.withKeyspace("other"));
+          Watch watch = mine.watch(Bytes.EMPTY, mine.timestamp())) {
+        put(other, TWO_PHASES, "theirs", "key");
+        mine.raw().put(Bytes.of("key"), Bytes.of("raw"));
+        long commitTs = put(mine, TWO_PHASES, "mine", "key");
+        assertThat(watch.take()).isEqualTo(change("key", "mine", commitTs, true));
+      }
+    }
+  }
+}

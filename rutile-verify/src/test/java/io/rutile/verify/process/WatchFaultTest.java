@@ -1,0 +1,200 @@
+package io.rutile.verify.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.client.Bytes;
+import io.rutile.client.Change;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.ConflictException;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.Rutile;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
+import io.rutile.client.Watch;
+import io.rutile.verify.workload.Connections;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Watches deliver exactly the committed history while regions split and merge and stores fail. */
+@Tag("night")
+class WatchFaultTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final int WRITERS = 2;
+  private static final List<TransactionOptions> MODES =
+      List.of(
+          TransactionOptions.OPTIMISTIC,
+          TransactionOptions.PESSIMISTIC,
+          TransactionOptions.OPTIMISTIC.withAsyncCommit(false).withOnePhaseCommit(false));
+
+  private final long seed = Long.getLong("rutile.seed", System.nanoTime());
+  private final Set<Write> acknowledged = ConcurrentHashMap.newKeySet();
+  private final Set<Bytes> undeterminedValues = ConcurrentHashMap.newKeySet();
+  private final Queue<Change> prompt = new ConcurrentLinkedQueue<>();
+  private volatile boolean writing = true;
+
+  /** Each transaction has a value of its own. */
+  private record Write(long commitTs, Bytes key, Bytes value) {
+    static final Comparator<Write> ORDER =
+        Comparator.comparingLong(Write::commitTs).thenComparing(Write::key);
+
+    static Write of(Change change) {
+      return new Write(change.commitTimestamp(), change.key(), change.value().orElseThrow());
+    }
+  }
+
+  @Test
+  void everyWatchDeliversTheCommittedHistory(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
+    try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3);
+        Connections admin = new Connections(cluster.pdEndpoint());
+        Rutile db = Rutile.connect(cluster.pdEndpoint());
+        Rutile small =
+            Rutile.connect(cluster.pdEndpoint(), ClientOptions.DEFAULT.withWatchMemory(100_000))) {
+      cluster.await("three replicas", () -> admin.replicated(3));
+      long fromTs = db.timestamp();
+      Watch all = db.watch(Bytes.of("w/"), fromTs);
+      CompletableFuture<Void> listener = all.listen(Runnable::run, prompt::add);
+      Watch narrow = db.watch(Bytes.of("w/4"), fromTs);
+      Watch slow = small.watch(Bytes.of("w/"), fromTs);
+      List<CompletableFuture<Void>> writers =
+          IntStream.range(0, WRITERS)
+              .mapToObj(writer ->
+                  CompletableFuture.runAsync(() -> write(db, writer), Thread::startVirtualThread))
+              .toList();
+      try {
+        disturb(cluster, admin);
+      } finally {
+        writing = false;
+      }
+      writers.forEach(CompletableFuture::join);
+      long endTs = db.timestamp();
+      await().atMost(PATIENCE).until(() -> all.checkpoint() >= endTs);
+      all.close();
+      listener.join();
+
+      List<Write> history = prompt.stream().map(Write::of).toList();
+      verify(history, db.snapshot(endTs).scan(Range.prefix(Bytes.of("w/"))).toList());
+      assertThat(readUpTo(slow, endTs)).as("seed %d", seed).isEqualTo(history);
+      assertThat(readUpTo(narrow, endTs))
+          .as("seed %d", seed)
+          .isEqualTo(
+              history.stream().filter(write -> write.key().startsWith(Bytes.of("w/4"))).toList());
+      long middle = history.get(history.size() / 2).commitTs();
+      assertThat(readUpTo(db.watch(Bytes.of("w/"), middle), endTs))
+          .as("seed %d", seed)
+          .isEqualTo(history.stream().filter(write -> write.commitTs() > middle).toList());
+    }
+  }
+
+  private void disturb(ClusterProcesses cluster, Connections admin) {
+    try (PdHttp pd = new PdHttp(cluster.pdEndpoint(), null)) {
+      for (String key : List.of("w/2", "w/45", "w/7")) {
+        FeedReplayTest.until(() -> admin.split(border(key)));
+        awaitDelivery();
+      }
+      int killed = leaderOf("w/45", cluster, admin);
+      cluster.kill(killed);
+      awaitDelivery();
+      cluster.restart(killed);
+      cluster.awaitServing();
+      for (String key : List.of("w/45", "w/7")) {
+        FeedReplayTest.until(() -> FeedReplayTest.isMerged(pd, admin, border(key)));
+        awaitDelivery();
+      }
+      int frozen = leaderOf("w/45", cluster, admin);
+      cluster.pause(frozen);
+      awaitDelivery();
+      cluster.kill(frozen);
+      FeedReplayTest.until(() -> admin.split(border("w/5")));
+      awaitDelivery();
+    }
+  }
+
+  private static byte[] border(String key) {
+    return KeyCodec.encode(Bytes.of(key).toByteArray());
+  }
+
+  private static int leaderOf(String key, ClusterProcesses cluster, Connections admin) {
+    long storeId =
+        await()
+            .atMost(PATIENCE)
+            .until(() -> admin.leaderStoreOf(border(key)), Optional::isPresent)
+            .orElseThrow();
+    return IntStream.range(0, cluster.size())
+        .filter(store -> admin.storeAt(cluster.address(store)) == storeId)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Waits until writes that have yet to be made have been delivered. */
+  private void awaitDelivery() {
+    int target = acknowledged.size() + 100;
+    await("seed " + seed).atMost(PATIENCE).until(() -> prompt.size() >= target);
+  }
+
+  private void write(Rutile db, int writer) {
+    SplittableRandom random = new SplittableRandom(seed + writer);
+    for (int number = 0; writing; number++) {
+      Bytes value = Bytes.of(writer + "/" + number + " ".repeat(random.nextInt(400)));
+      List<Bytes> keys =
+          random.ints(random.nextInt(1, 4), 10, 100).mapToObj(key -> Bytes.of("w/" + key)).toList();
+      try (Transaction txn = db.begin(MODES.get(random.nextInt(MODES.size())))) {
+        keys.forEach(key -> txn.put(key, value));
+        long commitTs = txn.commit();
+        keys.forEach(key -> acknowledged.add(new Write(commitTs, key, value)));
+      } catch (UndeterminedException e) {
+        undeterminedValues.add(value);
+      } catch (ConflictException | UnavailableException e) {
+        // It had no effect, which the comparison will confirm.
+      }
+    }
+  }
+
+  private void verify(List<Write> delivered, List<KeyValue> finalState) {
+    assertThat(delivered)
+        .as("seed %d", seed)
+        .isSortedAccordingTo(Write.ORDER)
+        .doesNotHaveDuplicates();
+    assertThat(
+            delivered.stream()
+                .filter(write -> !undeterminedValues.contains(write.value()))
+                .toList())
+        .as("seed %d", seed)
+        .isEqualTo(acknowledged.stream().sorted(Write.ORDER).toList());
+    Map<Bytes, KeyValue> replayed = new TreeMap<>();
+    delivered.forEach(write -> replayed.put(write.key(), new KeyValue(write.key(), write.value())));
+    assertThat(replayed.values()).as("seed %d", seed).containsExactlyElementsOf(finalState);
+  }
+
+  private static List<Write> readUpTo(Watch watch, long endTs) {
+    List<Change> changes = new ArrayList<>();
+    CompletableFuture<Void> listener = watch.listen(Runnable::run, changes::add);
+    await().atMost(PATIENCE).until(() -> listener.isDone() || watch.checkpoint() >= endTs);
+    watch.close();
+    listener.join();
+    return changes.stream().map(Write::of).toList();
+  }
+}
