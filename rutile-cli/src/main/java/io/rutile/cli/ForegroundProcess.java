@@ -25,6 +25,8 @@ final class ForegroundProcess {
 
   private final Duration stopPatience;
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
+  private final Thread stopLimit =
+      Thread.ofPlatform().daemon().name("stop-limit").unstarted(this::endAnyway);
   private boolean stopped;
 
   private ForegroundProcess(Duration stopPatience) {
@@ -70,6 +72,7 @@ final class ForegroundProcess {
       start.run(process);
     } catch (RuntimeException e) {
       process.stop();
+      process.stopLimit.interrupt(); // nothing hangs, and the caller decides how to exit
       throw e;
     }
     new CountDownLatch(1).await();
@@ -96,7 +99,7 @@ final class ForegroundProcess {
       return;
     }
     stopped = true;
-    Thread.ofPlatform().daemon().name("stop-limit").start(this::endAnyway);
+    stopLimit.start();
     while (!started.isEmpty()) {
       try {
         started.pop().close();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.rutile.base.testing.FreePorts;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,7 +86,8 @@ class ArchiveTest {
     shell(
         "bin/tikv-server --config-check --config=conf/tikv.toml --pd \"\" --data-dir \"data/kv\"");
 
-    List<String> addresses = freeAddresses(4);
+    List<String> addresses =
+        Stream.generate(() -> "127.0.0.1:" + FreePorts.next()).limit(4).toList();
     String api = "http://" + addresses.getFirst() + "/pd/api/";
     String status = "http://" + addresses.getLast();
     String runStore =
@@ -146,16 +147,5 @@ class ArchiveTest {
         .pollInterval(Duration.ofMillis(300))
         .until(() -> Programs.attempt("curl", "-fsS", url), result -> result.exitCode() == 0)
         .output();
-  }
-
-  private static List<String> freeAddresses(int count) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    while (sockets.size() < count) {
-      sockets.add(new ServerSocket(0));
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
-    }
-    return sockets.stream().map(socket -> "127.0.0.1:" + socket.getLocalPort()).toList();
   }
 }
