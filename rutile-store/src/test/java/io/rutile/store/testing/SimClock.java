@@ -19,7 +19,7 @@ public final class SimClock implements Clock {
     return nanos;
   }
 
-  void advanceTo(long to) {
+  public void advanceTo(long to) {
     if (to > nanos) {
       nanos = to;
     }

@@ -42,6 +42,8 @@ public final class SimNetwork {
   private final TikvManners manners = new TikvManners();
   private double dropRate;
   private double duplicateRate;
+  private double lateRate;
+  private long lateNanosMax;
   private long sent;
   private long heartbeats;
   private long traceHash;
@@ -61,6 +63,12 @@ public final class SimNetwork {
   public void disturb(double drops, double duplicates) {
     dropRate = drops;
     duplicateRate = duplicates;
+  }
+
+  /** From now on this share of the messages is late, by up to that much. */
+  public void delay(double share, long nanosMax) {
+    lateRate = share;
+    lateNanosMax = nanosMax;
   }
 
   public void cut(long from, long to) {
@@ -106,6 +114,7 @@ public final class SimNetwork {
     raftCut.clear();
     dropRate = 0;
     duplicateRate = 0;
+    lateRate = 0;
   }
 
   /** Of everything that was delivered so far, and when: equal for equal runs. */
@@ -139,6 +148,9 @@ public final class SimNetwork {
   /** Sends anything over a link: it is delivered after a delay, or lost if the link is cut then. */
   public void fly(long from, long to, Runnable delivery, Runnable loss) {
     long delay = MIN_DELAY_NANOS + random.nextLong(MAX_DELAY_NANOS - MIN_DELAY_NANOS);
+    if (lateRate > 0 && random.nextDouble() < lateRate) {
+      delay += random.nextLong(lateNanosMax);
+    }
     flights.add(new Flight(clock.monotonicNanos() + delay, sent++, from, to, delivery, loss));
   }
 

@@ -89,6 +89,9 @@ public final class ClusterSim {
     double drift = random.nextBoolean() ? DRIFT_MAX : 0;
     long storesSeed = random.nextLong();
     RaftstoreConfig config = config(random.nextBoolean(), (int) (seed & 1), (seed & 6) == 6);
+    if (seed % 3 == 0) { // Raft's timers alone, as with a replica on TiKV
+      config = config.with("raftstore.store-liveness-timeout", "0s");
+    }
     PdConfig placementConfig = placementConfig(random.nextBoolean());
     SimLayers layers =
         new SimLayers(

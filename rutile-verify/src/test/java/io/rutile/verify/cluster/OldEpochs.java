@@ -3,21 +3,11 @@ package io.rutile.verify.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.file.Directories;
-import io.rutile.engine.api.Cf;
-import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.errorpb.Error;
-import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
-import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
-import io.rutile.proto.pdpb.ChangePeer;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
-import io.rutile.proto.pdpb.RegionHeartbeatResponse;
-import io.rutile.region.Modify;
-import io.rutile.region.ReadGuard;
-import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.WriteBatchData;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
@@ -28,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 
 /**
  * Somebody who knows a region as it was before a split. Each key may still be found, so that the
@@ -44,8 +33,10 @@ public final class OldEpochs {
   private static final byte[] LAST = "z".getBytes(StandardCharsets.UTF_8);
 
   private final SimCluster cluster;
+  private final ScriptedCluster script;
 
-  private OldEpochs(SimCluster cluster) {
+  private OldEpochs(SimCluster cluster, long patience) {
+    this.script = new ScriptedCluster(cluster, patience);
     this.cluster = cluster;
   }
 
@@ -58,7 +49,7 @@ public final class OldEpochs {
       Path directory = Files.createTempDirectory("old-epochs-");
       try (SimCluster cluster =
           new SimCluster(seed, STORES, RaftstoreConfig.defaults(), directory)) {
-        new OldEpochs(cluster).run(patience * SECOND);
+        new OldEpochs(cluster, patience * SECOND).run();
       } catch (RuntimeException | AssertionError e) {
         throw new ClusterViolation(seed, e);
       } finally {
@@ -69,23 +60,20 @@ public final class OldEpochs {
     }
   }
 
-  private void run(long patience) {
-    await(() -> cluster.pd().locate(LAST) != null, patience);
-    for (int store = 0; store < STORES; store++) {
-      addPeer(cluster.storeId(store), patience);
-    }
+  private void run() {
+    script.replicate(LAST);
     RegionHeartbeatRequest whole = cluster.pd().locate(LAST);
     int leader = cluster.indexOf(whole.getLeader().getStoreId());
     split(leader, whole.getRegion(), MIDDLE);
-    await(() -> cluster.store(leader).regions().size() == 2, patience);
-    await(() -> cluster.leased(leader, whole.getRegion().getId()), patience);
-    requireRefused("a read", read(leader, whole));
-    requireRefused("a write", write(leader, whole, LAST));
-    behindTheSplit(patience);
+    script.await(() -> cluster.store(leader).regions().size() == 2);
+    script.await(() -> cluster.leased(leader, whole.getRegion().getId()));
+    requireRefused("a read", script.read(leader, whole));
+    requireRefused("a write", script.write(leader, whole, LAST));
+    behindTheSplit();
   }
 
   /** The leader of the right region dies when the others have its split, but do not know it. */
-  private void behindTheSplit(long patience) {
+  private void behindTheSplit() {
     RegionHeartbeatRequest right = cluster.pd().locate(LAST);
     long regionId = right.getRegion().getId();
     int old = cluster.indexOf(right.getLeader().getStoreId());
@@ -97,11 +85,12 @@ public final class OldEpochs {
     split(old, right.getRegion(), "q".getBytes(StandardCharsets.UTF_8));
     cluster.runNanos(SECOND / 10);
     cluster.crash(old);
-    await(() -> leaderOf(regionId) >= 0, patience);
+    script.await(() -> leaderOf(regionId) >= 0);
     int next = leaderOf(regionId);
     Peer peer = cluster.store(next).region(regionId).orElseThrow().peer();
     requireRefused(
-        "a write behind a split", write(next, right.toBuilder().setLeader(peer).build(), LAST));
+        "a write behind a split",
+        script.write(next, right.toBuilder().setLeader(peer).build(), LAST));
   }
 
   private int leaderOf(long regionId) {
@@ -114,64 +103,8 @@ public final class OldEpochs {
     return -1;
   }
 
-  private void addPeer(long storeId, long patience) {
-    Region region = cluster.pd().locate(LAST).getRegion();
-    if (region.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == storeId)) {
-      return;
-    }
-    Peer.Builder peer = Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(storeId);
-    change(ConfChangeType.AddLearnerNode, peer.setRole(PeerRole.Learner).build(), patience);
-    await(() -> cluster.pd().locate(LAST).getPendingPeersCount() == 0, patience);
-    change(ConfChangeType.AddNode, peer.setRole(PeerRole.Voter).build(), patience);
-  }
-
-  private boolean has(Peer peer) {
-    return cluster.pd().locate(LAST).getRegion().getPeersList().contains(peer);
-  }
-
-  /** Orders it again and again, as placement drivers do: a leader may not be ready for it. */
-  private void change(ConfChangeType type, Peer peer, long patience) {
-    long end = cluster.clock().monotonicNanos() + patience;
-    while (!has(peer) && cluster.clock().monotonicNanos() < end) {
-      cluster
-          .pd()
-          .order(
-              cluster.pd().locate(LAST).getRegion().getId(),
-              RegionHeartbeatResponse.newBuilder()
-                  .setChangePeer(ChangePeer.newBuilder().setChangeType(type).setPeer(peer)));
-      cluster.runUntil(() -> has(peer), SECOND);
-    }
-    await(() -> has(peer), SECOND);
-  }
-
   private void split(int store, Region region, byte[] at) {
     cluster.store(store).splitRegion(region.getId(), region.getRegionEpoch(), List.of(at));
-  }
-
-  private void await(BooleanSupplier condition, long patience) {
-    if (!cluster.runUntil(condition, patience)) {
-      throw new IllegalStateException("the scenario does not come about");
-    }
-  }
-
-  private static RegionContext context(RegionHeartbeatRequest known) {
-    return RegionContext.of(
-        Context.newBuilder()
-            .setRegionId(known.getRegion().getId())
-            .setRegionEpoch(known.getRegion().getRegionEpoch())
-            .setPeer(known.getLeader())
-            .build());
-  }
-
-  private CompletableFuture<?> read(int store, RegionHeartbeatRequest known) {
-    return cluster.store(store).snapshot(context(known), ReadGuard.LEADER).toCompletableFuture();
-  }
-
-  private CompletableFuture<?> write(int store, RegionHeartbeatRequest known, byte[] key) {
-    return cluster
-        .store(store)
-        .propose(context(known), WriteBatchData.of(List.of(new Modify.Put(Cf.DEFAULT, key, key))))
-        .toCompletableFuture();
   }
 
   private void requireRefused(String what, CompletableFuture<?> call) {

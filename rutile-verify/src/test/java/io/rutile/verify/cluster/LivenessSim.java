@@ -1,0 +1,277 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.base.file.Directories;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.proto.pdpb.RegionHeartbeatResponse;
+import io.rutile.proto.pdpb.TransferLeader;
+import io.rutile.store.RegionStatus;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import io.rutile.store.testing.SimNetwork;
+import io.rutile.store.testing.SimPd;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One region under the faults that store liveness has to get right: pauses, drifting clocks,
+ * one-way links, heartbeats and Raft messages that fail separately or arrive late, hung disks,
+ * restarts, and stores that change their timeout or stop taking part.
+ *
+ * <p>The check is stricter than {@link ClusterChecker}'s, and is {@code LeaseMeansNewest} of the
+ * specification: no lease is valid once a later term has a leader, with or without a lease.
+ */
+public final class LivenessSim {
+  private static final long MILLI = SimWorld.MILLI;
+  private static final long SECOND = SimWorld.SECOND;
+  private static final int STORES = 3;
+  private static final byte[] KEY = {'k'};
+
+  /** In either direction, so two clocks differ by almost the tenth that leases allow for. */
+  private static final double DRIFT_MAX = 0.045;
+
+  /** Beyond the longest Raft election timeout. */
+  private static final long LONG_NANOS = 25 * SECOND;
+
+  private static final List<String> TIMEOUTS = List.of("1s", "1s", "1s", "300ms", "3s", "0s");
+
+  private final SimCluster cluster;
+  private final SimNetwork network;
+  private final ScriptedCluster script;
+  private final RaftstoreConfig config;
+  private final SplittableRandom random;
+  private long regionId;
+  private long newestTerm;
+
+  private LivenessSim(SimCluster cluster, RaftstoreConfig config, SplittableRandom random) {
+    this.cluster = cluster;
+    this.network = cluster.network();
+    this.script = new ScriptedCluster(cluster, 4 * LONG_NANOS);
+    this.config = config;
+    this.random = random;
+  }
+
+  /**
+   * @throws ClusterViolation when a lease outlives its term, or the region does not recover
+   */
+  public static void run(long seed, int episodes) {
+    SplittableRandom random = new SplittableRandom(seed);
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults()
+            .with("raftstore.hibernate-regions", random.nextBoolean())
+            .with("raftstore.store-io-pool-size", random.nextInt(2));
+    try {
+      Path directory = Files.createTempDirectory("liveness-");
+      try (SimCluster cluster =
+          new SimCluster(
+              seed,
+              STORES,
+              DRIFT_MAX,
+              config,
+              directory,
+              (index, clock) -> SimCluster.Upper.NONE,
+              SimPd::new)) {
+        new LivenessSim(cluster, config, random).run(episodes);
+      } catch (RuntimeException | AssertionError e) {
+        throw new ClusterViolation(seed, e);
+      } finally {
+        Directories.delete(directory);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void run(int episodes) {
+    script.replicate(KEY);
+    regionId = cluster.pd().locate(KEY).getRegion().getId();
+    for (int i = 0; i < episodes; i++) {
+      pass(random.nextBoolean() ? LONG_NANOS : SECOND);
+      int leader = awaitWrite();
+      int one = (leader + 1 + random.nextInt(2)) % STORES;
+      if (random.nextInt(4) == 0) {
+        network.disturb(random.nextDouble() / 5, random.nextDouble() / 5);
+        network.delay(random.nextDouble() / 5, 3 * SECOND);
+      }
+      play(leader, one, STORES - leader - one);
+      heal();
+    }
+    awaitWrite();
+  }
+
+  private void play(int leader, int one, int other) {
+    switch (random.nextInt(9)) {
+      case 0 -> isolate(leader, one, other);
+      case 1 -> pause(random.nextInt(STORES));
+      case 2 -> flapHeartbeats(leader, one, other);
+      case 3 -> splitConnections(leader, one, other);
+      case 4 -> hangDisk(leader);
+      case 5 -> restartVoter(leader, one, other);
+      case 6 -> {
+        handOver(one);
+        isolate(leader, one, other);
+      }
+      case 7 -> {
+        restart(other, "0s");
+        pass(SECOND);
+        splitConnections(leader, one, other);
+        restart(other, "1s");
+      }
+      default -> restart(random.nextInt(STORES), TIMEOUTS.get(random.nextInt(TIMEOUTS.size())));
+    }
+  }
+
+  /** In one direction or both. */
+  private void isolate(int leader, int... others) {
+    int directions = 1 + random.nextInt(3);
+    for (int other : others) {
+      if ((directions & 1) != 0) {
+        network.cut(id(leader), id(other));
+      }
+      if ((directions & 2) != 0) {
+        network.cut(id(other), id(leader));
+      }
+    }
+    pass(5 * SECOND);
+  }
+
+  /** After the pause the store finds old grants, and perhaps no word of a new leader. */
+  private void pause(int store) {
+    cluster.pause(store);
+    if (random.nextBoolean()) {
+      network.cutRaft(id((store + 1) % STORES), id(store));
+      network.cutRaft(id((store + 2) % STORES), id(store));
+    }
+    pass(3 * SECOND);
+    cluster.resume(store);
+    pass(SECOND);
+  }
+
+  /**
+   * Each follower withdraws its support in turn, and grants it again without hearing the leader.
+   */
+  private void flapHeartbeats(int leader, int... followers) {
+    for (int flapping : followers) {
+      cutRaft(leader, followers);
+      network.cutHeartbeats(id(leader), id(flapping));
+      runFor(SECOND + random.nextLong(SECOND));
+      network.heal();
+      cutRaft(leader, followers);
+      pass(SECOND);
+    }
+    pass(2 * SECOND);
+  }
+
+  /**
+   * One follower answers the leader without supporting it; the other supports it and hears nothing.
+   */
+  private void splitConnections(int leader, int answering, int supporting) {
+    network.cutHeartbeats(id(leader), id(answering));
+    cutRaft(leader, supporting);
+    runFor(LONG_NANOS);
+  }
+
+  private void hangDisk(int leader) {
+    cluster.latency(leader).freeze();
+    script.write(leader, cluster.pd().locate(KEY), KEY);
+    pass(4 * SECOND);
+  }
+
+  /** The only follower that the lease rests on restarts, while the other one asks for votes. */
+  private void restartVoter(int leader, int restarting, int asking) {
+    cutRaft(leader, asking);
+    runFor(LONG_NANOS / 2);
+    pass(LONG_NANOS / 2);
+    cutRaft(leader, restarting);
+    cluster.crash(restarting);
+    cluster.start(restarting);
+    pass(LONG_NANOS / 2);
+  }
+
+  private void restart(int store, String timeout) {
+    cluster.crash(store);
+    pass(2 * SECOND);
+    cluster.configure(store, config.with("raftstore.store-liveness-timeout", timeout));
+    cluster.start(store);
+  }
+
+  private void handOver(int to) {
+    TransferLeader.Builder order = TransferLeader.newBuilder().setPeer(status(to).peer());
+    cluster.pd().order(regionId, RegionHeartbeatResponse.newBuilder().setTransferLeader(order));
+    pass(30 * MILLI);
+  }
+
+  private void cutRaft(int leader, int... followers) {
+    for (int follower : followers) {
+      network.cutRaft(id(leader), id(follower));
+      network.cutRaft(id(follower), id(leader));
+    }
+  }
+
+  private void heal() {
+    network.heal();
+    for (int store = 0; store < STORES; store++) {
+      cluster.latency(store).heal();
+    }
+  }
+
+  /** Returns the store that has committed a write, and so holds a fresh lease. */
+  private int awaitWrite() {
+    long end = now() + 4 * LONG_NANOS;
+    while (now() < end) {
+      RegionHeartbeatRequest where = cluster.pd().locate(KEY);
+      int leader = cluster.indexOf(where.getLeader().getStoreId());
+      CompletableFuture<?> write = script.write(leader, where, KEY);
+      runFor(100 * MILLI);
+      if (write.isDone() && !write.isCompletedExceptionally()) {
+        return leader;
+      }
+      for (int store = 0; store < STORES; store++) { // clients try the followers too
+        script.read(store, where.toBuilder().setLeader(status(store).peer()).build());
+      }
+    }
+    throw new ClusterViolation("the region takes no writes although all faults are healed");
+  }
+
+  private void pass(long nanosMax) {
+    runFor(random.nextLong(nanosMax));
+  }
+
+  private void runFor(long nanos) {
+    long end = now() + nanos;
+    while (now() < end) {
+      cluster.step(end);
+      checkLeases();
+    }
+  }
+
+  private void checkLeases() {
+    for (int store = 0; store < STORES; store++) {
+      if (cluster.isUp(store) && status(store).isLeader()) {
+        newestTerm = Math.max(newestTerm, status(store).term());
+      }
+    }
+    for (int store = 0; store < STORES; store++) {
+      if (cluster.leased(store, regionId) && status(store).term() < newestTerm) {
+        throw new ClusterViolation(
+            "store " + store + " holds a lease although term " + newestTerm + " has a leader");
+      }
+    }
+  }
+
+  private RegionStatus status(int store) {
+    return cluster.store(store).region(regionId).orElseThrow();
+  }
+
+  private long id(int store) {
+    return cluster.storeId(store);
+  }
+
+  private long now() {
+    return cluster.clock().monotonicNanos();
+  }
+}

@@ -1,0 +1,123 @@
+package io.rutile.verify.cluster;
+
+import static io.rutile.base.mutant.Mutations.atStart;
+import static io.rutile.base.mutant.Mutations.beforeCall;
+import static io.rutile.base.mutant.Mutations.doNothing;
+import static io.rutile.base.mutant.Mutations.dropAssignment;
+import static io.rutile.base.mutant.Mutations.insteadOfCall;
+import static io.rutile.base.mutant.Mutations.returnBoolean;
+
+import io.rutile.base.mutant.Mutant;
+import io.rutile.base.mutant.SeedHunt;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.Opcode;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.MethodTypeDesc;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs seeds of {@link LivenessSim}, and plants a fault in each rule that keeps leases apart. */
+class LivenessSimTest {
+  private static final int EPISODES = 20;
+  private static final int SEEDS = Integer.getInteger("rutile.seeds", 100);
+  private static final String RAFT = "io.rutile.raft.core.";
+  private static final String LIVENESS = "io.rutile.store.liveness.";
+  private static final String PEER = "io.rutile.store.peer.";
+  private static final List<String> UNDER_TEST =
+      List.of("io.rutile.raft.", "io.rutile.store.", "io.rutile.verify.cluster.");
+
+  @Test
+  void noLeaseOutlivesItsTerm() {
+    for (long seed = 1; seed <= 3; seed++) {
+      LivenessSim.run(seed, EPISODES);
+    }
+  }
+
+  @Test
+  @Tag("night")
+  void noLeaseOutlivesItsTermForManySeeds() {
+    for (long seed = 4; seed <= SEEDS; seed++) {
+      LivenessSim.run(seed, EPISODES);
+    }
+  }
+
+  @Test
+  @Tag("night")
+  void everyPlantedFaultIsCaught() throws ReflectiveOperationException {
+    new SeedHunt(LivenessSim.class, ClusterViolation.class, UNDER_TEST, SEEDS, EPISODES)
+        .catchAll("LivenessMutants", mutants());
+  }
+
+  private static List<Mutant> mutants() {
+    return List.of(
+        new Mutant(
+            "support does not bound the lease",
+            RAFT + "LeaseBound",
+            "validAt",
+            returnBoolean(true)),
+        new Mutant(
+            "released support still bounds the lease", RAFT + "LeaseBound", "end", doNothing()),
+        new Mutant(
+            "a new epoch revives old acknowledgments",
+            RAFT + "LeaderLease",
+            "restOn",
+            dropAssignment("expiryNanos")),
+        new Mutant(
+            "stores without support extend the lease",
+            RAFT + "LeaderLease",
+            "restOn",
+            dropAssignment("uncounted")),
+        new Mutant(
+            "support is withdrawn before the promise ends",
+            LIVENESS + "GrantedSupport",
+            "tick",
+            beforeCall("RunningTime", "hasPassed", code -> code.ldc(2L).ldiv())),
+        new Mutant(
+            "a promise is relied on for longer than it was given",
+            LIVENESS + "Neighbor",
+            "onHeartbeat",
+            beforeCall("HeldSupport", "onGrant", code -> code.ldc(2L).lmul())),
+        new Mutant(
+            "the promise ignores the neighbor's longer timeout",
+            LIVENESS + "Neighbor",
+            "onHeartbeat",
+            beforeCall(
+                "GrantedSupport",
+                "onRequest",
+                code ->
+                    code.pop2()
+                        .aload(0)
+                        .getfield(
+                            ClassDesc.of(LIVENESS + "Neighbor"),
+                            "ownTimeoutNanos",
+                            ConstantDescs.CD_long))),
+        new Mutant(
+            "a vote is granted while the support stands",
+            PEER + "Failover",
+            "releaseVote",
+            insteadOfCall("Failover", "isAbandoned", code -> code.pop2().iconst_1())),
+        new Mutant(
+            "an unstamped message leaves the old stamp in force",
+            PEER + "LeaderStamp",
+            "onLeaderMessage",
+            atStart(LivenessSimTest::returnIfUnstamped)),
+        new Mutant(
+            "a restart ends the promises",
+            PEER + "PeerStart",
+            "mayOweLease",
+            returnBoolean(false)));
+  }
+
+  private static void returnIfUnstamped(CodeBuilder code) {
+    code.aload(1)
+        .invokevirtual(
+            ClassDesc.of("io.rutile.proto.raftserverpb.RaftMessage"),
+            "getSupportEpoch",
+            MethodTypeDesc.of(ConstantDescs.CD_long))
+        .lconst_0()
+        .lcmp()
+        .ifThen(Opcode.IFEQ, CodeBuilder::return_);
+  }
+}

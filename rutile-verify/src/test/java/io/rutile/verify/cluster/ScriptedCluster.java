@@ -1,0 +1,97 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.ChangePeer;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.proto.pdpb.RegionHeartbeatResponse;
+import io.rutile.region.Modify;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.WriteBatchData;
+import io.rutile.store.testing.SimCluster;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/** Steps for scenarios on a {@link SimCluster} whose PD does only what it is told. */
+final class ScriptedCluster {
+  private final SimCluster cluster;
+  private final long patience;
+
+  /**
+   * @param patience virtual nanoseconds that each step may take
+   */
+  ScriptedCluster(SimCluster cluster, long patience) {
+    this.cluster = cluster;
+    this.patience = patience;
+  }
+
+  /** Gives the region of a key a voter on every store. */
+  void replicate(byte[] key) {
+    await(() -> cluster.pd().locate(key) != null);
+    for (int store = 0; store < cluster.size(); store++) {
+      addPeer(key, cluster.storeId(store));
+    }
+  }
+
+  private void addPeer(byte[] key, long storeId) {
+    Region region = cluster.pd().locate(key).getRegion();
+    if (region.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == storeId)) {
+      return;
+    }
+    Peer.Builder peer = Peer.newBuilder().setId(cluster.pd().allocId()).setStoreId(storeId);
+    change(key, ConfChangeType.AddLearnerNode, peer.setRole(PeerRole.Learner).build());
+    await(() -> cluster.pd().locate(key).getPendingPeersCount() == 0);
+    change(key, ConfChangeType.AddNode, peer.setRole(PeerRole.Voter).build());
+  }
+
+  private boolean has(byte[] key, Peer peer) {
+    return cluster.pd().locate(key).getRegion().getPeersList().contains(peer);
+  }
+
+  /** Orders it again and again, as placement drivers do: a leader may not be ready for it. */
+  private void change(byte[] key, ConfChangeType type, Peer peer) {
+    long end = cluster.clock().monotonicNanos() + patience;
+    while (!has(key, peer) && cluster.clock().monotonicNanos() < end) {
+      cluster
+          .pd()
+          .order(
+              cluster.pd().locate(key).getRegion().getId(),
+              RegionHeartbeatResponse.newBuilder()
+                  .setChangePeer(ChangePeer.newBuilder().setChangeType(type).setPeer(peer)));
+      cluster.runUntil(() -> has(key, peer), SimWorld.SECOND);
+    }
+    await(() -> has(key, peer));
+  }
+
+  void await(BooleanSupplier condition) {
+    if (!cluster.runUntil(condition, patience)) {
+      throw new IllegalStateException("the scenario does not come about");
+    }
+  }
+
+  private static RegionContext context(RegionHeartbeatRequest known) {
+    return RegionContext.of(
+        Context.newBuilder()
+            .setRegionId(known.getRegion().getId())
+            .setRegionEpoch(known.getRegion().getRegionEpoch())
+            .setPeer(known.getLeader())
+            .build());
+  }
+
+  CompletableFuture<?> read(int store, RegionHeartbeatRequest known) {
+    return cluster.store(store).snapshot(context(known), ReadGuard.LEADER).toCompletableFuture();
+  }
+
+  CompletableFuture<?> write(int store, RegionHeartbeatRequest known, byte[] key) {
+    return cluster
+        .store(store)
+        .propose(context(known), WriteBatchData.of(List.of(new Modify.Put(Cf.DEFAULT, key, key))))
+        .toCompletableFuture();
+  }
+}
