@@ -274,6 +274,7 @@ final class MetaLoop implements AutoCloseable {
   private void passTime() {
     if (ticker.take()) {
       node.tick();
+      node.resignIfUnheard();
       elections.tick();
       barriers.tick();
       changes.tick();

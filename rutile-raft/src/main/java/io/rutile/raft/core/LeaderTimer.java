@@ -1,9 +1,11 @@
 package io.rutile.raft.core;
 
+import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.raft.quorum.Vote;
 import io.rutile.raft.quorum.VoteLookup;
 import io.rutile.raft.quorum.VoteResult;
 import io.rutile.raft.tracker.Progress;
+import java.util.function.Predicate;
 
 /** What a leader does as time passes: heartbeats, giving up on transfers, stepping down. */
 final class LeaderTimer {
@@ -30,12 +32,36 @@ final class LeaderTimer {
     }
   }
 
+  void resignIfUnheard(Leader leader) {
+    int timeout = peer.config.electionTicks();
+    if (isQuorum(leader, progress -> progress.silentTicks(peer.now) < timeout)) {
+      return;
+    }
+    Progress successor = null;
+    for (int i = 0; i < leader.progress.size(); i++) {
+      Progress member = leader.progress.at(i);
+      if (member.id() != peer.id
+          && peer.configuration.isVoter(member.id())
+          && (successor == null || member.match() > successor.match())) {
+        successor = member;
+      }
+    }
+    elections.becomeFollower(peer.term(), 0);
+    if (successor != null) { // names no index: this term will not be led again
+      peer.outbox.send(peer.message(MessageType.MsgTimeoutNow, successor.id()).build());
+    }
+  }
+
   /** Whether a quorum was heard of since the last check (thesis 6.2). */
   private boolean quorumWasActive(Leader leader) {
+    return isQuorum(leader, peer::isActive);
+  }
+
+  private boolean isQuorum(Leader leader, Predicate<Progress> heard) {
     VoteLookup activity =
         id -> {
           Progress progress = leader.progress.get(id);
-          boolean active = id == peer.id || (progress != null && peer.isActive(progress));
+          boolean active = id == peer.id || (progress != null && heard.test(progress));
           return active ? Vote.YES : Vote.NO;
         };
     return peer.quorum().vote(activity) == VoteResult.WON;

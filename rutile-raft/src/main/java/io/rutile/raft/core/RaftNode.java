@@ -217,6 +217,17 @@ public final class RaftNode {
   }
 
   /**
+   * A leader that has heard from no quorum for an election timeout steps down now, and tells a
+   * voter to take over. If it can still send, its heartbeats have kept the others from electing,
+   * and they would wait another election timeout. Its lease has run out by then.
+   */
+  public void resignIfUnheard() {
+    if (peer.role instanceof Leader leader) {
+      leaderTimer.resignIfUnheard(leader);
+    }
+  }
+
+  /**
    * Lifts the vote embargo. Safe only when the driver knows that no leader's lease relies on this
    * peer any more, see {@link LeaderLease#restOn}.
    */

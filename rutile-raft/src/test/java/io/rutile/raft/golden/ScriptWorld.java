@@ -58,6 +58,8 @@ final class ScriptWorld {
       case "transfer" -> node(args).raft.transferLeader(number(args, 1));
       case "read" -> node(args).raft.readIndex(ByteString.copyFromUtf8(args.get(1)));
       case "ping" -> node(args).raft.ping();
+      case "resign-if-unheard" -> node(args).raft.resignIfUnheard();
+      case "forget-leader" -> node(args).raft.forgetLeader();
       case "quiesce" -> node(args).raft.quiesce();
       case "wake" -> node(args).raft.wake();
       case "groups" -> node(args).raft.setCommitGroups(groups(args));

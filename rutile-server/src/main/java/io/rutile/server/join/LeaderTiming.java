@@ -1,6 +1,6 @@
 package io.rutile.server.join;
 
-import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.settings.ElectionConfig;
 import java.time.Duration;
 
 /**
@@ -12,7 +12,7 @@ import java.time.Duration;
  * @param election {@code raft-base-tick-interval} times {@code raft-election-timeout-ticks}
  */
 public record LeaderTiming(Duration lease, Duration election) {
-  static LeaderTiming of(RaftstoreConfig.Election config) {
+  static LeaderTiming of(ElectionConfig config) {
     return new LeaderTiming(Duration.ofNanos(config.leaseNanos()), config.timeout());
   }
 

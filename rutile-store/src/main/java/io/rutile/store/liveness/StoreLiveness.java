@@ -44,6 +44,9 @@ public final class StoreLiveness implements Agent {
     /** A new view has been published. */
     void onViewChanged();
 
+    /** A store that supported this one has stopped answering. */
+    void onDown(long storeId);
+
     /** The stores that hold replicas of this store's regions. */
     Set<Long> replicaStores();
   }
@@ -236,7 +239,7 @@ public final class StoreLiveness implements Agent {
       Standing after = standings.getOrDefault(storeId, before);
       supportChanged |= countedEpoch(before) != countedEpoch(after);
       news |= before.grantedEpoch() != after.grantedEpoch() || !old.knows(storeId);
-      log(storeId, before.state(), after.state());
+      report(storeId, before.state(), after.state());
     }
     LeaseBound bound = old.bound();
     if (supportChanged) {
@@ -302,12 +305,21 @@ public final class StoreLiveness implements Agent {
     });
   }
 
-  private static void log(long storeId, State before, State after) {
+  private void report(long storeId, State before, State after) {
     if (before == after) {
       return;
     }
     switch (after) {
-      case DOWN -> LOG.atWarn().addKeyValue("store_id", storeId).log("store is down");
+      case DOWN -> {
+        if (before == State.SUPPORTING) {
+          LOG.atWarn().addKeyValue("store_id", storeId).log("store is down");
+          host().onDown(storeId);
+        } else {
+          LOG.atInfo()
+              .addKeyValue("store_id", storeId)
+              .log("waiting for store to answer heartbeats");
+        }
+      }
       case SUPPORTING -> LOG.atInfo().addKeyValue("store_id", storeId).log("store is up");
       case LEGACY ->
           LOG.atInfo()

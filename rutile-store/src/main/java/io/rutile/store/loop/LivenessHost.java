@@ -5,15 +5,14 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.peer.StoreCommand;
-import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.peer.StoreContext;
 import io.rutile.store.transport.RaftTransport;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Connects store liveness to the transport and the store loops. Stateless. */
-record LivenessHost(
-    RaftTransport transport, List<Mailbox<StoreCommand>> loops, RegionDirectory directory)
+record LivenessHost(RaftTransport transport, List<Mailbox<StoreCommand>> loops, StoreContext store)
     implements StoreLiveness.Host {
   @Override
   public void send(Heartbeat heartbeat) {
@@ -26,8 +25,13 @@ record LivenessHost(
   }
 
   @Override
+  public void onDown(long storeId) {
+    store.metrics().messages().storeDown(storeId);
+  }
+
+  @Override
   public Set<Long> replicaStores() {
-    return directory.images().stream()
+    return store.directory().images().stream()
         .flatMap(image -> image.region().getPeersList().stream())
         .map(Peer::getStoreId)
         .collect(Collectors.toSet());

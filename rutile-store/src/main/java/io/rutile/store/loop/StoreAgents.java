@@ -103,7 +103,7 @@ public final class StoreAgents implements AutoCloseable {
     writePath.addAll(storeLoops);
     writePath.add(logWriter);
     writePath.addAll(applyWorkers);
-    context.liveness().attach(new LivenessHost(this.transport, loopMailboxes, context.directory()));
+    context.liveness().attach(new LivenessHost(this.transport, loopMailboxes, context));
     agents.addAll(writePath);
     standalone.add(context.liveness());
     standalone.addAll(context.workers().all());

@@ -9,7 +9,7 @@ import io.rutile.raft.core.PeerProgress;
 import io.rutile.raft.tracker.ProgressState;
 import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.StoreHealth;
-import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.settings.ElectionConfig;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -164,7 +164,7 @@ final class LeaderHandover {
   /** The last offer, unless its term or an election timeout has ended. */
   private @Nullable Offer openOffer() {
     Offer last = offer;
-    RaftstoreConfig.Election election = replica.store().config().election();
+    ElectionConfig election = replica.store().config().election();
     long validNanos = election.baseTick().toNanos() * election.electionTicks();
     return last != null && last.term() == replica.node().term() && age(last) < validNanos
         ? last

@@ -13,7 +13,6 @@ import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
-import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.pd.RegionReporter;
@@ -75,6 +74,7 @@ public final class Peer {
   private final MergeTarget mergeTarget;
   private final Flashbacks flashbacks;
   private final PeerOrders orders;
+  private final AdminOutcomes outcomes;
 
   // What keeps it sound.
   private final LogGc logGc;
@@ -150,6 +150,9 @@ public final class Peer {
     this.requests =
         new PeerRequests(replica, leadership, admin, writes, reads, disks, this::onTakenForLeader);
     this.consistency = new Consistency(replica, proposer);
+    this.outcomes =
+        new AdminOutcomes(
+            replica, logGc, consistency, offers, membership, splits, merge, mergeTarget);
     this.forced = new ForcedLeadership(replica, admin, membership);
     this.resupply = new Resupply(replica, handover);
     this.maintenance =
@@ -500,7 +503,7 @@ public final class Peer {
     readies.onResult(result);
     boolean changed = false;
     for (var outcome : result.outcomes()) {
-      changed |= onApplied(outcome);
+      changed |= outcomes.onApplied(outcome);
       admin.onApplied(outcome);
     }
     if (destroyed) {
@@ -513,40 +516,6 @@ public final class Peer {
     if (replica.isAwaited() || node.hasReady()) {
       host.markDirty(this);
     }
-  }
-
-  /**
-   * Carries over to the peer what an applied admin command changed. The apply worker has stored the
-   * change before. Returns whether readers have to see the peer anew.
-   */
-  private boolean onApplied(AdminOutcome outcome) {
-    switch (outcome) {
-      case AdminOutcome.Refused refused -> {
-        return refused.error() != null;
-      }
-      case AdminOutcome.HashAsked _ -> {
-        return false;
-      }
-      case AdminOutcome.LogCompacted compacted -> {
-        logGc.onCut(compacted.truncatedIndex(), compacted.truncatedTerm());
-        return false;
-      }
-      case AdminOutcome.HashTold told -> {
-        consistency.onTold(told);
-        return false;
-      }
-      case AdminOutcome.LeadershipOffered offered -> {
-        offers.onLocksApplied(offered);
-        return false;
-      }
-      case AdminOutcome.PeersChanged changed -> membership.onApplied(changed);
-      case AdminOutcome.Split split -> splits.onApplied(split);
-      case AdminOutcome.MergePrepared prepared -> merge.onPrepared(prepared);
-      case AdminOutcome.MergeRolledBack rolledBack -> merge.onRolledBack(rolledBack);
-      case AdminOutcome.Merged merged -> mergeTarget.onApplied(merged);
-      case AdminOutcome.FlashbackChanged flashback -> replica.changeImage(flashback.image());
-    }
-    return true;
   }
 
   /** A snapshot has replaced the region's data and the log begins after it: the peer goes on. */

@@ -10,6 +10,7 @@ import io.rutile.raft.core.RaftConfig;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
+import io.rutile.store.settings.ElectionConfig;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.util.SplittableRandom;
 
@@ -66,7 +67,7 @@ public record PeerStart(
   }
 
   RaftNode newNode(StoreContext store, PeerStorage storage, long appliedIndex) {
-    RaftstoreConfig.Election election = store.config().election();
+    ElectionConfig election = store.config().election();
     RaftstoreConfig.Log log = store.config().log();
     long peerId = image.self().getId();
     RaftConfig config =

@@ -121,6 +121,11 @@ final class ReadQueue {
     }
   }
 
+  /** There is a new leader: questions to the old one will not be answered. */
+  void askAgain(RaftNode node) {
+    asked.values().forEach(round -> node.readIndex(round.context));
+  }
+
   /**
    * An answer.
    *

@@ -91,6 +91,7 @@ final class ReadyHandler {
     if (ready.softState() != null
         || (node.isLeader() && !(leadership.leading() && leadership.term() == node.term()))) {
       onRole.run();
+      reads.askAgain(node);
     }
     for (Message message : ready.messages()) {
       if (message.getMsgType() == MessageType.MsgSnapshot) {

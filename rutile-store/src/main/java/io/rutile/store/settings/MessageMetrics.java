@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Counts Raft messages between stores, under TiKV's names. Safe for use by any thread. */
+/** Counts messages between stores and their failures. Safe for use by any thread. */
 public final class MessageMetrics {
   private final CompatCounter.@Nullable Child[] accepted;
   private final CompatCounter.@Nullable Child[] dropped;
   private final CompatCounter failures;
+  private final CompatCounter storesDown;
   private final CompatCounter.Child flushes;
   private final CompatCounter.Child received;
   private final Histogram.Child receivedAtOnce;
@@ -32,6 +33,11 @@ public final class MessageMetrics {
             "tikv_server_report_failure_msg_total",
             "Failures to deliver Raft messages, by type and target store.",
             "type",
+            "store_id");
+    storesDown =
+        registry.counter(
+            "rutile_store_liveness_failures_total",
+            "Times that another store stopped answering liveness heartbeats, by that store.",
             "store_id");
     flushes =
         registry
@@ -52,6 +58,10 @@ public final class MessageMetrics {
                 "Raft messages per received batch",
                 Histogram.exponentialBuckets(1, 2, 10))
             .labels();
+  }
+
+  public void storeDown(long storeId) {
+    storesDown.labels(Long.toString(storeId)).increment();
   }
 
   /** So many came in from one store at once. */

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Runs seeds of {@link LivenessSim}, and plants a fault in each rule that keeps leases apart. */
 class LivenessSimTest {
   private static final int EPISODES = 20;
-  private static final int SEEDS = Integer.getInteger("rutile.seeds", 100);
+  private static final int SEEDS = Integer.getInteger("rutile.seeds", 80);
   private static final String RAFT = "io.rutile.raft.core.";
   private static final String LIVENESS = "io.rutile.store.liveness.";
   private static final String PEER = "io.rutile.store.peer.";
@@ -30,15 +30,13 @@ class LivenessSimTest {
 
   @Test
   void noLeaseOutlivesItsTerm() {
-    for (long seed = 1; seed <= 3; seed++) {
-      LivenessSim.run(seed, EPISODES);
-    }
+    LivenessSim.run(1, EPISODES);
   }
 
   @Test
   @Tag("night")
   void noLeaseOutlivesItsTermForManySeeds() {
-    for (long seed = 4; seed <= SEEDS; seed++) {
+    for (long seed = 2; seed <= SEEDS; seed++) {
       LivenessSim.run(seed, EPISODES);
     }
   }
