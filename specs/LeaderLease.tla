@@ -69,13 +69,14 @@ times == <<stored, bound, last, asked, given>>
 vars == <<votes, times>>
 
 Holds(rule) == rule \notin Without
+Upholds(rule) == Holds(rule)  \* a rule of store liveness, which only LeaderLeaseSupport.cfg exercises
 Max(a, b) == IF a > b THEN a ELSE b
 Majority(S) == 2 * Cardinality(S) > Cardinality(Members)
 Covered(m) == m \in Supported /\ covered
 PromisesHold == \A x \in Members : held[x].counted => held[x].left > 0
 Leased(m) ==
   /\ leads[m] # 0 /\ lease[m] > 0 /\ m \notin revoked
-  /\ Covered(m) /\ Holds("support bounds the lease") => PromisesHold
+  /\ Covered(m) /\ Upholds("support bounds the lease") => PromisesHold
 
 Init ==
   /\ term = 0 /\ leads = [m \in Members |-> 0] /\ follows = [m \in Members |-> 0]
@@ -118,7 +119,7 @@ Stand(m, voters) ==
 Confirm(m, voters, ago) ==
   /\ leads[m] # 0 /\ m \in voters /\ Majority(voters)
   /\ \A x \in voters : follows[x] <= leads[m]
-  /\ Covered(m) /\ Holds("only supporters extend the lease") =>
+  /\ Covered(m) /\ Upholds("only supporters extend the lease") =>
        \A x \in voters \ {m} : held[x].counted
   /\ stamp' = [x \in Members |->
                 IF x \notin voters THEN stamp[x] ELSE IF Covered(m) THEN held[x].epoch ELSE 0]
@@ -158,30 +159,30 @@ Renew(x) ==
 (* The answer arrives, at any later time. *)
 Learn(m, x) ==
   /\ grant[x].live
-  /\ held[x].epoch = grant[x].epoch /\ Holds("released support is gone") => held[x].counted
-  /\ LET left == IF Holds("support runs from the request") THEN grant[x].left ELSE Promise IN
+  /\ held[x].epoch = grant[x].epoch /\ Upholds("released support is gone") => held[x].counted
+  /\ LET left == IF Upholds("support runs from the request") THEN grant[x].left ELSE Promise IN
      held' = [held EXCEPT ![x] = [epoch |-> grant[x].epoch, counted |-> TRUE, left |-> left]]
-  /\ Void(m, held[x].epoch # grant[x].epoch /\ Holds("a new epoch voids the lease"))
+  /\ Void(m, held[x].epoch # grant[x].epoch /\ Upholds("a new epoch voids the lease"))
   /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
 
 (* The leader's store hears nothing from x, or its own disk hangs. *)
 Release(m, x) ==
   /\ held[x].counted
   /\ held' = [held EXCEPT ![x].counted = FALSE, ![x].left = 0]
-  /\ Void(m, Holds("releasing support voids the lease"))
+  /\ Void(m, Upholds("releasing support voids the lease"))
   /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
 
 (* A release may arrive at any time, so it is enough that there was one. *)
 Withdraw(x) ==
   /\ grant[x].live
-  /\ \/ grant[x].left = 0 \/ ~Holds("a promise is kept")
+  /\ \/ grant[x].left = 0 \/ ~Upholds("a promise is kept")
      \/ held[x].epoch = grant[x].epoch /\ ~held[x].counted
   /\ grant' = [grant EXCEPT ![x].live = FALSE, ![x].left = 0]
   /\ UNCHANGED <<Roles, ban, lease, held, covered, stamp>>
 
 Lift(x) ==
-  /\ stamp[x] # 0 \/ ~Holds("an unstamped ban is kept")
-  /\ stamp[x] # 0 /\ Holds("a ban outlives a restart") => stamp[x] > grant[x].forgotten
+  /\ stamp[x] # 0 \/ ~Upholds("an unstamped ban is kept")
+  /\ stamp[x] # 0 /\ Upholds("a ban outlives a restart") => stamp[x] > grant[x].forgotten
   /\ ~(grant[x].live /\ grant[x].epoch = stamp[x])
   /\ ban' = [ban EXCEPT ![x] = 0]
   /\ UNCHANGED <<Roles, lease, support>>
@@ -195,12 +196,12 @@ Restart(x) ==
 (* A replica on TiKV or an earlier release joins the region, or the last one leaves. *)
 SwitchCover(m) ==
   /\ covered' = ~covered
-  /\ Void(m, Holds("a change of cover voids the lease"))
+  /\ Void(m, Upholds("a change of cover voids the lease"))
   /\ UNCHANGED <<Roles, ban, grant, held, stamp>>
 
 (* A stamped message arrives after later ones without a stamp. *)
 LateStamp(x) ==
-  /\ ~Holds("the newest stamp counts")
+  /\ ~Upholds("the newest stamp counts")
   /\ stamp' = [stamp EXCEPT ![x] = held[x].epoch]
   /\ UNCHANGED <<Roles, ban, lease, grant, held, covered>>
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 class SpecificationTest {
   private static final Pattern RULE = Pattern.compile("Holds\\(\"([^\"]+)\"\\)");
+  private static final Pattern LIVENESS_RULE = Pattern.compile("Upholds\\(\"([^\"]+)\"\\)");
 
   @Test
   void percolator() {
@@ -81,9 +82,22 @@ class SpecificationTest {
     assertThat(idle).as("rules without which all promises hold").isEmpty();
   }
 
+  @Test
+  @Tag("night")
+  void everyRuleOfStoreLivenessIsNeeded() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("LeaderLease.tla"));
+    List<String> rules = LIVENESS_RULE.matcher(text).results().map(rule -> rule.group(1)).toList();
+    assertThat(rules)
+        .isNotEmpty()
+        .allSatisfy(rule ->
+            assertThat(Tlc.checkWithout(rule, "LeaderLease", "LeaderLeaseSupport.cfg").broken())
+                .as("without \"%s\"", rule)
+                .contains("LeaseMeansNewest"));
+  }
+
   /** The promise that breaks first, in the smallest model that shows one; null for none. */
   private static @Nullable String withoutRule(String module, String rule) {
-    for (String model : List.of("", "Rivals", "Support", "Night")) {
+    for (String model : List.of("", "Rivals", "Night")) {
       String settings = module + model + ".cfg";
       if (Files.exists(Tlc.SPECS.resolve(settings))) {
         String broken = Tlc.checkWithout(rule, module, settings).broken();
