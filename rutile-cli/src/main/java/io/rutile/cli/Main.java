@@ -10,6 +10,7 @@ import io.rutile.cli.backup.BackupCommand;
 import io.rutile.cli.backup.LogBackupCommand;
 import io.rutile.cli.backup.RestoreCommand;
 import io.rutile.cli.command.Subcommands;
+import io.rutile.cli.kv.KvCommand;
 import io.rutile.cli.move.MoveCommand;
 import io.rutile.cli.pdctl.PdCtlCommand;
 import io.rutile.cli.tikvctl.TikvCtlCommand;
@@ -47,6 +48,7 @@ public final class Main implements Runnable {
       List.of(
           PlaygroundCommand.class,
           PlaygroundStoreCommand.class,
+          KvCommand.class,
           TikvServerCommand.class,
           PdServerCommand.class,
           PdCtlCommand.class,
@@ -96,7 +98,10 @@ public final class Main implements Runnable {
    */
   static CommandLine lineFor(String... arguments) {
     List<String> words = List.of(arguments);
-    return words.contains("generate-completion") ? commandLine() : commandLine(words::contains);
+    CommandLine line =
+        words.contains("generate-completion") ? commandLine() : commandLine(words::contains);
+    // A key or value that begins with @ does not name a file of arguments.
+    return line.setExpandAtFiles(words.indexOf("kv") != 0);
   }
 
   private static CommandLine commandLine(Predicate<String> isCalled) {

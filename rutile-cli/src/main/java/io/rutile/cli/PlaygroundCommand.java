@@ -7,6 +7,7 @@ import io.rutile.base.log.LogConfig;
 import io.rutile.base.log.Logging;
 import io.rutile.base.thread.Fatal;
 import io.rutile.pd.PdServer;
+import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
@@ -228,8 +229,7 @@ final class PlaygroundCommand implements Callable<Integer> {
     return temporary;
   }
 
-  private static void printEndpoints(
-      PrintWriter out, List<PdServer> members, List<StoreEndpoint> stores) {
+  private void printEndpoints(PrintWriter out, List<PdServer> members, List<StoreEndpoint> stores) {
     PdServer pd = members.getFirst();
     out.println("Cluster " + Long.toUnsignedString(pd.clusterId()) + " is up.");
     members.forEach(member -> out.println("  PD       " + member.clientUrl()));
@@ -244,6 +244,10 @@ final class PlaygroundCommand implements Callable<Integer> {
     }
     out.println("Dashboard: " + pd.clientUrl() + "/dashboard");
     out.println("Try it:");
+    // The script of a source checkout is not on the PATH.
+    String rutile = System.getenv().getOrDefault("RUTILE_COMMAND", "rutile");
+    out.println("  " + rutile + " kv put hello world" + kvFlags(pd));
+    out.println("  " + rutile + " kv get hello" + kvFlags(pd));
     out.println("  curl " + pd.clientUrl() + "/pd/api/v1/stores");
     out.println("  curl " + "http://" + stores.getFirst().statusAddress() + "/metrics");
     if (stores.size() > 1) {
@@ -251,5 +255,15 @@ final class PlaygroundCommand implements Callable<Integer> {
     }
     out.println("Ctrl-C stops it.");
     out.flush();
+  }
+
+  /** The flags that {@code rutile kv} needs for this cluster. */
+  private String kvFlags(PdServer pd) {
+    String endpoint = ChannelPool.withoutScheme(pd.clientUrl());
+    String flags = endpoint.equals("127.0.0.1:2379") ? "" : " --pd " + endpoint;
+    if (apiVersion == 2) {
+      return flags + " --keyspace DEFAULT";
+    }
+    return enableTtl ? flags + " --raw" : flags; // API V1 with TTL has no transactions
   }
 }

@@ -8,6 +8,10 @@ import io.rutile.base.file.Directories;
 import io.rutile.base.log.LogConfig;
 import io.rutile.base.log.Logging;
 import io.rutile.base.thread.ProcessEnd;
+import io.rutile.client.Bytes;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.Range;
+import io.rutile.client.Rutile;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
@@ -19,6 +23,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +35,7 @@ import java.util.concurrent.CompletableFuture;
  * <pre>
  * pd DIR NAME                  reports its endpoint; after a line on stdin, reports full replication
  * store DIR NAME KEY=VALUE...  reads PD's endpoint from stdin; reports its ID and addresses
- * train DIR NAME               starts both and exits, so that the JVM can write an AOT cache
+ * train DIR NAME               runs both through a few requests, for the JVM to write an AOT cache
  * </pre>
  *
  * <p>A report is a line on stdout that starts with {@code ready}. A server exits when its stdin
@@ -38,6 +43,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class TestClusterServer {
   private static final String HOST = "127.0.0.1";
+  private static final Duration TRAINING_TIMEOUT = Duration.ofMinutes(2);
 
   private final Path directory;
   private final String name;
@@ -99,8 +105,18 @@ public final class TestClusterServer {
   private void train(ForegroundProcess process) {
     prepare();
     Map<String, String> items = storeItems();
-    items.put("pd.endpoints", startPd(process));
+    String endpoint = startPd(process);
+    items.put("pd.endpoints", endpoint);
     PlaygroundCommand.startStore(process, PlaygroundCommand.config(items));
+    try (Rutile db =
+        Rutile.connect(endpoint, ClientOptions.DEFAULT.withTimeout(TRAINING_TIMEOUT))) {
+      Bytes key = Bytes.of("key");
+      db.update(txn -> txn.put(key, txn.getForUpdate(key).orElse(key)));
+      db.snapshot().get(key);
+      db.snapshot().scan(Range.all()).toList();
+      db.raw().put(key, key);
+      db.raw().get(key);
+    }
     System.exit(0);
   }
 

@@ -9,7 +9,7 @@ import java.util.HexFormat;
  * Keys and values as tikv-ctl writes them: ASCII as it is, {@code \n \r \t \" \\}, all other bytes
  * as three octal digits. Read are also {@code \xHH} and any bytes that are not escaped.
  */
-final class KeyText {
+public final class KeyText {
   private KeyText() {}
 
   static String escape(byte[] bytes) {
@@ -36,7 +36,7 @@ final class KeyText {
   /**
    * @throws TikvCtlException when it is no hex
    */
-  static byte[] ofHex(String hex) {
+  public static byte[] ofHex(String hex) {
     try {
       return HexFormat.of().parseHex(hex);
     } catch (IllegalArgumentException e) {
@@ -47,7 +47,7 @@ final class KeyText {
   /**
    * @throws TikvCtlException when an escape is none
    */
-  static byte[] unescape(String text) {
+  public static byte[] unescape(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length);
     int at = 0;

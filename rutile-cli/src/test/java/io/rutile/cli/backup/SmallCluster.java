@@ -44,14 +44,14 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** One PD and one store in this process, with clients. */
-final class SmallCluster implements AutoCloseable {
+public final class SmallCluster implements AutoCloseable {
   private final PdServer pd;
   private final StoreNode store;
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final PdClient client;
   private final Rutile db;
 
-  SmallCluster(Path directory, Map<String, String> items) {
+  public SmallCluster(Path directory, Map<String, String> items) {
     pd = PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0));
     Map<String, String> all = TikvConfig.sharedMachine();
     all.put("server.addr", "127.0.0.1:0");
@@ -87,7 +87,7 @@ final class SmallCluster implements AutoCloseable {
     }
   }
 
-  String endpoint() {
+  public String endpoint() {
     return pd.clientUrl().replace("http://", "");
   }
 

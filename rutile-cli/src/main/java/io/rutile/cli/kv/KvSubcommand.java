@@ -1,0 +1,175 @@
+package io.rutile.cli.kv;
+
+import io.rutile.base.error.RutileException;
+import io.rutile.base.text.Causes;
+import io.rutile.base.tls.TlsFiles;
+import io.rutile.cli.command.PdEndpoints;
+import io.rutile.cli.pdctl.TlsFlags;
+import io.rutile.cli.tikvctl.KeyText;
+import io.rutile.client.Bytes;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.KeyReader;
+import io.rutile.client.Rutile;
+import io.rutile.client.RutileClientException;
+import io.rutile.client.UndeterminedException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** What all subcommands share: connecting, decoding arguments, and exit codes. */
+@Command(mixinStandardHelpOptions = true)
+abstract class KvSubcommand implements Callable<Integer> {
+  static final int NOT_FOUND = 3;
+  static final int UNDETERMINED = 4;
+
+  /** What a shell reports for a process that SIGPIPE has ended. */
+  private static final int BROKEN_PIPE = 141;
+
+  /** How keys and values are written on the command line. */
+  enum Encoding {
+    TEXT,
+    ESCAPED,
+    HEX
+  }
+
+  @Option(
+      names = "--pd",
+      split = ",",
+      paramLabel = "HOST:PORT",
+      defaultValue = "${env:RUTILE_PD:-127.0.0.1:2379}",
+      description = "PD endpoints (default: the variable RUTILE_PD, or 127.0.0.1:2379)")
+  private List<String> pd;
+
+  @Option(
+      names = "--keyspace",
+      paramLabel = "NAME",
+      description = "Keyspace to use; required with API V2, where DEFAULT always exists")
+  private @Nullable String keyspace;
+
+  @Option(names = "--raw", description = "Use RawKV keys instead of transactional ones")
+  boolean raw;
+
+  @Option(
+      names = {"-i", "--input"},
+      paramLabel = "FORMAT",
+      description =
+          "Format of keys and values in arguments: text (default), hex, or escaped as in the"
+              + " output, such as a\\x00b")
+  private Encoding input = Encoding.TEXT;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "SECONDS",
+      defaultValue = "20",
+      description = "Time limit of each request, including retries (default: ${DEFAULT-VALUE})")
+  private int timeoutSeconds;
+
+  @Mixin private TlsFlags tls;
+  @ParentCommand private KvCommand parent;
+  @Spec private CommandSpec spec;
+
+  /** Validates the arguments, calls {@link #connect} and returns the exit code. */
+  abstract int run() throws IOException, InterruptedException;
+
+  @Override
+  public final Integer call() throws InterruptedException {
+    try {
+      return run();
+    } catch (IllegalArgumentException e) {
+      throw usageError(String.valueOf(e.getMessage()));
+    } catch (UndeterminedException e) {
+      tell("rutile: " + e.getMessage());
+      return UNDETERMINED;
+    } catch (RutileClientException e) {
+      tell("rutile: " + e.getMessage());
+      return ExitCode.SOFTWARE;
+    } catch (IOException e) {
+      if ("Broken pipe".equals(e.getMessage())) {
+        return BROKEN_PIPE;
+      }
+      tell("rutile: I/O error on a standard stream: " + Causes.describe(e));
+      return ExitCode.SOFTWARE;
+    }
+  }
+
+  final Rutile connect() {
+    Duration timeout = Duration.ofSeconds(positive("--timeout", timeoutSeconds));
+    ClientOptions options = ClientOptions.DEFAULT.withTimeout(timeout).withConnectTimeout(timeout);
+    if (keyspace != null) {
+      options = options.withKeyspace(keyspace);
+    }
+    TlsFiles files = tls.files();
+    if (files != null) {
+      options = options.withTls(files.ca(), files.cert(), files.key());
+    } else if (pd.stream().anyMatch(endpoint -> endpoint.startsWith("https://"))) {
+      throw usageError("an https:// endpoint needs --cacert, --cert and --key");
+    }
+    PdEndpoints.requireReachable(pd);
+    return Rutile.connect(String.join(",", pd), options);
+  }
+
+  /** Returns the raw keys, or a snapshot at {@code timestamp} or, if that is null, at present. */
+  final KeyReader reader(Rutile db, @Nullable Long timestamp) {
+    if (raw) {
+      if (timestamp != null) {
+        throw usageError("--at cannot be used with --raw: raw keys have no history");
+      }
+      return db.raw();
+    }
+    return timestamp == null ? db.snapshot() : db.snapshot(timestamp);
+  }
+
+  final Bytes decode(String argument) {
+    // The JVM has put this character in place of any bytes that were not UTF-8.
+    if (argument.indexOf('\uFFFD') >= 0) {
+      throw usageError("an argument is not valid UTF-8; pass it with --input hex or escaped");
+    }
+    try {
+      return switch (input) {
+        case TEXT -> Bytes.of(argument);
+        case ESCAPED -> Bytes.of(KeyText.unescape(argument));
+        case HEX -> Bytes.of(KeyText.ofHex(argument));
+      };
+    } catch (RutileException e) {
+      throw usageError(String.valueOf(e.getMessage()));
+    }
+  }
+
+  final Bytes decodeKey(String argument) {
+    if (argument.isEmpty()) {
+      throw usageError("the key must not be empty");
+    }
+    return decode(argument);
+  }
+
+  final long positive(String flag, long value) {
+    if (value <= 0) {
+      throw usageError(flag + " must be positive, got " + value);
+    }
+    return value;
+  }
+
+  final Streams streams() {
+    return parent.streams;
+  }
+
+  /** Prints a line on stderr. */
+  final void tell(String message) {
+    spec.commandLine().getErr().println(message);
+    spec.commandLine().getErr().flush();
+  }
+
+  final ParameterException usageError(String message) {
+    return new ParameterException(spec.commandLine(), message);
+  }
+}

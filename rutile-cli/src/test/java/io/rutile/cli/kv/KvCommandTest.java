@@ -1,0 +1,141 @@
+package io.rutile.cli.kv;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.cli.backup.SmallCluster;
+import io.rutile.client.Bytes;
+import io.rutile.client.Rutile;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+
+class KvCommandTest {
+  private static SmallCluster cluster;
+
+  private byte[] stdin = {};
+  private boolean terminal;
+  private final ByteArrayOutputStream stdout = new ByteArrayOutputStream();
+  private final StringWriter stderr = new StringWriter();
+
+  @BeforeAll
+  static void startCluster(@TempDir Path directory) {
+    cluster = new SmallCluster(directory, Map.of());
+  }
+
+  @AfterAll
+  static void stopCluster() {
+    cluster.close();
+  }
+
+  private int exitCode(OutputStream out, String line) {
+    List<String> arguments = new ArrayList<>(List.of(line.split(" ")));
+    arguments.addAll(List.of("--pd", cluster.endpoint(), "--timeout", "120"));
+    Streams streams = new Streams(new ByteArrayInputStream(stdin), out, descriptor -> terminal);
+    return new CommandLine(new KvCommand(streams))
+        .setCaseInsensitiveEnumValuesAllowed(true)
+        .setErr(new PrintWriter(stderr))
+        .execute(arguments.toArray(String[]::new));
+  }
+
+  private String kv(String line) {
+    stdout.reset();
+    assertThat(exitCode(stdout, line)).as(stderr::toString).isZero();
+    return stdout.toString(UTF_8);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", " --raw"})
+  void writesReadsScansAndDeletes(String mode) {
+    kv("put a/1 one" + mode);
+    kv("put a/2\\x1b two\\n\\xff -i escaped" + mode);
+    kv("put 612f33 33 -i hex" + mode);
+
+    assertThat(kv("get a/1" + mode)).isEqualTo("one\n");
+    assertThat(kv("get a/1 -o json" + mode)).isEqualTo("{\"key\":\"a/1\",\"value\":\"one\"}\n");
+    assertThat(kv("scan a/" + mode)).isEqualTo("a/1\tone\na/2\\x1b\ttwo\\x0a\\xff\na/3\t3\n");
+    assertThat(kv("scan a/ --reverse --limit 1 -o hex" + mode)).isEqualTo("612f33\t33\n");
+    assertThat(kv("scan --from a/2 --to a/3 --keys-only" + mode)).isEqualTo("a/2\\x1b\n");
+
+    kv("delete a/1" + mode);
+    assertThat(exitCode(stdout, "get a/1" + mode)).isEqualTo(KvSubcommand.NOT_FOUND);
+    kv("put a0 outside" + mode);
+    kv("delete a/ --prefix" + mode);
+    assertThat(kv("scan a" + mode)).isEqualTo("a0\toutside\n");
+  }
+
+  @Test
+  void aValueFromStdinComesBackByteForByte() {
+    stdin = new byte[1 << 20];
+    new Random(1).nextBytes(stdin);
+    kv("put blob");
+
+    kv("get blob --binary");
+
+    assertThat(stdout.toByteArray()).isEqualTo(stdin);
+  }
+
+  @Test
+  void readsThePast() {
+    try (Rutile db = Rutile.connect(cluster.endpoint())) {
+      db.update(txn -> txn.put(Bytes.of("past"), Bytes.of("old")));
+      long before = db.timestamp();
+      kv("put past new");
+      assertThat(kv("get past --at " + before)).isEqualTo("old\n");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Broken pipe, 141", "No space left on device, 1"})
+  void aFailedWriteToStdoutIsNotASuccess(String error, int expected) {
+    kv("put pipe value");
+    OutputStream broken =
+        new OutputStream() {
+          @Override
+          public void write(int b) throws IOException {
+            throw new IOException(error);
+          }
+        };
+
+    assertThat(exitCode(broken, "scan pipe")).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "get k --binary | does not write to a terminal",
+        "get xyz -i hex | not valid hexadecimal",
+        "get \\q -i escaped | invalid escape",
+        "get k\uFFFD | not valid UTF-8",
+        "get k --raw --at 1 | no history",
+        "put k v --ttl 5 | --ttl needs --raw",
+        "delete  --prefix | must not be empty",
+        "scan --from b --to a | must not be above",
+        "scan a --to b | either a prefix",
+        "scan --limit 0 | must be positive"
+      })
+  void invalidArgumentsAreUsageErrors(String line, String message) {
+    terminal = true;
+
+    assertThat(exitCode(stdout, line)).isEqualTo(2);
+    assertThat(stderr.toString()).contains(message);
+    assertThat(stdout.size()).isZero();
+  }
+}
