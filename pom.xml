@@ -27,6 +27,7 @@
     <module>rutile-profiler</module>
     <module>rutile-dashboard</module>
     <module>rutile-client</module>
+    <module>rutile-java</module>
     <module>rutile-region</module>
     <module>rutile-txn</module>
     <module>rutile-coprocessor</module>

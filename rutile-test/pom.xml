@@ -34,6 +34,12 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <targetPath>META-INF/rutile</targetPath>
+        <directory>../rutile-cli/src/main/dist/licenses</directory>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>

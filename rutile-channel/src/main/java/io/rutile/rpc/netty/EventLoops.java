@@ -38,11 +38,19 @@ public final class EventLoops implements AutoCloseable {
    * @param threads at least 1
    */
   public static EventLoops create(String name, int threads) {
-    boolean epoll = Epoll.isAvailable();
+    boolean epoll = hasEpoll();
     IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     return new EventLoops(
         new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), handlers),
         epoll);
+  }
+
+  private static boolean hasEpoll() {
+    try {
+      return Epoll.isAvailable();
+    } catch (NoClassDefFoundError e) {
+      return false; // rutile-java is packaged without the native transport.
+    }
   }
 
   public EventLoopGroup group() {
