@@ -1,8 +1,11 @@
 package io.rutile.bench.load;
 
 import io.rutile.base.clock.Clock;
-import io.rutile.base.error.ErrorCategory;
 import io.rutile.client.Rutile;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Router;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.rpc.channel.ChannelOptions;
@@ -18,6 +21,8 @@ final class ClusterTarget implements Target {
   private final Measurement measurement;
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final PdClient pd;
+  private final Cluster cluster;
+  private final Routes routes;
 
   /**
    * Connects.
@@ -33,6 +38,9 @@ final class ClusterTarget implements Target {
       channels.close();
       throw e;
     }
+    this.cluster = new Cluster(channels, pd, Clock.system());
+    Keyspace keyspace = config.mode() == LoadConfig.Mode.TXN ? Keyspace.TXN_V1 : Keyspace.RAW_V1;
+    this.routes = new ClusterRoutes(new Router(cluster, keyspace));
     this.measurement = new Measurement(name, new ProcessorTime(pd));
   }
 
@@ -50,15 +58,13 @@ final class ClusterTarget implements Target {
 
   @Override
   public void run(int warmupSeconds, int seconds, Progress progress) throws InterruptedException {
-    Routes routes = Routes.of(pd, config.mode());
-    if (routes.regions() == 0) {
-      throw new BenchException(ErrorCategory.RETRY_LATER, "the cluster has no region yet");
-    }
+    Futures.await(routes.locate(KeyChooser.key(0))); // Fails if the cluster has no region yet.
     new LoadRun(measurement, config, routes, pd, channels).run(warmupSeconds, seconds, progress);
   }
 
   @Override
   public void close() {
+    cluster.close(Duration.ZERO);
     pd.close();
     channels.close();
   }

@@ -2,6 +2,7 @@ package io.rutile.bench.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetRequest;
@@ -21,7 +22,7 @@ final class Commands {
   /** What an answer means for the loop. */
   enum Verdict {
     DONE,
-    /** The region moved: refresh routes and send again. */
+    /** A region error: correct the route and send again. */
     REROUTE,
     /** A lock or a newer write is in the way: a new transaction may do better. */
     CONFLICT,
@@ -148,6 +149,20 @@ final class Commands {
       case COMMIT ->
           conflict(response.getCommit().hasRegionError(), response.getCommit().hasError());
       default -> Verdict.FAILED;
+    };
+  }
+
+  /** Returns the region error of a response that was judged {@code REROUTE}. */
+  static Error regionError(Response response) {
+    return switch (response.getCmdCase()) {
+      case RAWGET -> response.getRawGet().getRegionError();
+      case RAWPUT -> response.getRawPut().getRegionError();
+      case RAWSCAN -> response.getRawScan().getRegionError();
+      case GET -> response.getGet().getRegionError();
+      case SCAN -> response.getScan().getRegionError();
+      case PREWRITE -> response.getPrewrite().getRegionError();
+      case COMMIT -> response.getCommit().getRegionError();
+      default -> throw new IllegalArgumentException("unexpected " + response.getCmdCase());
     };
   }
 

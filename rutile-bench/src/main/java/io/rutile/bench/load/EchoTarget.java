@@ -22,7 +22,7 @@ final class EchoTarget implements Target {
 
   @Override
   public void run(int warmupSeconds, int seconds, Progress progress) throws InterruptedException {
-    Routes routes = Routes.to(server.address(), config.mode());
+    Routes routes = new SingleServer(server.address());
     new LoadRun(measurement, config, routes, null, channels).run(warmupSeconds, seconds, progress);
   }
 

@@ -1,5 +1,8 @@
 package io.rutile.bench.load;
 
+import static java.util.Objects.requireNonNull;
+
+import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
@@ -37,6 +40,7 @@ final class Lane {
     private boolean prewritten;
 
     private boolean countedAsError;
+    private @Nullable Destination destination;
 
     /** The stream that owes the response. Whichever thread clears this handles the outcome. */
     private final AtomicReference<@Nullable BatchStream> awaited = new AtomicReference<>();
@@ -122,10 +126,12 @@ final class Lane {
         run.measurement().failed();
         settle();
       }
-      case REROUTE -> {
-        run.measurement().retried();
-        run.afterRefresh(() -> sendAgain(number));
-      }
+      case REROUTE ->
+          run.afterRegionError(
+              requireNonNull(slots[number].destination),
+              response,
+              () -> sendAgain(number),
+              this::settle);
     }
   }
 
@@ -139,6 +145,7 @@ final class Lane {
           slot.countedAsError = true;
           run.measurement().failed(cause);
         }
+        run.routes().onUnreachable(requireNonNull(slot.destination));
         run.afterFailure(() -> sendAgain(number));
       }
     }
@@ -207,29 +214,31 @@ final class Lane {
 
   private void add(Map<String, Frame> frames, int number) {
     Slot slot = slots[number];
-    Routes.Route route = run.routes().of(slot.keys[0]);
-    if (route == null) {
-      run.afterRefresh(() -> sendAgain(number));
+    Destination destination = run.routes().of(slot.keys[0]);
+    if (destination == null) {
+      run.afterLocating(slot.keys[0], () -> sendAgain(number));
       return;
     }
     Frame frame =
         frames.computeIfAbsent(
-            route.address(), address -> new Frame(run.stream(address, this.number)));
+            destination.address(), address -> new Frame(run.stream(address, this.number)));
     frame.ids.add(BatchStream.id(this.number, number));
-    frame.requests.add(request(slot, route));
+    frame.requests.add(request(slot, destination));
+    slot.destination = destination;
     slot.awaited.setRelease(frame.stream);
   }
 
-  private Request request(Slot slot, Routes.Route route) {
+  private Request request(Slot slot, Destination destination) {
+    Context context = destination.route().context();
     Commands commands = run.commands();
     if (!isTransactional()) {
-      return commands.raw(slot.operation, slot.keys[0], route.context());
+      return commands.raw(slot.operation, slot.keys[0], context);
     }
     if (slot.operation != Operation.PUT) {
-      return commands.read(slot.operation, slot.keys[0], route.context(), slot.startTs);
+      return commands.read(slot.operation, slot.keys[0], context, slot.startTs);
     }
     byte[][] all = slot.keys;
-    slot.keys = run.routes().within(route, all);
+    slot.keys = destination.keysWithin(all);
     if (committing) {
       if (slot.keys.length < all.length) { // a split has come between them
         run.lateCommits()
@@ -239,9 +248,9 @@ final class Lane {
                 slot.startTs,
                 commitTs);
       }
-      return commands.commit(slot.keys, route.context(), slot.startTs, commitTs);
+      return commands.commit(slot.keys, context, slot.startTs, commitTs);
     }
-    return commands.prewrite(slot.keys, route.context(), slot.startTs);
+    return commands.prewrite(slot.keys, context, slot.startTs);
   }
 
   private static void send(Map<String, Frame> frames) {

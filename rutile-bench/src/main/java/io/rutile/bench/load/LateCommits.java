@@ -19,7 +19,7 @@ final class LateCommits {
 
   private record Commit(int lane, byte[][] keys, long startTs, long commitTs) {}
 
-  private record InFlight(Commit commit, BatchStream stream) {}
+  private record InFlight(Commit commit, Destination destination, BatchStream stream) {}
 
   private final LoadRun run;
   private final AtomicInteger sent = new AtomicInteger();
@@ -34,17 +34,18 @@ final class LateCommits {
     if (keys.length == 0) {
       return;
     }
-    Routes.Route route = run.routes().of(keys[0]);
-    if (route == null) {
-      run.afterRefresh(() -> send(lane, keys, startTs, commitTs));
+    Destination destination = run.routes().of(keys[0]);
+    if (destination == null) {
+      run.afterLocating(keys[0], () -> send(lane, keys, startTs, commitTs));
       return;
     }
-    byte[][] here = run.routes().within(route, keys);
+    byte[][] here = destination.keysWithin(keys);
     long id =
         BatchStream.id(lane, FIRST_NUMBER + Math.floorMod(sent.getAndIncrement(), FIRST_NUMBER));
-    BatchStream stream = run.stream(route.address(), lane);
-    unanswered.put(id, new InFlight(new Commit(lane, here, startTs, commitTs), stream));
-    Request commit = run.commands().commit(here, route.context(), startTs, commitTs);
+    BatchStream stream = run.stream(destination.address(), lane);
+    unanswered.put(
+        id, new InFlight(new Commit(lane, here, startTs, commitTs), destination, stream));
+    Request commit = run.commands().commit(here, destination.route().context(), startTs, commitTs);
     stream.send(List.of(commit), List.of(id));
     send(lane, Arrays.copyOfRange(keys, here.length, keys.length), startTs, commitTs);
   }
@@ -53,8 +54,7 @@ final class LateCommits {
     InFlight request = unanswered.remove(id);
     Commands.Verdict verdict = run.commands().judge(response);
     if (verdict == Commands.Verdict.REROUTE && request != null) {
-      run.measurement().retried();
-      run.afterRefresh(() -> send(request.commit));
+      run.afterRegionError(request.destination, response, () -> send(request.commit), () -> {});
     } else if (verdict != Commands.Verdict.DONE) {
       run.measurement().failed();
     }
@@ -65,6 +65,7 @@ final class LateCommits {
     unanswered.forEach((id, request) -> {
       if (request.stream == broken && unanswered.remove(id, request)) {
         run.measurement().retried();
+        run.routes().onUnreachable(request.destination);
         run.afterFailure(() -> send(request.commit));
       }
     });

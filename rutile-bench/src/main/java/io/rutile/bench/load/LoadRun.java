@@ -152,22 +152,38 @@ final class LoadRun implements BatchStream.Receiver {
     timer.schedule(again, Math.min(nanos, WAIT_NANOS_MAX), TimeUnit.NANOSECONDS);
   }
 
-  /** Calls back shortly, with refreshed routes. */
-  void afterRefresh(Runnable again) {
-    refreshIn(REROUTE_MILLIS, again);
+  /** Calls back once the key's region has been looked up, or that has failed. */
+  void afterLocating(byte[] key, Runnable again) {
+    routes
+        .locate(key)
+        .whenComplete((found, cause) -> {
+          if (cause == null) {
+            timer.execute(again);
+          } else {
+            measurement.failed(cause);
+            afterFailure(again);
+          }
+        });
   }
 
-  /** Like {@link #afterRefresh}, but backs off longer, as a server is down. */
+  /** Handles a region error. Calls {@code giveUp} if no retry can succeed, else {@code again}. */
+  void afterRegionError(Destination refused, Response response, Runnable again, Runnable giveUp) {
+    routes
+        .onRegionError(refused, Commands.regionError(response))
+        .whenComplete((due, cause) -> {
+          if (cause == null) {
+            measurement.retried();
+            timer.schedule(again, REROUTE_MILLIS, TimeUnit.MILLISECONDS);
+          } else {
+            measurement.failed(cause);
+            giveUp.run();
+          }
+        });
+  }
+
+  /** Calls back after a pause that suits a server that is down. */
   void afterFailure(Runnable again) {
-    refreshIn(FAILURE_BACKOFF_MILLIS, again);
-  }
-
-  /** If PD cannot be reached, the old routes may still work. */
-  private void refreshIn(long millis, Runnable again) {
-    timer.schedule(
-        () -> routes.refresh().whenComplete((done, cause) -> again.run()),
-        millis,
-        TimeUnit.MILLISECONDS);
+    timer.schedule(again, FAILURE_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   @Override

@@ -86,7 +86,7 @@ final class Measurement {
     }
   }
 
-  /** A request got no response. */
+  /** A request got no response, or cannot succeed. */
   void failed(Throwable cause) {
     lastError = cause.getMessage();
     failed();

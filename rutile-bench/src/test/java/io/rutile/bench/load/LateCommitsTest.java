@@ -69,7 +69,7 @@ class LateCommitsTest {
             .start();
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       Measurement result = new Measurement("store");
-      Routes routes = Routes.to("127.0.0.1:" + store.getPort(), config.mode());
+      Routes routes = new SingleServer("127.0.0.1:" + store.getPort());
       LoadRun run = new LoadRun(result, config, routes, null, channels);
 
       run.lateCommits().send(0, new byte[][] {{'a'}, {'b'}}, 5, 7);

@@ -46,7 +46,7 @@ class LoadToolTest {
   private static void runAgainstEcho(LoadConfig config) throws Exception {
     Server echo = new EchoServer(config.valueBytes(), config.scanLimit()).start();
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
-      Routes routes = Routes.to("127.0.0.1:" + echo.getPort(), config.mode());
+      Routes routes = new SingleServer("127.0.0.1:" + echo.getPort());
       Measurement result = new Measurement("echo");
       // The first run has a cold start within its only second.
       for (int attempt = 0; attempt < 10 && result.operations() == 0; attempt++) {
@@ -68,7 +68,7 @@ class LoadToolTest {
     LoadConfig config = slow();
     Server echo = new EchoServer(config.valueBytes(), config.scanLimit()).start();
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
-      Routes routes = Routes.to("127.0.0.1:" + echo.getPort(), config.mode());
+      Routes routes = new SingleServer("127.0.0.1:" + echo.getPort());
       Measurement result = new Measurement("echo");
       new LoadRun(result, config, routes, null, channels).run(1, 1, QUIET);
       // A machine that is busy during the warm-up catches up afterwards, but no further.

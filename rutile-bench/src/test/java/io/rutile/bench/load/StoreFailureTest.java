@@ -80,7 +80,7 @@ class StoreFailureTest {
 
     // A run of no duration finishes the first frame of each lane.
     result.start();
-    new LoadRun(result, config, Routes.to(address, config.mode()), null, channels)
+    new LoadRun(result, config, new SingleServer(address), null, channels)
         .run(0, 0, LoadToolTest.QUIET);
     result.stop();
 

@@ -19,7 +19,7 @@ public final class Route {
   /** How many peers were tried in vain since PD named the leader. */
   private final int misses;
 
-  Route(Region meta, Peer leader, Keyspace keyspace) {
+  public Route(Region meta, Peer leader, Keyspace keyspace) {
     this(
         meta,
         keyspace.boundToRequest(meta.getStartKey()),
