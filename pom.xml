@@ -677,6 +677,8 @@
           <systemPropertyVariables>
             <logback.configurationFile>${maven.multiModuleProjectDirectory}/rutile-verify/src/test/resources/logback-test.xml</logback.configurationFile>
             <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
+            <maven.home>${maven.home}</maven.home>
+            <rutile.version>${project.version}</rutile.version>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -8,7 +8,7 @@
   </parent>
 
   <artifactId>rutile-java</artifactId>
-  <name>Rutile: Java client</name>
+  <name>Rutile: shaded Java client for applications</name>
   <description>The package io.rutile.client for applications, in one jar with its libraries relocated.</description>
 
   <properties>

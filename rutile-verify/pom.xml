@@ -127,6 +127,20 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <!-- Only orders the build, for the examples. The jar would duplicate rutile-client. -->
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-java</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-test</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>

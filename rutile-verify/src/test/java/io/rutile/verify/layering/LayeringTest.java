@@ -62,6 +62,7 @@ class LayeringTest {
                   "backup",
                   "importer",
                   "cdc")),
+          Map.entry("testing", Set.of()),
           Map.entry("embedded", Set.of("base", "pd", "server")),
           Map.entry(
               "bench",
