@@ -102,7 +102,9 @@
               <minimizeJar>true</minimizeJar>
               <artifactSet>
                 <excludes>
-                  <exclude>org.jspecify:jspecify</exclude>
+                  <exclude>*:*annotations</exclude>
+                  <exclude>*:jspecify</exclude>
+                  <exclude>*:jsr305</exclude>
                   <!-- Java 24 and later warn when native code is loaded, so this jar uses NIO. -->
                   <exclude>io.netty:*-epoll</exclude>
                 </excludes>
@@ -113,8 +115,9 @@
                   <artifact>io.rutile:rutile-client</artifact>
                   <includes>
                     <include>io/rutile/client/*.class</include>
+                    <include>io/rutile/client/internal/**</include>
+                    <include>io/rutile/client/pd/**</include>
                   </includes>
-                  <excludeDefaults>false</excludeDefaults>
                 </filter>
                 <!-- These load classes by name. -->
                 <filter>
