@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
+      <artifactId>rutile-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
       <artifactId>rutile-dashboard</artifactId>
     </dependency>
     <dependency>

@@ -71,6 +71,7 @@ import io.rutile.pd.member.MemberPublisher;
 import io.rutile.pd.member.MemberSetup;
 import io.rutile.pd.monitor.Monitor;
 import io.rutile.pd.monitor.Servers;
+import io.rutile.pd.retention.RetentionWorker;
 import io.rutile.pd.schedule.hot.HotHistory;
 import io.rutile.pd.schedule.operator.OperatorJournal;
 import io.rutile.pd.service.Gate;
@@ -207,6 +208,7 @@ public final class PdServer implements AutoCloseable {
       String urls = advertised(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
       this.publisher = opened(new MemberPublisher(store, transport, self(urls)));
+      opened(new RetentionWorker(cycle::session, channels, clientUrl, clock)).start();
     } catch (RuntimeException e) {
       closeParts();
       throw e;

@@ -27,6 +27,7 @@ public final class ConfigStore {
   private final MetaKv meta;
   private final MetaPaths paths;
   private final ReentrantLock lock = new ReentrantLock();
+  private final boolean gcOnAtStart;
   private volatile PdConfig current;
   private volatile TemporaryConfig temporary;
   private volatile BiConsumer<PdConfig, PdConfig> guard = (before, after) -> {};
@@ -41,8 +42,18 @@ public final class ConfigStore {
     this.clock = clock;
     this.meta = meta;
     this.paths = paths;
+    this.gcOnAtStart = initial.gc().isOn();
     this.current = merged(initial);
     this.temporary = TemporaryConfig.parse(meta.get(paths.temporaryConfig()));
+  }
+
+  /** A member of an earlier release cannot lead with a section that it does not know. */
+  private byte[] stored(PdConfig config) {
+    Map<String, Object> sections = new LinkedHashMap<>(config.toMap());
+    if (!config.gc().isOn() && !gcOnAtStart) {
+      sections.remove("gc");
+    }
+    return JSON.writeValueAsBytes(sections);
   }
 
   private PdConfig merged(PdConfig initial) {
@@ -129,7 +140,7 @@ public final class ConfigStore {
       ConfigItems.resolve(changes).keySet().forEach(temporary::checkFree);
       PdConfig changed = current.with(changes);
       guard.accept(current, changed);
-      meta.put(paths.config(), JSON.writeValueAsBytes(changed.toMap()));
+      meta.put(paths.config(), stored(changed));
       current = changed;
       listener.accept(inForce());
     } finally {

@@ -13,6 +13,7 @@ public record PdConfig(
     ReplicationConfig replication,
     ReplicationModeConfig replicationMode,
     ServiceConfig pdServer,
+    GcConfig gc,
     @Setting(
             about = "Size of the TSO window that PD persists ahead of the clock.",
             byDefault = "5s")

@@ -36,6 +36,10 @@ public record GcScope(long keyspaceId) {
     return tidbPrefix() + "/tidb/server/minstartts/";
   }
 
+  String serverInfoPrefix() {
+    return tidbPrefix() + "/tidb/server/info/";
+  }
+
   String gcSafePointPath(MetaPaths paths) {
     return isUnified()
         ? paths.gcPrefix() + "safe_point"

@@ -211,9 +211,10 @@ public final class GcStates {
     return Optional.of(lowestHold(scope, TimeStamp.MAX)).filter(hold -> !hold.id.isEmpty());
   }
 
-  /** Whether a TiDB server, which runs GC itself, reports its transactions in this scope. */
+  /** Whether a TiDB server, which runs GC itself, is registered in this scope. */
   public boolean hasTidb(GcScope scope) {
-    return !meta.prefix(scope.minStartTsPrefix()).isEmpty();
+    return !meta.prefix(scope.minStartTsPrefix()).isEmpty()
+        || !meta.prefix(scope.serverInfoPrefix()).isEmpty();
   }
 
   private Hold lowestHold(GcScope scope, long target) {

@@ -1,6 +1,7 @@
 package io.rutile.server.node;
 
 import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.RetentionKey;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.importer.Admission;
 import io.rutile.importer.StoredFiles;
@@ -44,7 +45,11 @@ final class GcWiring {
     APIVersion api = live.current().storage().api();
     GcWorker worker =
         storage.startGc(
-            () -> led(store), () -> local(store), safePoints(pd, api), filter, live.current().gc());
+            () -> led(store),
+            () -> local(store),
+            withRetention(safePoints(pd, api), pd),
+            filter,
+            live.current().gc());
     worker.pauseWhile(() -> imports.admission().mode() == SwitchMode.Import);
     worker.startOrphanSweep(
         new OrphanSweep.Host(
@@ -62,6 +67,14 @@ final class GcWiring {
   private static boolean isApplyingSnapshot(EngineReader data) {
     return LocalRecords.regionStates(data).stream()
         .anyMatch(state -> state.getState() == PeerState.Applying);
+  }
+
+  /** PD publishes the setting before it advances a safe point, so it is read afterwards. */
+  private static SafePoints.Source withRetention(SafePoints.Source safePoints, PdClient pd) {
+    return () ->
+        safePoints
+            .newest()
+            .thenCompose(points -> RetentionKey.read(pd).thenApply(points::withRetention));
   }
 
   static SafePoints.Source safePoints(PdClient pd, APIVersion api) {

@@ -25,6 +25,11 @@ public interface ReadCommand<R> {
     return 0;
   }
 
+  /** Whether the answer depends on versions that GC removes once it passes {@link #readTs}. */
+  default boolean readsVersions() {
+    return readTs() != 0;
+  }
+
   /**
    * Raises max_ts and checks the locks in memory.
    *

@@ -49,6 +49,11 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
   }
 
   @Override
+  public boolean readsVersions() {
+    return false;
+  }
+
+  @Override
   public long readTs() {
     return request.getMaxVersion();
   }

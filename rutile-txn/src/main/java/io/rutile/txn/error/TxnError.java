@@ -470,6 +470,23 @@ public sealed interface TxnError {
     }
   }
 
+  /** A transaction that is older than the versions that GC keeps. */
+  record BelowSafePoint(long startTs, long safePoint) implements Abort {
+    @Override
+    public String code() {
+      return ErrorCodes.STORAGE_UNKNOWN;
+    }
+
+    @Override
+    public String text() {
+      return "timestamp "
+          + startTs
+          + " is below the GC safe point "
+          + safePoint
+          + "; start a new transaction, or raise PD's gc.retention";
+    }
+  }
+
   /** A request that no correct client sends; the message says what is wrong with it. */
   record BadRequest(String message) implements Abort {
     @Override

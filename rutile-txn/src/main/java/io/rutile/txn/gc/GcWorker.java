@@ -5,6 +5,7 @@ import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.rate.RateLimiter;
+import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
@@ -122,6 +123,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   private volatile @Nullable Collected collected;
   private volatile GcSettings settings;
   private volatile BooleanSupplier restoring = () -> false;
+  private volatile @Nullable RetentionGuard guard;
   private volatile boolean closed;
   private volatile Timers.Timeout nextPoll = () -> false;
 
@@ -149,6 +151,11 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
    */
   public void pauseWhile(BooleanSupplier condition) {
     restoring = condition;
+  }
+
+  /** Keeps the guard informed; its source must be the one of this worker. */
+  public void protectWith(RetentionGuard newGuard) {
+    guard = newGuard;
   }
 
   /** Begins to watch the safe point. */
@@ -187,6 +194,10 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   @Override
   public void onForeignData() {
     foreignData.incrementAndGet();
+    RetentionGuard informed = guard;
+    if (informed != null) {
+      informed.onForeignData();
+    }
   }
 
   private void poll() {
@@ -211,6 +222,10 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   }
 
   private void beginRound(SafePoints safePoints, int foreignBefore) {
+    if (!saveRetention(safePoints)) {
+      pollLater();
+      return;
+    }
     metrics.safePoint.set(safePoints.cluster());
     Collected last = collected;
     long newest = safePoints.newest();
@@ -221,6 +236,19 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     parts.filter().setSafePoints(safePoints);
     metrics.working.set(1);
     local.round(parts.local().all(), safePoints, () -> beginReplicated(safePoints));
+  }
+
+  private boolean saveRetention(SafePoints safePoints) {
+    RetentionGuard informed = guard;
+    try {
+      if (informed != null) {
+        informed.save(safePoints.retention());
+      }
+      return true;
+    } catch (EngineException e) {
+      LOG.warn("failed to save the GC retention, will retry", e);
+      return false;
+    }
   }
 
   private void beginReplicated(SafePoints safePoints) {

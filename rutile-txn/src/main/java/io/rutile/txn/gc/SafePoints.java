@@ -2,6 +2,8 @@ package io.rutile.txn.gc;
 
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
@@ -11,13 +13,22 @@ import java.util.concurrent.CompletionStage;
  *
  * @param cluster safe point of everything that no keyspace has its own for, 0 while there is none
  * @param keyspaces safe point by keyspace id
+ * @param retention PD's {@code gc.retention}; zero when it is off
  */
-public record SafePoints(long cluster, Map<Integer, Long> keyspaces) {
+public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration retention) {
   private static final int MODE_AND_KEYSPACE = 4;
   private static final int KEYSPACE_MASK = 0xFF_FFFF;
 
   public SafePoints {
     keyspaces = Map.copyOf(keyspaces);
+  }
+
+  public SafePoints(long cluster, Map<Integer, Long> keyspaces) {
+    this(cluster, keyspaces, Duration.ZERO);
+  }
+
+  public SafePoints withRetention(Duration changed) {
+    return new SafePoints(cluster, keyspaces, changed);
   }
 
   /** Where they come from. */
@@ -28,6 +39,13 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces) {
 
   public static SafePoints ofCluster(long safePoint) {
     return new SafePoints(safePoint, Map.of());
+  }
+
+  /** These, with each safe point raised to the other's. */
+  SafePoints atLeast(SafePoints other) {
+    Map<Integer, Long> raised = new HashMap<>(keyspaces);
+    raised.replaceAll((id, own) -> Math.max(own, other.keyspaces.getOrDefault(id, 0L)));
+    return new SafePoints(Math.max(cluster, other.cluster), raised, retention);
   }
 
   /** Whether nothing may be collected anywhere. */

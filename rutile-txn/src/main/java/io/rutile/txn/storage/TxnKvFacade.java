@@ -2,6 +2,7 @@ package io.rutile.txn.storage;
 
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.BatchGetResponse;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
@@ -30,6 +31,7 @@ import io.rutile.proto.kvrpcpb.GetLockWaitInfoResponse;
 import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.MvccGetByKeyResponse;
 import io.rutile.proto.kvrpcpb.MvccGetByStartTsRequest;
@@ -78,6 +80,7 @@ import io.rutile.txn.command.ScanLock;
 import io.rutile.txn.command.TxnHeartBeat;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
+import io.rutile.txn.gc.RetentionGuard;
 import io.rutile.txn.lockwait.LockManager;
 import io.rutile.txn.lockwait.PessimisticWaits;
 import io.rutile.txn.read.Encoded;
@@ -117,6 +120,7 @@ final class TxnKvFacade implements TxnKv {
       PipelinedTxns pipelined,
       LockManager locks,
       TxnGate checks,
+      RetentionGuard retention,
       RangeRequests ranges,
       FlashbackRequests flashbacks,
       Clock clock,
@@ -150,6 +154,9 @@ final class TxnKvFacade implements TxnKv {
 
   /** The answer to a get if its row is at hand; see {@link HotGets}. */
   private @Nullable GetResponse hotGet(GetRequest request, HotRows rows) {
+    if (parts.retention().mayRefuse(request.getVersion())) {
+      return null;
+    }
     KvGet command = new KvGet(request);
     if (refusal(command, request) != null) {
       return null;
@@ -214,9 +221,7 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<PrewriteResponse> prewrite(PrewriteRequest request) {
     Prewrite command = new Prewrite(request);
-    return run(
-        command,
-        parts.checks().mutations(command.tag(), command.context(), request.getMutationsList()));
+    return run(command, refusal(command, request.getStartVersion(), request.getMutationsList()));
   }
 
   @Override
@@ -315,10 +320,18 @@ final class TxnKvFacade implements TxnKv {
     AcquirePessimisticLock command = new AcquirePessimisticLock(request);
     PessimisticWaits waits = new PessimisticWaits(command, parts.locks(), parts.clock());
     return run(
-            command,
-            parts.checks().mutations(command.tag(), command.context(), request.getMutationsList()),
-            waits)
+            command, refusal(command, request.getStartVersion(), request.getMutationsList()), waits)
         .thenApply(waits::tell);
+  }
+
+  /** Below the safe point, the records that would show a conflict or a rollback may be gone. */
+  private @Nullable TxnError refusal(Command<?> command, long startTs, List<Mutation> mutations) {
+    TxnError refusal = parts.checks().mutations(command.tag(), command.context(), mutations);
+    if (refusal != null || mutations.isEmpty() || !parts.retention().isOn()) {
+      return refusal;
+    }
+    byte[] key = KeyCodec.encode(mutations.getFirst().getKey().toByteArray());
+    return parts.retention().refusal(startTs, key, key);
   }
 
   @Override
@@ -364,7 +377,8 @@ final class TxnKvFacade implements TxnKv {
 
   private <R> TxnRead<R> read(ReadCommand<R> command, @Nullable TxnError refusal) {
     parts.metrics().request(command.tag());
-    return new TxnRead<>(command, parts.concurrency(), parts.trackers(), refusal);
+    return new TxnRead<>(
+        command, parts.concurrency(), parts.retention(), parts.trackers(), refusal);
   }
 
   private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError refusal) {

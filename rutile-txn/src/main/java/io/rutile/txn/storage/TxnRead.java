@@ -12,6 +12,7 @@ import io.rutile.txn.command.ReadEnv;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
+import io.rutile.txn.gc.RetentionGuard;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.RequestMemory;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class TxnRead<R> implements Read<R> {
   private final ReadCommand<R> command;
   private final ConcurrencyView concurrency;
+  private final RetentionGuard retention;
   private final Tracker tracker;
   private final @Nullable TxnError refusal;
 
@@ -32,10 +34,12 @@ final class TxnRead<R> implements Read<R> {
   TxnRead(
       ReadCommand<R> command,
       ConcurrencyView concurrency,
+      RetentionGuard retention,
       Trackers trackers,
       @Nullable TxnError refusal) {
     this.command = command;
     this.concurrency = concurrency;
+    this.retention = retention;
     this.tracker = trackers.track(command.context());
     this.refusal = refusal;
   }
@@ -71,9 +75,20 @@ final class TxnRead<R> implements Read<R> {
     }
     tracker.startProcessing();
     try {
-      return command.read(new TrackedEnv(snapshot, memory, tracker));
+      R response = command.read(new TrackedEnv(snapshot, memory, tracker));
+      checkRetention(snapshot);
+      return response;
+    } catch (TxnException e) {
+      checkRetention(snapshot); // GC may be why a value was missing
+      throw e;
     } finally {
       tracker.endProcessing(0);
+    }
+  }
+
+  private void checkRetention(RegionSnapshot snapshot) {
+    if (retention.isOn() && command.readsVersions()) {
+      retention.check(command.readTs(), snapshot.startKey(), snapshot.endKey());
     }
   }
 

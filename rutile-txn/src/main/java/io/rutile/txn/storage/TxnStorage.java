@@ -16,6 +16,7 @@ import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.gc.GcWorker;
 import io.rutile.txn.gc.LocalRegions;
 import io.rutile.txn.gc.RangeDestroyer;
+import io.rutile.txn.gc.RetentionGuard;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.groups.ResourceGroups;
@@ -75,6 +76,7 @@ public final class TxnStorage implements AutoCloseable {
   private final ReadExecutor queries;
   private final AnswerRoom room;
   private final TxnGate checks;
+  private final RetentionGuard retention;
   private final SchedulerMetrics metrics;
   private final QueryMetrics queryMetrics;
   private final RawService rawService;
@@ -170,6 +172,7 @@ public final class TxnStorage implements AutoCloseable {
     raw = new RawKvFacade(options.gate(), reads, rawService, metrics);
     gcWorker = options.pools().create("gc-worker", 1, RangeDestroyer.MAX_QUEUED);
     destroyer = new RangeDestroyer(options.engine(), gcWorker);
+    retention = new RetentionGuard(options.engine(), options.clock());
     checks = new TxnGate(apiVersion, settings.writes().maxKeySize());
     txn =
         new TxnKvFacade(
@@ -182,6 +185,7 @@ public final class TxnStorage implements AutoCloseable {
                 pipelined,
                 lockManager,
                 checks,
+                retention,
                 new RangeRequests(options.gate(), destroyer, checks, options.clock()),
                 new FlashbackRequests(options.gate(), checks, options.clock()),
                 options.clock(),
@@ -263,7 +267,7 @@ public final class TxnStorage implements AutoCloseable {
             new GcWorker.Parts(
                 options.gate(),
                 led,
-                safePoints,
+                retention.watching(safePoints),
                 sweeps,
                 local,
                 options.engine(),
@@ -274,6 +278,7 @@ public final class TxnStorage implements AutoCloseable {
                 options.metrics()),
             settings);
     gc = started;
+    started.protectWith(retention);
     started.start();
     return started;
   }
@@ -299,7 +304,11 @@ public final class TxnStorage implements AutoCloseable {
     metrics.request(command.tag());
     TxnRead<R> read =
         new TxnRead<>(
-            command, concurrency, trackers, checks.version(command.tag(), command.context()));
+            command,
+            concurrency,
+            retention,
+            trackers,
+            checks.version(command.tag(), command.context()));
     QueryMetrics.Kind kind = queryMetrics.kind(command.tag());
     long arrived = read.tracker().arrivedNanos();
     kind.arrived();

@@ -44,7 +44,16 @@ class LayeringTest {
           Map.entry("meta", Set.of("proto", "base", "raft", "engine", "rpc")),
           Map.entry(
               "pd",
-              Set.of("proto", "base", "raft", "engine", "rpc", "profiler", "dashboard", "meta")),
+              Set.of(
+                  "proto",
+                  "base",
+                  "raft",
+                  "engine",
+                  "rpc",
+                  "profiler",
+                  "dashboard",
+                  "client",
+                  "meta")),
           Map.entry(
               "server",
               Set.of(

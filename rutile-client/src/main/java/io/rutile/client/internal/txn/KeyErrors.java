@@ -84,6 +84,9 @@ final class KeyErrors {
     if (error.hasAlreadyExist()) {
       return alreadyExists(error.getAlreadyExist().getKey(), keyspace);
     }
+    if (error.getAbort().contains("is below the GC safe point")) {
+      return new RequestException(Kind.SNAPSHOT_TOO_OLD, error.getAbort());
+    }
     if (error.getAbort().contains("PessimisticLockNotFound")) {
       return conflict("a pessimistic lock expired or was lost in a failover");
     }

@@ -1,0 +1,111 @@
+package io.rutile.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.clock.Clock;
+import io.rutile.client.Bytes;
+import io.rutile.client.Rutile;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.client.pd.GrpcPdClient;
+import io.rutile.client.pd.PdClient;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.kvrpcpb.GetResponse;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** GC without TiDB, from PD's setting to the store's refusals. */
+@Tag("night")
+class RetentionTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  private Router router;
+
+  @Test
+  void pdResolvesOldLocksAndStoresRefuseOldTransactions() throws IOException, InterruptedException {
+    try (RutileCluster cluster = RutileCluster.start(1);
+        Rutile db = Rutile.connect(cluster.pdEndpoint());
+        ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+        PdClient pd =
+            GrpcPdClient.connect(
+                channels, List.of(cluster.pdEndpoint()), Clock.system(), PATIENCE)) {
+      router = new Router(new Cluster(channels, pd, Clock.system()), Keyspace.TXN_V1);
+      db.update(txn -> txn.put(Bytes.of("kept"), Bytes.of("value")));
+      long abandoned = db.timestamp();
+      assertThat(prewrite("abandoned", abandoned, 1).getErrorsList()).isEmpty();
+      long running = db.timestamp();
+      assertThat(prewrite("running", running, Duration.ofHours(1).toMillis()).getErrorsList())
+          .isEmpty();
+
+      assertThat(setRetention(cluster, "1s")).isEqualTo(400);
+      assertThat(setRetention(cluster, "10s")).isEqualTo(200);
+
+      await().atMost(PATIENCE).until(() -> PdClient.await(pd.getGcSafePoint()) == running);
+      await().atMost(PATIENCE).until(() -> get("kept", abandoned).hasError());
+      assertThat(get("kept", abandoned).getError().getAbort()).contains("below the GC safe point");
+      assertThat(prewrite("late", abandoned, 1).getErrors(0).getAbort())
+          .contains("below the GC safe point");
+      assertThat(get("kept", running).getValue().toStringUtf8()).isEqualTo("value");
+      assertThat(get("abandoned", db.timestamp()).getNotFound()).isTrue();
+      assertThat(get("running", db.timestamp()).getError().hasLocked()).isTrue();
+
+      assertThat(setRetention(cluster, "0s")).isEqualTo(200);
+      await().atMost(PATIENCE).until(() -> !get("kept", abandoned).hasError());
+    }
+  }
+
+  private GetResponse get(String key, long timestamp) {
+    ByteString bytes = ByteString.copyFromUtf8(key);
+    GetRequest.Builder request = GetRequest.newBuilder().setKey(bytes).setVersion(timestamp);
+    return Futures.await(
+        router.send(
+            bytes.toByteArray(),
+            Rpc.GET,
+            context -> request.setContext(context).build(),
+            router.backoff(PATIENCE)));
+  }
+
+  private PrewriteResponse prewrite(String key, long startTs, long ttlMillis) {
+    ByteString bytes = ByteString.copyFromUtf8(key);
+    PrewriteRequest.Builder request =
+        PrewriteRequest.newBuilder()
+            .addMutations(Mutation.newBuilder().setKey(bytes).setValue(bytes))
+            .setPrimaryLock(bytes)
+            .setStartVersion(startTs)
+            .setLockTtl(ttlMillis);
+    return Futures.await(
+        router.send(
+            bytes.toByteArray(),
+            Rpc.PREWRITE,
+            context -> request.setContext(context).build(),
+            router.backoff(PATIENCE)));
+  }
+
+  private static int setRetention(RutileCluster cluster, String retention)
+      throws IOException, InterruptedException {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + cluster.pdEndpoint() + "/pd/api/v1/config"))
+            .POST(HttpRequest.BodyPublishers.ofString("{\"gc.retention\": \"" + retention + "\"}"))
+            .build();
+    try (HttpClient http = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build()) {
+      return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
+    }
+  }
+}

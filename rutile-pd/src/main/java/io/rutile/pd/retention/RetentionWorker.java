@@ -1,0 +1,99 @@
+package io.rutile.pd.retention;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.pd.GrpcPdClient;
+import io.rutile.client.pd.PdClient;
+import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.gc.RetentionRound;
+import io.rutile.rpc.channel.ChannelPool;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs {@link RetentionRound}s while this member leads. Owned by its virtual thread. */
+public final class RetentionWorker implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RetentionWorker.class);
+
+  /** TiDB's default. A round asks every region, so it wakes those that hibernate. */
+  private static final Duration MAX_INTERVAL = Duration.ofMinutes(10);
+
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+
+  private final Supplier<@Nullable LeaderSession> leadership;
+  private final ChannelPool channels;
+  private final String ownUrl;
+  private final Clock clock;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Thread thread = Thread.ofVirtual().name("gc-retention").unstarted(this::run);
+  private @Nullable Long lastRoundNanos;
+
+  public RetentionWorker(
+      Supplier<@Nullable LeaderSession> leadership,
+      ChannelPool channels,
+      String ownUrl,
+      Clock clock) {
+    this.leadership = leadership;
+    this.channels = channels;
+    this.ownUrl = ownUrl;
+    this.clock = clock;
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      while (!closed.await(1, TimeUnit.SECONDS)) {
+        LeaderSession session = leadership.get();
+        if (session != null && session.isBootstrapped()) {
+          work(session);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void work(LeaderSession session) {
+    Duration retention = session.config().current().gc().retention().duration();
+    RetentionRound round = new RetentionRound(session.gc(), session.meta(), this::resolveLocks);
+    try {
+      round.publish(retention);
+      if (!retention.isZero() && isDue(retention)) {
+        lastRoundNanos = clock.monotonicNanos();
+        round.advance(retention, session.oracle().current());
+      }
+    } catch (RuntimeException e) {
+      if (closed.getCount() > 0) {
+        LOG.atWarn()
+            .addKeyValue("error", e.getMessage())
+            .log("failed to advance the GC safe point, will retry");
+      }
+    }
+  }
+
+  private boolean isDue(Duration retention) {
+    long intervalNanos = Math.min(retention.toNanos() / 2, MAX_INTERVAL.toNanos());
+    return lastRoundNanos == null || clock.monotonicNanos() - lastRoundNanos >= intervalNanos;
+  }
+
+  private long resolveLocks(long upTo) {
+    List<String> self = List.of(ChannelPool.withoutScheme(ownUrl));
+    try (PdClient pd = GrpcPdClient.connect(channels, self, clock, CONNECT_TIMEOUT)) {
+      return new OldLocks(new Cluster(channels, pd, clock), upTo).resolve();
+    }
+  }
+
+  @Override
+  public void close() {
+    closed.countDown();
+    thread.interrupt();
+  }
+}

@@ -1,0 +1,132 @@
+package io.rutile.txn.gc;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.Numbers;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.region.RegionErrors;
+import io.rutile.txn.error.TxnError;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses transactions below the GC safe point while PD's {@code gc.retention} is on. Without that
+ * setting they are served from whatever versions are left, as in TiKV.
+ *
+ * <p>GC removes versions even from open snapshots, so a read is checked <em>after</em> it has read.
+ * GC learns each safe point through this class, so the check knows of whatever was removed here.
+ * That does not hold after a restart, or after a Raft snapshot from a store that has collected
+ * further. Until PD has answered again, reads older than the retention are told to retry.
+ *
+ * <p>Thread-safe.
+ */
+public final class RetentionGuard {
+  /** In the raft CF, so that the setting is known after a restart without PD. */
+  private static final byte[] RETENTION_KEY = {0x01, 0x7d};
+
+  /**
+   * @param snapshots the number of Raft snapshots that had arrived when PD was asked
+   */
+  private record Known(SafePoints safePoints, int snapshots) {}
+
+  private final KvEngine engine;
+  private final Clock clock;
+  private final AtomicInteger snapshots = new AtomicInteger();
+  private final AtomicBoolean refreshing = new AtomicBoolean();
+  private volatile SafePoints.@Nullable Source source;
+  private volatile Known known;
+  private Duration saved;
+
+  public RetentionGuard(KvEngine engine, Clock clock) {
+    this.engine = engine;
+    this.clock = clock;
+    byte[] stored = engine.get(Cf.RAFT, RETENTION_KEY);
+    this.saved = Duration.ofMillis(stored == null ? 0 : Numbers.getLong(stored, 0));
+    this.known = new Known(SafePoints.ofCluster(0).withRetention(saved), -1);
+  }
+
+  /** Returns a source that tells this guard each answer before it passes it on. */
+  public SafePoints.Source watching(SafePoints.Source pd) {
+    SafePoints.Source watched =
+        () -> {
+          int before = snapshots.get();
+          return pd.newest().thenApply(safePoints -> learn(safePoints, before));
+        };
+    source = watched;
+    return watched;
+  }
+
+  private synchronized SafePoints learn(SafePoints safePoints, int snapshotsBefore) {
+    // Answers may overtake each other, and safe points only grow.
+    known =
+        new Known(
+            safePoints.atLeast(known.safePoints()), Math.max(snapshotsBefore, known.snapshots()));
+    return safePoints;
+  }
+
+  /** Makes the setting durable; the GC worker calls this before it removes anything. */
+  void save(Duration retention) {
+    if (!retention.equals(saved)) {
+      try (WriteBatch batch = engine.newWriteBatch()) {
+        batch.put(Cf.RAFT, RETENTION_KEY, Numbers.longBytes(retention.toMillis()));
+        engine.write(batch, true);
+      }
+      saved = retention;
+    }
+  }
+
+  void onForeignData() {
+    snapshots.incrementAndGet();
+  }
+
+  /** Whether {@link #check} can refuse anything. */
+  public boolean isOn() {
+    return !known.safePoints().retention().isZero();
+  }
+
+  /** Whether the timestamp is below the safe point of any key. */
+  public boolean mayRefuse(long timestamp) {
+    return isOn() && Long.compareUnsigned(timestamp, known.safePoints().newest()) < 0;
+  }
+
+  /** The error for a transaction that is known to be below the safe point, or null. */
+  public @Nullable TxnError refusal(long timestamp, byte[] start, byte[] end) {
+    long safePoint = known.safePoints().within(start, end);
+    return isOn() && Long.compareUnsigned(timestamp, safePoint) < 0
+        ? new TxnError.BelowSafePoint(timestamp, safePoint)
+        : null;
+  }
+
+  /**
+   * Checks a finished read of the encoded keys from {@code start} to {@code end}.
+   *
+   * @throws io.rutile.txn.error.TxnException if it is below the safe point
+   * @throws io.rutile.region.RegionErrorException if that is not known yet
+   */
+  public void check(long timestamp, byte[] start, byte[] end) {
+    if (!isOn()) {
+      return;
+    }
+    Known now = known;
+    TxnError refusal = refusal(timestamp, start, end);
+    if (refusal != null) {
+      throw refusal.exception();
+    }
+    long oldestMillis = clock.wallMillis() - now.safePoints().retention().toMillis();
+    if (now.snapshots() != snapshots.get() && TimeStamp.physicalMillis(timestamp) <= oldestMillis) {
+      refresh();
+      throw RegionErrors.serverIsBusy("the GC safe point is not known yet");
+    }
+  }
+
+  private void refresh() {
+    SafePoints.Source pd = source;
+    if (pd != null && refreshing.compareAndSet(false, true)) {
+      pd.newest().whenComplete((safePoints, failure) -> refreshing.set(false));
+    }
+  }
+}
