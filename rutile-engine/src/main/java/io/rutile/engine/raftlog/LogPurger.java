@@ -83,7 +83,7 @@ final class LogPurger {
       return null;
     }
     long live = oldest.liveBytes();
-    long used = log.usedBytesLocked();
+    long used = log.sumPositions();
     long threshold = config.purgeThresholdBytes();
     // Most of what is live in the newest closed segment is about to be truncated.
     boolean settled = oldest.id + 1 < end || used > threshold;
@@ -97,7 +97,7 @@ final class LogPurger {
 
   /** Id of the last segment that has to go for the log to keep to its threshold; 0 for none. */
   private long lastSurplus() {
-    long surplus = log.usedBytesLocked() - config.purgeThresholdBytes();
+    long surplus = log.sumPositions() - config.purgeThresholdBytes();
     long last = 0;
     for (Segment segment : log.closedSegments()) {
       if (surplus <= 0) {

@@ -48,7 +48,7 @@ final class Segment {
 
   private final SegmentFile file;
   private final long targetBytes;
-  private long position;
+  private volatile long position;
   private long allocated;
   private long liveBytes;
 

@@ -7,12 +7,13 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -41,7 +42,7 @@ final class SegmentDirectory {
   private final RaftLogConfig config;
   private final DirectoryLock lock;
   private final @Nullable FileKeys keys;
-  private final ArrayDeque<Path> recycled = new ArrayDeque<>();
+  private final Deque<Path> recycled = new ConcurrentLinkedDeque<>();
   private int sparePurges;
 
   private SegmentDirectory(
@@ -84,6 +85,7 @@ final class SegmentDirectory {
     return path;
   }
 
+  /** Any thread may ask. */
   int recycledCount() {
     return recycled.size();
   }

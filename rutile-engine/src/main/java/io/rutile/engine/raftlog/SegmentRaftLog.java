@@ -235,14 +235,13 @@ public final class SegmentRaftLog implements RaftLog {
     changes.clear();
   }
 
+  /** Takes no lock, so that metrics are served while a sync hangs. */
   @Override
   public long usedBytes() {
     int slot = enter();
-    writeLock.lock();
     try {
-      return usedBytesLocked();
+      return sumPositions();
     } finally {
-      writeLock.unlock();
       gate.exit(slot);
     }
   }
@@ -263,12 +262,7 @@ public final class SegmentRaftLog implements RaftLog {
       for (GroupIndex group : groups.values()) {
         entries += Math.max(0, group.last() - group.first() + 1);
       }
-      writeLock.lock();
-      try {
-        return new Contents(segments.size(), directory.recycledCount(), entries);
-      } finally {
-        writeLock.unlock();
-      }
+      return new Contents(segments.size(), directory.recycledCount(), entries);
     } finally {
       gate.exit(slot);
     }
@@ -342,7 +336,7 @@ public final class SegmentRaftLog implements RaftLog {
     return segments.headMap(active.id).values();
   }
 
-  long usedBytesLocked() {
+  long sumPositions() {
     long bytes = 0;
     for (Segment segment : segments.values()) {
       bytes += segment.position();
