@@ -109,11 +109,16 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
     }
     boolean inside =
         Bytes.inRange(start, snapshot.startKey(), snapshot.endKey())
-            || (request.getReverse() && Bytes.compare(start, snapshot.endKey()) == 0);
+            || (request.getReverse() && isRegionEnd(start, snapshot.endKey()));
     if (!inside) {
       throw RegionErrors.keyNotInRegion(
           start, snapshot.regionId(), snapshot.startKey(), snapshot.endKey());
     }
+  }
+
+  /** A split at a raw key leaves an end that is no encoded key; the next one stands for it. */
+  private static boolean isRegionEnd(byte[] bound, byte[] regionEnd) {
+    return Bytes.compare(bound, encodeBound(KeyCodec.decodeBound(regionEnd))) == 0;
   }
 
   private NewestRows open(ReadEnv env) {

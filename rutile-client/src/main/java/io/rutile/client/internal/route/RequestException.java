@@ -54,7 +54,8 @@ public final class RequestException extends RutileException {
     if (isDenial(error)) {
       return new RequestException(Kind.PERMISSION_DENIED, error);
     }
-    boolean wrongApi = error.contains("ApiVersionNotMatched") || error.contains("InvalidKeyMode");
+    boolean wrongApi =
+        error.contains("ApiVersionNotMatched") || error.startsWith("Api version in request");
     String hint = "; a client needs a keyspace exactly if the stores have storage.api-version = 2";
     return new RequestException(Kind.REJECTED, wrongApi ? error + hint : error);
   }

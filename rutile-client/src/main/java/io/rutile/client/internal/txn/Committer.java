@@ -158,7 +158,9 @@ final class Committer {
           "transaction " + txn.startTs() + " may or may not have committed: " + cause.getMessage(),
           cause);
     }
-    background.accept(rollBack());
+    if (prewriter.mayHoldLocks()) {
+      background.accept(rollBack());
+    }
     return notCommitted(failure);
   }
 

@@ -38,6 +38,7 @@ final class Prewriter {
   private boolean async;
   private boolean onePcInDoubt;
   private boolean inDoubt;
+  private boolean mayHaveLocked;
   private long minCommitTs;
   private long onePcCommitTs;
 
@@ -78,6 +79,11 @@ final class Prewriter {
   /** Whether that was a 1PC request. */
   synchronized boolean onePcInDoubt() {
     return onePcInDoubt;
+  }
+
+  /** Whether there is anything to roll back. A prewrite that is refused writes nothing. */
+  synchronized boolean mayHoldLocks() {
+    return mayHaveLocked || !locks.held().isEmpty();
   }
 
   CompletableFuture<Void> run() {
@@ -154,11 +160,13 @@ final class Prewriter {
   }
 
   private synchronized void onUnanswered(PrewriteRequest.Builder request) {
+    mayHaveLocked = true;
     onePcInDoubt |= request.getTryOnePc();
     inDoubt |= request.getTryOnePc() || request.getUseAsyncCommit();
   }
 
   private synchronized void onSuccess(PrewriteResponse response, boolean onePc) {
+    mayHaveLocked = true;
     if (onePc) {
       // A retry that finds its earlier attempt committed may report that as min_commit_ts.
       onePcCommitTs =

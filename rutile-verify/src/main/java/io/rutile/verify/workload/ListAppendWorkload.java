@@ -1,0 +1,241 @@
+package io.rutile.verify.workload;
+
+import static io.rutile.verify.workload.Connections.patiently;
+
+import io.rutile.client.Bytes;
+import io.rutile.client.Rutile;
+import io.rutile.client.RutileClientException;
+import io.rutile.client.Snapshot;
+import io.rutile.client.TransactionOptions;
+import io.rutile.client.UndeterminedException;
+import io.rutile.verify.check.ListAppendChecker;
+import io.rutile.verify.check.ListAppendChecker.Attempt;
+import io.rutile.verify.check.Operation;
+import io.rutile.verify.check.TimestampReplayChecker;
+import io.rutile.verify.check.Transaction;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * One client for each commit mode appends to lists in all regions, while another reads them from
+ * leaders, followers and stale replicas. Every attempt is recorded, and the history is checked for
+ * snapshot isolation at the end. An undetermined commit is settled by what it left behind.
+ */
+public final class ListAppendWorkload {
+  private static final int LIVE_KEYS = 12;
+  private static final int KEYS_PER_TRANSACTION = 3;
+
+  /** The live keys move on after this many commits, which keeps the lists short. */
+  private static final int COMMITS_PER_KEY = 20;
+
+  private static final long PAUSE_MILLIS = 5;
+  private static final long UNDETERMINED = -1;
+
+  /**
+   * @param undetermined how many commits ended with an unknown outcome
+   */
+  public record Result(int attempts, int commits, int undetermined, List<String> anomalies) {}
+
+  /** One attempt, filled in by its client's thread. */
+  private static final class Trial {
+    final long begunNanos = System.nanoTime();
+    final Map<String, List<String>> reads = new HashMap<>();
+    final Set<String> appended = new HashSet<>();
+    boolean readsSnapshot = true;
+    boolean stale;
+    long startTs;
+    long commitTs;
+    long endedNanos = Operation.OPEN;
+
+    String element() {
+      return Long.toString(startTs, Character.MAX_RADIX);
+    }
+  }
+
+  private final Rutile db;
+  private final String name;
+  private final Clients clients = new Clients();
+  private final Queue<Trial> history = new ConcurrentLinkedQueue<>();
+  private final Map<CommitMode, AtomicInteger> commits = new HashMap<>();
+
+  /**
+   * @param name of its keys, which must be unused
+   */
+  public ListAppendWorkload(Rutile db, String name) {
+    this.db = db;
+    this.name = name;
+    CommitMode.ALL.forEach(mode -> commits.put(mode, new AtomicInteger()));
+  }
+
+  public void start(long seed) {
+    SplittableRandom seeds = new SplittableRandom(seed);
+    commits.forEach((mode, count) -> {
+      SplittableRandom random = seeds.split();
+      clients.start("append", () -> attempt(trial -> append(trial, mode, count, random)));
+    });
+    SplittableRandom random = seeds.split();
+    clients.start("read-lists", () -> attempt(trial -> read(trial, random)));
+  }
+
+  /** The commits of the mode that has the fewest. */
+  public int fewestCommits() {
+    clients.check();
+    return commits.values().stream().mapToInt(AtomicInteger::get).min().orElseThrow();
+  }
+
+  private int allCommits() {
+    return commits.values().stream().mapToInt(AtomicInteger::get).sum();
+  }
+
+  private void attempt(Consumer<Trial> work) throws InterruptedException {
+    Trial trial = new Trial();
+    try {
+      work.accept(trial);
+    } catch (UndeterminedException e) {
+      trial.commitTs = UNDETERMINED;
+    } catch (RutileClientException e) {
+      if (!Clients.bearable(e)) {
+        throw e;
+      }
+    }
+    if (trial.startTs != 0) {
+      history.add(trial);
+    }
+    TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+  }
+
+  /** A third of the transactions stay in one region, where 1PC is possible. */
+  private void append(Trial trial, CommitMode mode, AtomicInteger count, SplittableRandom random) {
+    // With a short timeout, a failover ends some commits as undetermined.
+    Duration timeout = Duration.ofMillis(random.nextBoolean() ? 500 : 20_000);
+    int stride = random.nextInt(3) == 0 ? Keys.SPLITS.size() + 1 : 1;
+    int first = allCommits() / COMMITS_PER_KEY + random.nextInt(LIVE_KEYS);
+    try (var txn = db.begin(mode.options().withTimeout(timeout))) {
+      trial.startTs = txn.startTimestamp();
+      trial.readsSnapshot = !mode.pessimistic();
+      for (int i = 0; i < KEYS_PER_TRANSACTION; i++) {
+        Bytes key = key(first + i * stride);
+        List<String> list = parse(txn.get(key));
+        trial.reads.put(key.toUtf8(), list);
+        if (i == 0 || random.nextBoolean()) {
+          txn.put(key, Bytes.of(format(list, trial.element())));
+          trial.appended.add(key.toUtf8());
+        }
+      }
+      trial.commitTs = txn.commit();
+      trial.endedNanos = System.nanoTime();
+      count.incrementAndGet();
+    }
+  }
+
+  private void read(Trial trial, SplittableRandom random) {
+    int kind = random.nextInt(3);
+    trial.stale = kind == 0;
+    Snapshot snapshot =
+        trial.stale ? db.staleSnapshot(Duration.ofMillis(random.nextInt(1, 3_000))) : db.snapshot();
+    int first = allCommits() / COMMITS_PER_KEY;
+    List<Bytes> keys = IntStream.range(first, first + LIVE_KEYS).mapToObj(this::key).toList();
+    Map<Bytes, Bytes> found = (kind == 1 ? snapshot.withFollowerReads() : snapshot).getAll(keys);
+    trial.startTs = snapshot.timestamp();
+    keys.forEach(key -> trial.reads.put(key.toUtf8(), parse(Optional.ofNullable(found.get(key)))));
+  }
+
+  /** Ends the clients and checks the history. The cluster must be available. */
+  public Result end() {
+    clients.end();
+    Set<String> keys = new TreeSet<>();
+    history.forEach(trial -> keys.addAll(trial.reads.keySet()));
+    // A write to every key settles the transactions whose requests may still be in flight.
+    patiently(() ->
+        db.run(
+            TransactionOptions.PESSIMISTIC,
+            txn -> txn.getAll(keys.stream().map(Bytes::of).toList())));
+    long now = patiently(db::timestamp);
+    Map<String, List<String>> finalLists = new HashMap<>();
+    keys.forEach(key -> finalLists.put(key, listAt(key, now)));
+    List<Trial> undetermined = history.stream().filter(r -> r.commitTs == UNDETERMINED).toList();
+    undetermined.forEach(trial -> trial.commitTs = findCommitTs(trial, now));
+
+    List<String> anomalies =
+        new ArrayList<>(
+            ListAppendChecker.check(
+                history.stream().map(ListAppendWorkload::asAttempt).toList(), finalLists));
+    TimestampReplayChecker.check(history.stream().map(ListAppendWorkload::asTransaction).toList())
+        .forEach(violation -> anomalies.add(violation.toString()));
+    return new Result(history.size(), allCommits(), undetermined.size(), anomalies);
+  }
+
+  /** The first timestamp at which the attempt's element is visible; 0 if it never is. */
+  private long findCommitTs(Trial trial, long now) {
+    String key = trial.appended.iterator().next();
+    if (!listAt(key, now).contains(trial.element())) {
+      return 0;
+    }
+    long absent = trial.startTs;
+    long present = now;
+    while (present - absent > 1) {
+      long middle = (absent + present) >>> 1;
+      if (listAt(key, middle).contains(trial.element())) {
+        present = middle;
+      } else {
+        absent = middle;
+      }
+    }
+    return present;
+  }
+
+  private List<String> listAt(String key, long timestamp) {
+    return parse(patiently(() -> db.snapshot(timestamp).get(Bytes.of(key))));
+  }
+
+  private static Attempt asAttempt(Trial trial) {
+    return new Attempt(trial.element(), trial.reads, trial.appended, trial.commitTs != 0);
+  }
+
+  /** Locking reads return the latest values, so only {@link ListAppendChecker} judges those. */
+  private static Transaction asTransaction(Trial trial) {
+    Map<String, Optional<String>> reads = new HashMap<>();
+    Map<String, Optional<String>> writes = new HashMap<>();
+    Map<String, Long> guards = new HashMap<>();
+    trial.reads.forEach((key, list) -> {
+      if (trial.commitTs != 0 && trial.appended.contains(key)) {
+        writes.put(key, Optional.of(format(list, trial.element())));
+      }
+      if (trial.readsSnapshot) {
+        reads.put(key, Optional.of(String.join(" ", list)).filter(text -> !text.isEmpty()));
+      }
+    });
+    if (trial.readsSnapshot) {
+      writes.keySet().forEach(key -> guards.put(key, trial.startTs));
+    }
+    long begunNanos = trial.stale ? Long.MIN_VALUE : trial.begunNanos;
+    return new Transaction(
+        trial.startTs, trial.commitTs, reads, writes, guards, begunNanos, trial.endedNanos);
+  }
+
+  private Bytes key(int number) {
+    return Bytes.of(Keys.key(name, number));
+  }
+
+  private static List<String> parse(Optional<Bytes> value) {
+    return value.map(list -> List.of(list.toUtf8().split(" "))).orElse(List.of());
+  }
+
+  private static String format(List<String> list, String next) {
+    return list.isEmpty() ? next : String.join(" ", list) + " " + next;
+  }
+}

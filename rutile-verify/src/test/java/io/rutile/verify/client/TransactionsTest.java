@@ -1,0 +1,433 @@
+package io.rutile.verify.client;
+
+import static io.rutile.client.TransactionOptions.OPTIMISTIC;
+import static io.rutile.client.TransactionOptions.PESSIMISTIC;
+import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.rutile.client.Bytes;
+import io.rutile.client.ConflictException;
+import io.rutile.client.KeyExistsException;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.RejectedException;
+import io.rutile.client.Rutile;
+import io.rutile.client.SnapshotTooOldException;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import io.rutile.verify.workload.CommitMode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The application client's transactions and snapshots against a real store and PD. */
+@Timeout(180)
+class TransactionsTest {
+  private static final Bytes ONE = Bytes.ofLong(1);
+  private static final Bytes TWO = Bytes.ofLong(2);
+  private static final TransactionOptions LASTING = PESSIMISTIC.withLockTtl(PATIENCE);
+
+  @TempDir static Path directory;
+  private static ClientCluster cluster;
+  private static Rutile db;
+  private static int tests;
+
+  /** Two keys that no other test uses, in different regions. */
+  private final Bytes left = Bytes.of("a" + ++tests + "/");
+
+  private final Bytes right = Bytes.of("x" + tests + "/");
+
+  @BeforeAll
+  static void start() {
+    cluster = new ClientCluster(directory, Map.of(), ClientCluster.PATIENT);
+    db = cluster.db;
+    cluster.split("m", false);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  static List<CommitMode> modes() {
+    return CommitMode.ALL;
+  }
+
+  @ParameterizedTest
+  @MethodSource("modes")
+  void concurrentIncrementsAreNotLost(CommitMode mode) {
+    Bytes beside = left.concat(ONE);
+    TransactionOptions options = mode.options().withLockTtl(PATIENCE);
+    try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
+      IntStream.range(0, 12)
+          .mapToObj(i -> List.of(left, i % 2 == 0 ? right : beside))
+          .map(keys ->
+              CompletableFuture.runAsync(
+                  () -> db.update(options, txn -> keys.forEach(key -> increment(txn, key))),
+                  callers))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+
+    assertThat(db.snapshot().getAll(List.of(left, beside, right)).values())
+        .map(Bytes::toLong)
+        .containsExactly(12L, 6L, 6L);
+    awaitNoLocks();
+  }
+
+  private static void increment(Transaction txn, Bytes key) {
+    txn.put(key, Bytes.ofLong(txn.get(key).map(Bytes::toLong).orElse(0L) + 1));
+  }
+
+  @Test
+  void runAsyncRetriesConflicts() {
+    AtomicInteger attempts = new AtomicInteger();
+    CompletableFuture<Long> result =
+        db.runAsync(txn ->
+            txn.getAsync(left)
+                .thenApply(value -> {
+                  if (attempts.incrementAndGet() == 1) {
+                    db.update(other -> other.put(left, ONE));
+                  }
+                  long next = value.map(Bytes::toLong).orElse(0L) + 1;
+                  txn.put(left, Bytes.ofLong(next));
+                  return next;
+                }));
+
+    assertThat(result.join()).isEqualTo(2);
+    assertThat(attempts).hasValue(2);
+  }
+
+  @Test
+  void runGivesUpAtTheRetryTimeout() {
+    Consumer<Transaction> alwaysLoses =
+        txn -> {
+          txn.put(left, ONE);
+          db.update(other -> other.put(left, TWO));
+        };
+
+    assertThatThrownBy(
+            () -> db.update(OPTIMISTIC.withRetryTimeout(Duration.ofMillis(50)), alwaysLoses))
+        .isInstanceOf(ConflictException.class)
+        .hasMessageContaining("gave up after")
+        .hasMessageContaining("write conflict on key \"" + left + '"');
+  }
+
+  @Test
+  void anExceptionOfTheBodyRollsBackAndIsRethrown() {
+    RuntimeException failure = new IllegalStateException("insufficient funds");
+    Function<Transaction, CompletableFuture<Void>> body =
+        txn -> {
+          increment(txn, left);
+          throw failure;
+        };
+
+    assertThatThrownBy(() -> db.run(LASTING, body)).isSameAs(failure);
+    assertThatThrownBy(db.runAsync(LASTING, body)::join).cause().isSameAs(failure);
+    awaitNoLocks();
+    assertThat(db.snapshot().get(left)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @MethodSource("modes")
+  void anInsertOfAnExistingKeyFailsWithoutARetry(CommitMode mode) {
+    db.update(mode.options(), txn -> txn.insert(right, Bytes.EMPTY));
+    Consumer<Transaction> again =
+        txn -> {
+          txn.put(left, ONE);
+          txn.insert(right, ONE);
+        };
+
+    assertThatThrownBy(() -> db.update(mode.options(), again))
+        .isInstanceOf(KeyExistsException.class);
+    awaitNoLocks();
+    assertThat(db.snapshot().getAll(List.of(left, right))).isEqualTo(Map.of(right, Bytes.EMPTY));
+  }
+
+  @Test
+  void aPessimisticWriteConflictsOnlyIfItMayDependOnAScan() {
+    try (Transaction blind = db.begin(LASTING);
+        Transaction scanning = db.begin(LASTING)) {
+      assertThat(scanning.scan(Range.prefix(left))).isEmpty();
+      db.update(txn -> txn.put(left, ONE));
+      blind.put(left, TWO);
+      scanning.put(left, ONE);
+
+      assertThatThrownBy(scanning::commit).isInstanceOf(ConflictException.class);
+      assertThat(db.snapshot(blind.commit()).get(left)).contains(TWO);
+    }
+  }
+
+  @Test
+  void aDeadlockFailsOneOfItsTransactions() {
+    try (Transaction first = db.begin(LASTING);
+        Transaction second = db.begin(LASTING)) {
+      first.get(left);
+      second.get(right);
+      CompletableFuture<?> firstWait = first.getAsync(right).whenComplete((_, _) -> first.close());
+      CompletableFuture<?> secondWait =
+          second.getAsync(left).whenComplete((_, _) -> second.close());
+
+      assertThatThrownBy(CompletableFuture.allOf(firstWait, secondWait)::join)
+          .cause()
+          .isInstanceOf(ConflictException.class)
+          .hasMessageContaining("deadlock");
+    }
+  }
+
+  @Test
+  void aLockWaitTimesOutAndLeavesTheTransactionUsable() {
+    try (Transaction holder = db.begin(LASTING);
+        Transaction waiter = db.begin(LASTING.withTimeout(Duration.ofSeconds(1)))) {
+      holder.get(left);
+
+      assertThatThrownBy(() -> waiter.get(left)).isInstanceOf(UnavailableException.class);
+      waiter.put(right, ONE);
+    }
+    awaitNoLocks();
+  }
+
+  @Test
+  void aCommitThatHoldsLocksGivesWayToAPessimisticLock() {
+    try (Transaction holder = db.begin(LASTING);
+        Transaction writer = db.begin()) {
+      holder.get(right);
+      writer.put(left, ONE);
+      writer.put(right, ONE);
+
+      assertThatThrownBy(writer::commit)
+          .isInstanceOf(ConflictException.class)
+          .hasMessageContaining("locked by transaction " + holder.startTimestamp());
+      assertThat(holder.get(left)).isEmpty();
+    }
+  }
+
+  @Test
+  void heartbeatsExtendTheLockOfALiveTransaction() {
+    try (Transaction txn = db.begin(PESSIMISTIC.withLockTtl(Duration.ofMillis(60)))) {
+      increment(txn, left);
+      long first = cluster.locks(left).getFirst().getLockTtl();
+
+      await()
+          .atMost(PATIENCE)
+          .until(() -> cluster.locks(left).getFirst().getLockTtl() > first + 120);
+      txn.commit();
+    }
+    assertThat(db.snapshot().get(left)).contains(ONE);
+  }
+
+  @Test
+  void theLocksOfAClosedClientExpire() {
+    try (Rutile other = cluster.connect(ClientCluster.PATIENT)) {
+      other.begin(PESSIMISTIC.withLockTtl(Duration.ofMillis(100))).getAll(List.of(left, right));
+    }
+
+    db.update(LASTING, txn -> List.of(right, left).forEach(key -> increment(txn, key)));
+    assertThat(db.snapshot().get(left)).contains(ONE);
+  }
+
+  @ParameterizedTest(name = "async {0}, secondary prewritten {1}, primary committed {2}")
+  @CsvSource({
+    "false, true, false, false",
+    "false, true, true, true",
+    "true, false, false, false",
+    "true, true, false, true",
+    "true, true, true, true"
+  })
+  void theLocksOfACrashedCommitAreResolvedAsAWhole(
+      boolean async, boolean complete, boolean primaryCommitted, boolean visible) {
+    long startTs = db.timestamp();
+    long minCommitTs = prewrite(left, startTs, async);
+    minCommitTs = Math.max(minCommitTs, complete ? prewrite(right, startTs, async) : 0);
+    if (primaryCommitted) {
+      CommitRequest.Builder commit =
+          CommitRequest.newBuilder()
+              .addKeys(wire(left))
+              .setStartVersion(startTs)
+              .setCommitVersion(async ? minCommitTs : db.timestamp());
+      assertThat(cluster.send(left, Rpc.COMMIT, c -> commit.setContext(c).build()).hasError())
+          .isFalse();
+    }
+
+    assertThat(db.snapshot().scan(Range.prefix(right)).reverse()).hasSize(visible ? 1 : 0);
+    assertThat(db.snapshot().getAll(List.of(left, right))).hasSize(visible ? 2 : 0);
+    db.update(txn -> List.of(left, right).forEach(key -> increment(txn, key)));
+    assertThat(db.snapshot().get(right)).contains(visible ? TWO : ONE);
+  }
+
+  /** Leaves a lock with a short TTL whose primary is {@code left}. */
+  private long prewrite(Bytes key, long startTs, boolean async) {
+    PrewriteRequest.Builder request =
+        PrewriteRequest.newBuilder()
+            .addMutations(Mutation.newBuilder().setOp(Op.Put).setKey(wire(key)).setValue(wire(ONE)))
+            .setPrimaryLock(wire(left))
+            .addAllSecondaries(async && key.equals(left) ? List.of(wire(right)) : List.of())
+            .setStartVersion(startTs)
+            .setMinCommitTs(startTs + 1)
+            .setLockTtl(1)
+            .setUseAsyncCommit(async);
+    PrewriteResponse response = cluster.send(key, Rpc.PREWRITE, c -> request.setContext(c).build());
+    assertThat(response.getErrorsList()).isEmpty();
+    return response.getMinCommitTs();
+  }
+
+  @Test
+  void scansSeeOwnWritesAcrossRegionsAndPages() {
+    SplittableRandom random = ScanChecks.random();
+    Bytes prefix = Bytes.of("s/");
+    NavigableMap<Bytes, Bytes> model = ScanChecks.entries(prefix, random, 300);
+    db.update(txn -> model.forEach(txn::put));
+    cluster.split("s/a", false);
+    cluster.split("s/f", true); // Neither of these bounds is an encoded key,
+    cluster.split("s/f\0", true); // and no key lies between them.
+
+    ScanChecks.check(db.snapshot(), prefix, model, random);
+    try (Transaction txn = db.begin()) {
+      for (int i = 0; i < 400; i++) {
+        Bytes key = ScanChecks.key(prefix, random);
+        if (random.nextInt(3) == 0) {
+          txn.put(key, ONE);
+          model.put(key, ONE);
+        } else {
+          txn.delete(key);
+          model.remove(key);
+        }
+      }
+      cluster.split("s/z", false);
+      ScanChecks.check(txn, prefix, model, random);
+    }
+  }
+
+  @Test
+  void aReverseScanStartsAtTheGreatestKey() {
+    Bytes greatest = Bytes.fromHex("ff".repeat(100));
+    db.update(txn -> txn.put(greatest, ONE));
+
+    assertThat(db.snapshot().scan(Range.all()).reverse().limit(1))
+        .containsExactly(new KeyValue(greatest, ONE));
+  }
+
+  @Test
+  void aLoopDoesNotMeetTheKeysThatItAdds() {
+    db.update(
+        txn -> IntStream.range(0, 100).forEach(i -> txn.put(left.concat(Bytes.ofLong(i)), ONE)));
+    db.update(txn -> txn.scan(Range.prefix(left)).forEach(e -> txn.put(e.key().concat(ONE), ONE)));
+
+    AtomicInteger count = new AtomicInteger();
+    db.snapshot().scan(Range.prefix(left)).forEachAsync(_ -> count.incrementAndGet()).join();
+    assertThat(count).hasValue(200);
+  }
+
+  @Test
+  void aTransactionCanBeLargerThanARaftEntryButAValueCannot() {
+    Bytes megabyte = Bytes.of(new byte[1 << 20]);
+    db.update(txn ->
+        IntStream.range(0, 10).forEach(i -> txn.put(left.concat(Bytes.ofLong(i)), megabyte)));
+    assertThat(db.snapshot().scan(Range.prefix(left)).keysOnly()).hasSize(10);
+
+    assertThatThrownBy(() -> db.update(txn -> txn.put(right, Bytes.of(new byte[9 << 20]))))
+        .isInstanceOf(RejectedException.class)
+        .hasMessageContaining("too large");
+    assertThatThrownBy(() -> db.update(txn -> txn.put(right.concat(megabyte), ONE)))
+        .isInstanceOf(RejectedException.class);
+  }
+
+  @Test
+  void theEmptyKeyIsAKeyLikeAnyOther() {
+    db.update(LASTING, txn -> List.of(Bytes.EMPTY, right).forEach(key -> increment(txn, key)));
+
+    assertThat(db.snapshot().scan(Range.all()).limit(1))
+        .containsExactly(new KeyValue(Bytes.EMPTY, ONE));
+  }
+
+  @Test
+  void snapshotsReadThePastBetweenTheSafePointAndNow() {
+    long collected = db.timestamp();
+    Transaction first = db.begin();
+    first.put(left, ONE);
+    long commitTs = first.commit();
+    db.update(txn -> txn.put(left, TWO));
+    cluster.pd.updateGcSafePoint(collected + 1).join();
+
+    assertThat(db.snapshot(commitTs).get(left)).contains(ONE);
+    assertThat(db.snapshot(commitTs - 1).get(left)).isEmpty();
+    assertThatIllegalArgumentException().isThrownBy(() -> db.snapshot(Long.MAX_VALUE));
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> db.snapshot(collected).get(left))
+                .isInstanceOf(SnapshotTooOldException.class));
+  }
+
+  @Test
+  void rawKeysAreScannedAndDeletedAcrossRegions() {
+    SplittableRandom random = ScanChecks.random();
+    Bytes prefix = Bytes.of("r/");
+    NavigableMap<Bytes, Bytes> model = ScanChecks.entries(prefix, random, 200);
+    db.raw().get(prefix); // The cache then has the region as it was before the splits.
+    cluster.split("r/a", true);
+    cluster.split("r/m", true);
+    db.raw().putAll(model);
+    db.raw().deleteRange(Range.of(Bytes.of("r/\1z"), Bytes.of("r/af")));
+    model.subMap(Bytes.of("r/\1z"), Bytes.of("r/af")).clear();
+
+    ScanChecks.check(db.raw(), prefix, model, random);
+    assertThat(db.raw().getAll(model.keySet())).isEqualTo(model);
+    db.raw().deleteAll(model.keySet());
+    assertThat(db.raw().scan(Range.prefix(prefix))).isEmpty();
+    assertThatThrownBy(() -> db.raw().put(prefix, ONE, PATIENCE))
+        .isInstanceOf(RejectedException.class);
+  }
+
+  @Test
+  void aClosedClientRefusesRequests() {
+    Rutile closed = cluster.connect(ClientCluster.PATIENT);
+    closed.raw().get(left);
+    closed.close();
+    closed.close();
+
+    assertThatIllegalStateException().isThrownBy(closed::begin).withMessageContaining("closed");
+    assertThatIllegalStateException().isThrownBy(() -> closed.raw().put(left, ONE));
+  }
+
+  private void awaitNoLocks() {
+    await()
+        .atMost(PATIENCE)
+        .pollDelay(Duration.ZERO)
+        .until(() -> cluster.locks(left).isEmpty() && cluster.locks(right).isEmpty());
+  }
+
+  private static ByteString wire(Bytes bytes) {
+    return ByteString.copyFrom(bytes.toByteArray());
+  }
+}
