@@ -134,6 +134,7 @@ final class LeaderTracker {
     /** Names the leader that failed last. */
     private @Nullable GetMembersResponse doubtful;
 
+    private volatile boolean denied;
     private int answers;
     private boolean ended;
 
@@ -146,6 +147,9 @@ final class LeaderTracker {
       askForMembers(url)
           .whenComplete((response, failure) -> {
             if (failure != null) {
+              if (UnaryCalls.toPdException(failure).kind() == Kind.PERMISSION_DENIED) {
+                denied = true;
+              }
               failed(url, CallFailures.describe(failure));
             } else if (!response.hasLeader() || response.getLeader().getClientUrlsCount() == 0) {
               failed(url, "knows no leader");
@@ -184,6 +188,8 @@ final class LeaderTracker {
       }
       if (named != null) {
         adopt(named, result);
+      } else if (denied) {
+        finish(result, new PdException(Kind.PERMISSION_DENIED, String.join(", ", all)));
       } else {
         finish(
             result,

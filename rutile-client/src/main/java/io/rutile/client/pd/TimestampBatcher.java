@@ -215,8 +215,8 @@ final class TimestampBatcher {
         waiting.addFirst(inFlight.get(i));
       }
       inFlight = List.of();
-      boolean hopeless =
-          failure instanceof PdException refused && refused.kind() == Kind.CLUSTER_ID_MISMATCH;
+      Kind kind = UnaryCalls.toPdException(failure).kind();
+      boolean hopeless = kind == Kind.CLUSTER_ID_MISMATCH || kind == Kind.PERMISSION_DENIED;
       if (hopeless || ++failures >= TRIES_MAX) {
         failures = 0;
         abandoned = takeAll();

@@ -11,6 +11,8 @@ import java.util.function.Consumer;
 
 /** Waits for PD as long as it takes: machines of a cluster start in any order. */
 final class PdSearch {
+  private static final Duration DENIED_PAUSE = Duration.ofSeconds(2);
+
   private PdSearch() {}
 
   /**
@@ -30,10 +32,15 @@ final class PdSearch {
       try {
         return GrpcPdClient.connect(channels, endpoints, clock, patience);
       } catch (PdException e) {
-        if (e.kind() != PdException.Kind.UNAVAILABLE) {
+        // An administrator may be about to admit this store's certificate.
+        boolean denied = e.kind() == PdException.Kind.PERMISSION_DENIED;
+        if (e.kind() != PdException.Kind.UNAVAILABLE && !denied) {
           throw e;
         }
         log.accept("PD at " + endpoints + " is not reachable yet, retrying: " + e.getMessage());
+        if (denied && !clock.awaitMonotonic(clock.monotonicNanos() + DENIED_PAUSE.toNanos())) {
+          throw e;
+        }
       }
     }
   }

@@ -10,6 +10,10 @@ import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.JdkSslContext;
 import io.rutile.base.tls.TlsFiles;
 import io.rutile.cli.pdctl.PdCtlCommand;
+import io.rutile.client.Bytes;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.PermissionDeniedException;
+import io.rutile.client.Rutile;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.config.PdFile;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
@@ -98,6 +102,7 @@ class TlsTest {
       assertThat(pdCtl("--cacert", "--cert", "--key")).isZero();
       assertThat(pdCtl("--cacert")).as("all three belong together").isEqualTo(2);
       toolsShowTheirCertificate();
+      applicationsShowTheirCertificate();
       strangersAndPlainTextAreRefused();
       aBrokenFileIsNamed();
 
@@ -138,6 +143,19 @@ class TlsTest {
                 tool.key().toString(),
                 "store"))
         .startsWith("store id: ");
+  }
+
+  private void applicationsShowTheirCertificate() throws Exception {
+    try (Rutile db = connect(client.files())) {
+      assertThat(db.raw().get(Bytes.of("key"))).contains(Bytes.of("value"));
+    }
+    TlsFiles stranger = certificates.issue("stranger");
+    assertThatThrownBy(() -> connect(stranger)).isInstanceOf(PermissionDeniedException.class);
+  }
+
+  private Rutile connect(TlsFiles files) {
+    return Rutile.connect(
+        node.pd.clientUrl(), ClientOptions.DEFAULT.withTls(files.ca(), files.cert(), files.key()));
   }
 
   private void strangersAndPlainTextAreRefused() throws Exception {

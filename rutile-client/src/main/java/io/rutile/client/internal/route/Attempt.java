@@ -11,7 +11,7 @@ import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
-import java.util.Objects;
+import io.rutile.rpc.channel.CallFailures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -120,7 +120,7 @@ final class Attempt<Q extends MessageLite, A> {
   private CompletableFuture<Optional<A>> onFailure(
       String address, boolean sent, Throwable failure) {
     Status status = Status.fromThrowable(failure);
-    String reason = "store " + storeId() + " at " + address + ": " + describe(status);
+    String reason = "store " + storeId() + " at " + address + ": " + CallFailures.describe(failure);
     Kind refusal = refusalOf(status);
     if (refusal != null) {
       return failedFuture(backoff.failure(refusal, reason, failure));
@@ -166,13 +166,6 @@ final class Attempt<Q extends MessageLite, A> {
       case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, RESOURCE_EXHAUSTED -> true;
       default -> false;
     };
-  }
-
-  private static String describe(Status status) {
-    Throwable cause = status.getCause();
-    return cause != null
-        ? cause.toString()
-        : Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
   }
 
   private boolean isReplicaRead() {

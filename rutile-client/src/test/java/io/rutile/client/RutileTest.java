@@ -1,0 +1,273 @@
+package io.rutile.client;
+
+import static io.rutile.client.ScriptedCluster.FIRST;
+import static io.rutile.client.ScriptedCluster.SECOND;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.rutile.proto.errorpb.DataIsNotReady;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.GetResponse;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import io.rutile.proto.kvrpcpb.RawGetResponse;
+import io.rutile.proto.kvrpcpb.RawPutResponse;
+import io.rutile.proto.kvrpcpb.RawScanResponse;
+import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the client sends, and what it reports, when stores fail in chosen ways. */
+@Timeout(120)
+class RutileTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Bytes KEY = Bytes.of("k");
+  private static final String DENIED = "PERMISSION_DENIED: alice may not write k";
+
+  private ScriptedCluster cluster;
+  private Rutile db;
+
+  @BeforeEach
+  void connect() throws IOException {
+    cluster = new ScriptedCluster();
+    cluster.script = RutileTest::succeed;
+    db =
+        Rutile.connect(
+            cluster.address(),
+            ClientOptions.DEFAULT.withConnectTimeout(PATIENCE).withTimeout(PATIENCE));
+  }
+
+  @AfterEach
+  void close() {
+    db.close();
+    cluster.close();
+  }
+
+  private static CompletableFuture<Response.Builder> succeed(Request request) {
+    Response.Builder response = Response.newBuilder();
+    return completedFuture(
+        switch (request.getCmdCase()) {
+          case RAWGET ->
+              response.setRawGet(
+                  RawGetResponse.newBuilder().setValue(request.getRawGet().getKey()));
+          case RAWPUT -> response.setRawPut(RawPutResponse.getDefaultInstance());
+          case GET -> response.setGet(GetResponse.newBuilder().setValue(request.getGet().getKey()));
+          case PREWRITE -> response.setPrewrite(PrewriteResponse.newBuilder().setOnePcCommitTs(42));
+          default -> response;
+        });
+  }
+
+  /** The next command gets {@code first}, and later ones succeed. */
+  private void once(CompletableFuture<Response.Builder> first) {
+    AtomicBoolean used = new AtomicBoolean();
+    cluster.script = request -> used.getAndSet(true) ? succeed(request) : first;
+  }
+
+  private static CompletableFuture<Response.Builder> breakStream(Status status) {
+    return failedFuture(status.asRuntimeException());
+  }
+
+  private void awaitReceived(int commands) {
+    await()
+        .atMost(PATIENCE)
+        .pollDelay(Duration.ZERO)
+        .until(() -> cluster.received.size() == commands);
+  }
+
+  @Test
+  void concurrentRequestsShareMessagesAndGetTheirOwnResponses() {
+    List<Bytes> keys = IntStream.range(0, 1_000).mapToObj(Bytes::ofLong).toList();
+    db.raw().get(KEY);
+    List<CompletableFuture<Optional<Bytes>>> gets = keys.stream().map(db.raw()::getAsync).toList();
+
+    assertThat(gets).map(get -> get.join().orElseThrow()).isEqualTo(keys);
+    assertThat(cluster.messages).hasValueLessThan(keys.size());
+  }
+
+  @Test
+  void aPutIsResentOnANewStreamUnlessItIsAtomic() {
+    once(breakStream(Status.INTERNAL));
+    db.raw().put(KEY, KEY);
+    assertThat(cluster.received).hasSize(2);
+
+    once(breakStream(Status.UNAVAILABLE));
+    assertThatThrownBy(() -> db.raw().atomic().put(KEY, KEY))
+        .isInstanceOf(UndeterminedException.class);
+    assertThat(cluster.received).hasSize(3);
+  }
+
+  @Test
+  void aSmallTransactionIsOneRequestAndSurvivesALostResponse() {
+    once(breakStream(Status.UNAVAILABLE));
+    Transaction txn = db.begin();
+    txn.put(KEY, KEY);
+
+    assertThat(txn.commit()).isEqualTo(42);
+    assertThat(cluster.received)
+        .filteredOn(request -> !request.hasTxnHeartBeat())
+        .hasSize(2)
+        .allMatch(request -> request.getPrewrite().getTryOnePc());
+  }
+
+  @Test
+  void anUndeterminedCommitIsNeitherRunAgainNorRolledBack() {
+    cluster.script =
+        request -> {
+          cluster.script = next -> breakStream(Status.PERMISSION_DENIED);
+          return breakStream(Status.UNAVAILABLE);
+        };
+    AtomicInteger runs = new AtomicInteger();
+
+    assertThatThrownBy(() -> db.update(txn -> txn.put(KEY, Bytes.ofLong(runs.incrementAndGet()))))
+        .isInstanceOf(UndeterminedException.class);
+    assertThat(runs).hasValue(1);
+    assertThat(cluster.received).noneMatch(Request::hasBatchRollback);
+  }
+
+  @Test
+  void aTimeoutIsUndeterminedOnlyForAWriteThatWasSent() {
+    db.raw().get(KEY);
+    cluster.script = request -> new CompletableFuture<>();
+    RawKv hasty = db.raw().withTimeout(Duration.ofMillis(50));
+
+    assertThatThrownBy(() -> hasty.get(KEY))
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContaining("timed out after 50 ms");
+    CompletableFuture<Void> put = db.raw().putAsync(KEY, KEY);
+    await().atMost(PATIENCE).until(() -> cluster.received.stream().anyMatch(Request::hasRawPut));
+    db.close();
+    assertThatThrownBy(put::join).cause().isInstanceOf(UndeterminedException.class);
+  }
+
+  @Test
+  void aSilentLeaderIsWaitedForUntilPdNamesAnother() {
+    once(new CompletableFuture<>());
+    CompletableFuture<Void> put = db.raw().putAsync(KEY, KEY);
+    await().atMost(PATIENCE).until(() -> cluster.regionLookups.get() > 2);
+    awaitReceived(1);
+    cluster.leader = SECOND;
+    put.join();
+
+    assertThat(cluster.received)
+        .map(r -> r.getRawPut().getContext().getPeer())
+        .containsExactly(FIRST, SECOND);
+  }
+
+  @Test
+  void aDenialIsTypedAndNotRetried() {
+    once(breakStream(Status.PERMISSION_DENIED));
+    assertThatThrownBy(() -> db.raw().put(KEY, KEY)).isInstanceOf(PermissionDeniedException.class);
+
+    PrewriteResponse.Builder refusal =
+        PrewriteResponse.newBuilder().addErrors(KeyError.newBuilder().setAbort(DENIED));
+    once(completedFuture(Response.newBuilder().setPrewrite(refusal)));
+    assertThatThrownBy(() -> db.update(txn -> txn.put(KEY, KEY)))
+        .isInstanceOf(PermissionDeniedException.class)
+        .hasMessage(DENIED);
+
+    RawScanResponse.Builder scan =
+        RawScanResponse.newBuilder().setRegionError(Error.newBuilder().setMessage(DENIED));
+    once(completedFuture(Response.newBuilder().setRawScan(scan)));
+    assertThatThrownBy(db.raw().scan(Range.all())::toList)
+        .isInstanceOf(PermissionDeniedException.class);
+    assertThat(cluster.received).filteredOn(request -> !request.hasTxnHeartBeat()).hasSize(3);
+  }
+
+  @Test
+  void replicaReadsFallBackToTheLeader() {
+    db.raw().get(KEY); // Opens the stream, which a replica read would not wait for.
+    cluster.received.clear();
+    once(new CompletableFuture<>());
+    assertThat(db.snapshot().withFollowerReads().get(KEY)).contains(KEY);
+    Error.Builder behind =
+        Error.newBuilder().setDataIsNotReady(DataIsNotReady.getDefaultInstance());
+    once(
+        completedFuture(
+            Response.newBuilder().setGet(GetResponse.newBuilder().setRegionError(behind))));
+    assertThat(db.staleSnapshot(Duration.ofSeconds(1)).get(KEY)).contains(KEY);
+
+    List<Context> sent = cluster.received.stream().map(r -> r.getGet().getContext()).toList();
+    assertThat(sent).map(Context::getReplicaRead).containsExactly(true, false, false, false);
+    assertThat(sent).map(Context::getStaleRead).containsExactly(false, false, true, false);
+    assertThat(sent).map(Context::getPeer).startsWith(SECOND, FIRST).endsWith(FIRST);
+  }
+
+  @Test
+  void aScanFetchesOnlyWhatIsConsumedAndShrinksItsPagesForLargeValues() {
+    ByteString value = ByteString.copyFrom(new byte[128 << 10]);
+    AtomicLong keys = new AtomicLong();
+    cluster.script =
+        request -> {
+          RawScanResponse.Builder page = RawScanResponse.newBuilder();
+          for (int i = 0; i < request.getRawScan().getLimit(); i++) {
+            page.addKvsBuilder()
+                .setKey(ByteString.copyFrom(Bytes.ofLong(keys.incrementAndGet()).array()))
+                .setValue(value);
+          }
+          return completedFuture(Response.newBuilder().setRawScan(page));
+        };
+
+    assertThat(db.raw().scan(Range.all()).stream().limit(40).count()).isEqualTo(40);
+    assertThat(cluster.received).map(r -> r.getRawScan().getLimit()).containsExactly(32, 7, 7);
+  }
+
+  @Test
+  void anInterruptedWriteIsUndeterminedAndKeepsTheInterrupt() {
+    once(new CompletableFuture<>());
+    Thread.currentThread().interrupt();
+
+    assertThatThrownBy(() -> db.raw().put(KEY, KEY)).isInstanceOf(UndeterminedException.class);
+    assertThat(Thread.interrupted()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "localhost",
+        "localhost:http",
+        "localhost:70000",
+        "127.0.0.1:1,",
+        "https://127.0.0.1:1"
+      })
+  void aMalformedAddressIsRefusedAtOnce(String endpoints) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Rutile.connect(endpoints))
+        .withMessageContaining("PD address");
+  }
+
+  @Test
+  void aPdThatIsGoneIsNamedWithTheCause() {
+    String address = cluster.address();
+    cluster.close();
+    ClientOptions hasty = ClientOptions.DEFAULT.withConnectTimeout(Duration.ofMillis(100));
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> Rutile.connect(address, hasty))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContainingAll(address, "refused"));
+  }
+}

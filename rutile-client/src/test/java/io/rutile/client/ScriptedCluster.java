@@ -1,0 +1,164 @@
+package io.rutile.client;
+
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.Store;
+import io.rutile.proto.pdpb.GetGCStateRequest;
+import io.rutile.proto.pdpb.GetGCStateResponse;
+import io.rutile.proto.pdpb.GetMembersRequest;
+import io.rutile.proto.pdpb.GetMembersResponse;
+import io.rutile.proto.pdpb.GetRegionRequest;
+import io.rutile.proto.pdpb.GetRegionResponse;
+import io.rutile.proto.pdpb.GetStoreRequest;
+import io.rutile.proto.pdpb.GetStoreResponse;
+import io.rutile.proto.pdpb.Member;
+import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.pdpb.ResponseHeader;
+import io.rutile.proto.pdpb.Timestamp;
+import io.rutile.proto.pdpb.TsoRequest;
+import io.rutile.proto.pdpb.TsoResponse;
+import io.rutile.proto.tikvpb.BatchCommandsRequest;
+import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.proto.tikvpb.BatchCommandsResponse;
+import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import io.rutile.proto.tikvpb.TikvGrpc;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** A PD and the two stores of one region, on one port. A test scripts each command's response. */
+final class ScriptedCluster implements AutoCloseable {
+  static final Peer FIRST = Peer.newBuilder().setId(11).setStoreId(1).build();
+  static final Peer SECOND = Peer.newBuilder().setId(12).setStoreId(2).build();
+
+  final List<Request> received = new CopyOnWriteArrayList<>();
+  final AtomicInteger messages = new AtomicInteger();
+  final AtomicInteger regionLookups = new AtomicInteger();
+  volatile Peer leader = FIRST;
+
+  /** A future that never completes is a frozen store; a failed one ends the stream. */
+  volatile Function<Request, CompletableFuture<Response.Builder>> script;
+
+  private final AtomicLong physical = new AtomicLong(1_000_000);
+  private final Server server;
+
+  ScriptedCluster() throws IOException {
+    server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(new Pd())
+            .addService(new Stores())
+            .build()
+            .start();
+  }
+
+  String address() {
+    return "127.0.0.1:" + server.getPort();
+  }
+
+  @Override
+  public void close() {
+    server.shutdownNow();
+  }
+
+  private static <A> void reply(StreamObserver<A> call, A response) {
+    call.onNext(response);
+    call.onCompleted();
+  }
+
+  private static <Q> StreamObserver<Q> onEach(Consumer<Q> handler) {
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(Q request) {
+        handler.accept(request);
+      }
+
+      @Override
+      public void onError(Throwable failure) {}
+
+      @Override
+      public void onCompleted() {}
+    };
+  }
+
+  private final class Stores extends TikvGrpc.TikvImplBase {
+    @Override
+    public StreamObserver<BatchCommandsRequest> batchCommands(
+        StreamObserver<BatchCommandsResponse> stream) {
+      return onEach(message -> {
+        messages.incrementAndGet();
+        for (int i = 0; i < message.getRequestsCount(); i++) {
+          BatchCommandsResponse.Builder answer =
+              BatchCommandsResponse.newBuilder().addRequestIds(message.getRequestIds(i));
+          received.add(message.getRequests(i));
+          script
+              .apply(message.getRequests(i))
+              .whenComplete((response, failure) -> {
+                synchronized (stream) {
+                  if (failure == null) {
+                    stream.onNext(answer.addResponses(response).build());
+                  } else {
+                    stream.onError(failure);
+                  }
+                }
+              });
+        }
+      });
+    }
+  }
+
+  private final class Pd extends PDGrpc.PDImplBase {
+    @Override
+    public void getMembers(GetMembersRequest request, StreamObserver<GetMembersResponse> call) {
+      Member self = Member.newBuilder().addClientUrls("http://" + address()).build();
+      ResponseHeader header = ResponseHeader.newBuilder().setClusterId(7).build();
+      reply(
+          call,
+          GetMembersResponse.newBuilder()
+              .setHeader(header)
+              .addMembers(self)
+              .setLeader(self)
+              .build());
+    }
+
+    @Override
+    public StreamObserver<TsoRequest> tso(StreamObserver<TsoResponse> stream) {
+      return onEach(request -> {
+        Timestamp.Builder last =
+            Timestamp.newBuilder()
+                .setPhysical(physical.incrementAndGet())
+                .setLogical(request.getCount());
+        stream.onNext(
+            TsoResponse.newBuilder().setCount(request.getCount()).setTimestamp(last).build());
+      });
+    }
+
+    @Override
+    public void getRegion(GetRegionRequest request, StreamObserver<GetRegionResponse> call) {
+      regionLookups.incrementAndGet();
+      Region.Builder region = Region.newBuilder().setId(3).addPeers(FIRST).addPeers(SECOND);
+      reply(call, GetRegionResponse.newBuilder().setRegion(region).setLeader(leader).build());
+    }
+
+    @Override
+    public void getStore(GetStoreRequest request, StreamObserver<GetStoreResponse> call) {
+      reply(
+          call,
+          GetStoreResponse.newBuilder().setStore(Store.newBuilder().setAddress(address())).build());
+    }
+
+    @Override
+    public void getGCState(GetGCStateRequest request, StreamObserver<GetGCStateResponse> call) {
+      reply(call, GetGCStateResponse.getDefaultInstance());
+    }
+  }
+}
