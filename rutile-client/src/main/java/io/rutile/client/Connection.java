@@ -56,6 +56,9 @@ final class Connection implements AutoCloseable {
       Kind kind =
           e.kind() == PdException.Kind.PERMISSION_DENIED ? Kind.PERMISSION_DENIED : Kind.TIMEOUT;
       throw new RequestException(kind, "cannot connect to PD: " + e.getMessage(), e);
+    } catch (RuntimeException e) {
+      closeTransport();
+      throw e;
     }
   }
 

@@ -68,11 +68,11 @@ public final class RawClient {
     return Legacy.pairs(plain.getAll(Legacy.copies(keys)));
   }
 
-  /** Writes all pairs. It is not atomic: after any failure, some may be written. */
+  /** Writes all pairs. Atomic only within a region: after any failure, some may be written. */
   public void batchPut(List<Pair> pairs) {
     List<Entry> entries =
         pairs.stream().map(pair -> new Entry(pair.key().clone(), pair.value().clone())).toList();
-    Legacy.write(plain.putAll(entries, RawOps.NO_TTL));
+    Legacy.write(plain.putAllByRegion(entries));
   }
 
   /** At most {@code limit} pairs of [start, end) in order; an empty end for no bound. */

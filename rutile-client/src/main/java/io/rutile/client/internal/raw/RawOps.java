@@ -152,6 +152,20 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
 
   /** Of several entries with one key, the last wins. */
   public CompletableFuture<Void> putAll(List<Entry> entries, long ttlSeconds) {
+    return putAll(pairFanout(), entries, ttlSeconds);
+  }
+
+  /** The same with one request for each region, which must fit a Raft entry. */
+  public CompletableFuture<Void> putAllByRegion(List<Entry> entries) {
+    return putAll(pairFanout().wholeRegions(), entries, NO_TTL);
+  }
+
+  private Fanout<KvPair> pairFanout() {
+    return Fanout.of(router, pair -> pair.getKey().toByteArray(), KvPair::getSerializedSize);
+  }
+
+  private CompletableFuture<Void> putAll(
+      Fanout<KvPair> fanout, List<Entry> entries, long ttlSeconds) {
     Map<byte[], KvPair> pairs = new TreeMap<>(Bytes.ORDER);
     for (Entry entry : entries) {
       byte[] key = router.keyspace().toRequest(entry.key());
@@ -160,7 +174,7 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
           KvPair.newBuilder().setKey(unsafeWrap(key)).setValue(unsafeWrap(entry.value())).build());
     }
     return writeAll(
-        Fanout.of(router, pair -> pair.getKey().toByteArray(), KvPair::getSerializedSize),
+        fanout,
         List.copyOf(pairs.values()),
         Rpc.RAW_BATCH_PUT,
         (context, batch) ->

@@ -24,9 +24,14 @@ import java.util.function.ToIntFunction;
  * @param keyOf an item's request key
  * @param bytesOf an item's share of a request
  * @param parallelism the most batches in flight
+ * @param bounded whether the keys of one region may be split into several batches
  */
 public record Fanout<T>(
-    Router router, Function<T, byte[]> keyOf, ToIntFunction<T> bytesOf, int parallelism) {
+    Router router,
+    Function<T, byte[]> keyOf,
+    ToIntFunction<T> bytesOf,
+    int parallelism,
+    boolean bounded) {
   /** Far below the limit of a Raft entry, 8 MiB by default. */
   private static final int BATCH_BYTES = 512 << 10;
 
@@ -44,7 +49,7 @@ public record Fanout<T>(
 
   public static <T> Fanout<T> of(
       Router router, Function<T, byte[]> keyOf, ToIntFunction<T> bytesOf) {
-    return new Fanout<>(router, keyOf, bytesOf, DEFAULT_PARALLELISM);
+    return new Fanout<>(router, keyOf, bytesOf, DEFAULT_PARALLELISM, true);
   }
 
   public static Fanout<ByteString> ofKeys(Router router) {
@@ -53,7 +58,12 @@ public record Fanout<T>(
 
   /** One batch at a time, in key order. */
   public Fanout<T> sequential() {
-    return new Fanout<>(router, keyOf, bytesOf, 1);
+    return new Fanout<>(router, keyOf, bytesOf, 1, bounded);
+  }
+
+  /** One batch for each region, however large, so that a write is atomic within a region. */
+  public Fanout<T> wholeRegions() {
+    return new Fanout<>(router, keyOf, bytesOf, parallelism, false);
   }
 
   /** Like {@link #run}, for an RPC whose responses need no retry; {@code handler} may throw. */
@@ -122,9 +132,10 @@ public record Fanout<T>(
   private int cut(List<T> items, int from, Route route, List<Batch<T>> batches) {
     long bytes = bytesOf.applyAsInt(items.get(from));
     int to = from + 1;
-    for (; to < items.size() && to - from < BATCH_ITEMS; to++) {
+    for (; to < items.size(); to++) {
       bytes += bytesOf.applyAsInt(items.get(to));
-      if (bytes > BATCH_BYTES || !route.contains(keyOf.apply(items.get(to)))) {
+      boolean full = bounded && (bytes > BATCH_BYTES || to - from == BATCH_ITEMS);
+      if (full || !route.contains(keyOf.apply(items.get(to)))) {
         break;
       }
     }

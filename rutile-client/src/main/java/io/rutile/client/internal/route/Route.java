@@ -3,6 +3,7 @@ package io.rutile.client.internal.route;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import java.util.function.Predicate;
 
@@ -86,17 +87,17 @@ public final class Route {
     return withPeer(leader, misses);
   }
 
-  /** This route with the next peer in turn, skipping avoided ones while there is another. */
+  /** This route with the next voter in turn that is not avoided, if there is one. */
   Route withNextPeer(Predicate<Peer> avoided) {
     int peers = meta.getPeersCount();
     int current = meta.getPeersList().indexOf(leader());
     for (int step = 1; step < peers; step++) {
       Peer candidate = meta.getPeers((current + step) % peers);
-      if (!avoided.test(candidate)) {
+      if (candidate.getRole() != PeerRole.Learner && !avoided.test(candidate)) {
         return withPeer(candidate, misses + 1);
       }
     }
-    return withPeer(meta.getPeers((current + 1) % peers), misses + 1);
+    return withPeer(leader(), misses + 1);
   }
 
   /** Whether as many attempts have failed as there are peers, so that it is time to ask PD. */

@@ -116,10 +116,12 @@ public final class SnapshotReader {
   }
 
   public Cursor scan(ScanSpec spec) {
-    Cursor pages =
-        new RegionCursor(
-            router, spec, timeout, (route, page, backoff) -> scanPage(spec, route, page, backoff));
-    return () -> pages.nextPage().thenCompose(page -> gc.verify(page, timeout));
+    return new RegionCursor(
+        router,
+        spec,
+        timeout,
+        (route, page, backoff) ->
+            scanPage(spec, route, page, backoff).thenCompose(pairs -> gc.verify(pairs, timeout)));
   }
 
   private CompletableFuture<Optional<List<KvPair>>> scanPage(
