@@ -8,9 +8,11 @@ import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.proto.keyspacepb.LoadKeyspaceByIDRequest;
 import io.rutile.proto.keyspacepb.LoadKeyspaceRequest;
 import io.rutile.proto.pdpb.ScatterRegionRequest;
+import io.rutile.proto.resourcemanager.TokenBucketsRequest;
 import io.rutile.rpc.access.Caller;
 import io.rutile.rpc.access.KeySet;
 import io.rutile.rpc.access.RequestFilter;
+import io.rutile.rpc.access.Right;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +49,8 @@ public final class PdRequestFilter implements RequestFilter {
         }
       }
       case ScatterRegionRequest scatter -> checkScatter(tenant, scatter);
+      // Every Go client opens this stream, but only those that use resource groups send on it.
+      case TokenBucketsRequest _ -> throw tenant.deny("draw on resource groups", Right.ADMIN);
       default -> throw RequestFilter.refusal(tenant, request);
     }
     return request;

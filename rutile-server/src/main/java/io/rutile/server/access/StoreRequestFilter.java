@@ -11,6 +11,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
+import io.rutile.proto.kvrpcpb.BroadcastTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.BufferBatchGetRequest;
 import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
@@ -77,6 +78,8 @@ public final class StoreRequestFilter implements RequestFilter {
       case CheckTxnStatusRequest check -> locks.confine(tenant, check);
       case ResolveLockRequest resolve -> locks.confine(tenant, resolve);
       case PessimisticRollbackRequest rollback -> locks.confine(tenant, rollback);
+      // A pipelined transaction sends this hint. It names no keys, so it cannot be verified.
+      case BroadcastTxnStatusRequest hint -> hint.toBuilder().clearTxnStatus().build();
       default -> {
         check(tenant, request);
         yield request;

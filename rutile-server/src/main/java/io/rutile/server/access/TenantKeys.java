@@ -6,6 +6,7 @@ import io.rutile.rpc.access.AccessDeniedException;
 import io.rutile.rpc.access.Caller;
 import io.rutile.rpc.access.KeySet;
 import io.rutile.rpc.access.KeySet.Range;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -15,6 +16,8 @@ import java.util.List;
  * @param verb that thing, for error messages
  */
 public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
+  private static final int SHOWN_KEY_BYTES = 64;
+
   public static TenantKeys readable(Caller tenant) {
     return new TenantKeys(tenant, tenant.privileges().readable(), "read");
   }
@@ -41,7 +44,7 @@ public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
 
   public void require(byte[] key) {
     if (!allowed.contains(key)) {
-      throw tenant.deny(verb + " key " + Redaction.key(key));
+      throw tenant.deny(verb + " key " + shown(key));
     }
   }
 
@@ -64,11 +67,15 @@ public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
   }
 
   AccessDeniedException deny(Range range, String advice) {
-    String end = range.end().length == 0 ? "+inf" : bound(range.end());
-    return tenant.deny(verb + " the range [" + bound(range.start()) + ", " + end + ")" + advice);
+    String start = range.start().length == 0 ? "-inf" : shown(range.start());
+    String end = range.end().length == 0 ? "+inf" : shown(range.end());
+    return tenant.deny(verb + " the range [" + start + ", " + end + ")" + advice);
   }
 
-  private static String bound(byte[] key) {
-    return key.length == 0 ? "-inf" : Redaction.key(key);
+  /** A refusal travels in a gRPC trailer and into the log, so a long key is cut short. */
+  private static String shown(byte[] key) {
+    return key.length <= SHOWN_KEY_BYTES
+        ? Redaction.key(key)
+        : Redaction.key(Arrays.copyOf(key, SHOWN_KEY_BYTES)) + "...";
   }
 }

@@ -4,6 +4,7 @@ import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyspacePrefix;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import java.nio.ByteBuffer;
@@ -25,11 +26,11 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
   private static final int PREFIX_BYTES = 4;
 
   public static Keyspace rawV2(int id) {
-    return v2('r', id);
+    return v2(KeyspacePrefix.raw(id));
   }
 
   public static Keyspace txnV2(int id) {
-    return v2('x', id);
+    return v2(KeyspacePrefix.txn(id));
   }
 
   /** For tools that pass request keys, whatever their keyspace. */
@@ -37,8 +38,7 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
     return storage == APIVersion.V2 ? new Keyspace(storage, Bytes.EMPTY, true) : TXN_V1;
   }
 
-  private static Keyspace v2(char mode, int id) {
-    byte[] prefix = {(byte) mode, (byte) (id >>> 16), (byte) (id >>> 8), (byte) id};
+  private static Keyspace v2(byte[] prefix) {
     return new Keyspace(APIVersion.V2, prefix, true);
   }
 
