@@ -2,41 +2,51 @@ package io.rutile.verify.server;
 
 import io.rutile.base.tls.AllowedNames;
 import io.rutile.base.tls.TlsFiles;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.security.GeneralSecurityException;
-import java.security.Key;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.util.ArrayList;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
-import java.util.List;
+import java.util.Date;
 import java.util.Set;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/**
- * A certificate authority for tests, made with the JDK's {@code keytool}. Certificates are valid
- * for 127.0.0.1 and localhost.
- */
+/** A certificate authority for tests. Certificates are valid for 127.0.0.1 and localhost. */
 final class Certificates {
-  private static final String PASSWORD = "rutile-test";
+  private static final X500Name CA = new X500Name("CN=rutile-test-ca");
+  private static final GeneralName[] LOCAL_NAMES = {
+    new GeneralName(GeneralName.iPAddress, "127.0.0.1"),
+    new GeneralName(GeneralName.dNSName, "localhost")
+  };
 
   private final Path directory;
-  private final Path store;
+  private final KeyPair caKeys;
+  private long serial;
 
-  private Certificates(Path directory) {
+  private Certificates(Path directory) throws Exception {
     this.directory = directory;
-    this.store = directory.resolve("keys.p12");
+    this.caKeys = newKeys();
   }
 
   static Certificates create(Path directory) throws Exception {
     Certificates created = new Certificates(Files.createDirectories(directory));
-    created.keytool("-alias", "ca", "-dname", "CN=rutile-test-ca", "-ext", "bc:c=ca:true");
-    created.write("ca.pem", created.pem("CERTIFICATE", created.certificate("ca").getEncoded()));
+    created.sign(
+        "ca.pem",
+        created
+            .certificate(CA, created.caKeys)
+            .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
     return created;
   }
 
@@ -50,61 +60,43 @@ final class Certificates {
         new AllowedNames(Set.of(allowedNames), Set.of(), AllowedNames.Match.WHOLE));
   }
 
-  /** Puts a new certificate and key with that common name where those of another one are. */
+  /** Replaces an identity's files with a new certificate and key; null for no common name. */
   void issueInto(String file, String commonName) throws Exception {
-    String alias = commonName + "-" + Files.exists(directory.resolve(commonName + ".pem"));
-    keytool(
-        "-alias",
-        alias,
-        "-dname",
-        "CN=" + commonName,
-        "-signer",
-        "ca",
-        "-signerkeypass",
-        PASSWORD,
-        "-ext",
-        "san=ip:127.0.0.1,dns:localhost");
-    KeyStore keys = load();
-    Key key = keys.getKey(alias, PASSWORD.toCharArray());
-    write(file + ".key", pem("PRIVATE KEY", key.getEncoded()));
-    write(file + ".pem", pem("CERTIFICATE", certificate(alias).getEncoded()));
+    KeyPair keys = newKeys();
+    write(file + ".key", "PRIVATE KEY", keys.getPrivate().getEncoded());
+    sign(
+        file + ".pem",
+        certificate(new X500Name(commonName == null ? "O=tests" : "CN=" + commonName), keys)
+            .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(LOCAL_NAMES)));
   }
 
-  private Certificate certificate(String alias) throws GeneralSecurityException, IOException {
-    return load().getCertificate(alias);
+  private static KeyPair newKeys() throws Exception {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+    generator.initialize(256);
+    return generator.generateKeyPair();
   }
 
-  private KeyStore load() throws GeneralSecurityException, IOException {
-    KeyStore keys = KeyStore.getInstance("PKCS12");
-    try (InputStream in = Files.newInputStream(store)) {
-      keys.load(in, PASSWORD.toCharArray());
-    }
-    return keys;
+  private X509v3CertificateBuilder certificate(X500Name subject, KeyPair keys) {
+    Instant now = Instant.now();
+    return new JcaX509v3CertificateBuilder(
+        CA,
+        BigInteger.valueOf(++serial),
+        Date.from(now.minus(Duration.ofDays(1))),
+        Date.from(now.plus(Duration.ofDays(1))),
+        subject,
+        keys.getPublic());
   }
 
-  private String pem(String type, byte[] der) {
+  private void sign(String file, X509v3CertificateBuilder certificate) throws Exception {
+    var signer = new JcaContentSignerBuilder("SHA256withECDSA").build(caKeys.getPrivate());
+    write(file, "CERTIFICATE", certificate.build(signer).getEncoded());
+  }
+
+  /** Atomically, as certificate tools do. */
+  private void write(String name, String type, byte[] der) throws IOException {
     String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
-    return "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
-  }
-
-  /** At once, as certificate tools do: who reads meanwhile sees the old file or the new one. */
-  private void write(String name, String text) throws IOException {
-    Path fresh = Files.writeString(directory.resolve(name + ".new"), text);
+    String pem = "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
+    Path fresh = Files.writeString(directory.resolve(name + ".new"), pem);
     Files.move(fresh, directory.resolve(name), StandardCopyOption.REPLACE_EXISTING);
-  }
-
-  private void keytool(String... arguments) throws Exception {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-groupname", "secp256r1"));
-    command.addAll(List.of("-validity", "2", "-storetype", "PKCS12"));
-    command.addAll(List.of("-keystore", store.toString(), "-storepass", PASSWORD));
-    command.addAll(List.of(arguments));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    ByteArrayOutputStream output = new ByteArrayOutputStream();
-    process.getInputStream().transferTo(output);
-    if (process.waitFor() != 0) {
-      throw new IllegalStateException(command + ": " + output.toString(StandardCharsets.UTF_8));
-    }
   }
 }

@@ -1,0 +1,169 @@
+package io.rutile.server.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.proto.accesspb.Grant;
+import io.rutile.proto.accesspb.Policy;
+import io.rutile.proto.accesspb.Rule;
+import io.rutile.proto.kvrpcpb.BroadcastTxnStatusRequest;
+import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.RawDeleteRangeRequest;
+import io.rutile.proto.kvrpcpb.RawPutRequest;
+import io.rutile.proto.kvrpcpb.ScanRequest;
+import io.rutile.proto.metapb.Region;
+import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.access.AccessDeniedException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StoreRequestFilterTest {
+  private static final Map<Long, Region> REGIONS =
+      Map.of(1L, region("", "b"), 2L, region("b", "e"), 3L, region("e", ""));
+
+  private final Clock clock = Clock.system();
+  private final AccessControl control =
+      new AccessControl(
+          clock, new StoreRequestFilter(clock, id -> Optional.ofNullable(REGIONS.get(id))));
+
+  @BeforeEach
+  void loadPolicy() {
+    control.update(
+        Policy.newBuilder()
+            .setEnabled(true)
+            .addRules(rule("reader", false, "c/"))
+            .addRules(rule("writer", true, "c/", "d/"))
+            .addRules(rule("other", true, "f/"))
+            .build());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      textBlock =
+          """
+          # region, reverse, start, end, narrowed start, narrowed end
+          2, false, c/1, c/5, c/1, c/5
+          2, false, c/1, '',  c/1, c0
+          2, false, b,   e,   c/,  c0
+          2, true,  e,   b,   c0,  c/
+          2, true,  c/5, '',  c/5, c/
+          # A client that passes through regions without readable keys.
+          3, false, e,   '',  e,   e
+          1, true,  b,   '',  b,   b
+          3, true,  '',  e,   e,   e
+          1, false, a,   '',  a,   a
+          # The store reports the unknown region, and the client tries again.
+          9, false, f,   g,   f,   f
+          """)
+  void scansAreNarrowedToReadableKeys(
+      long region, boolean reverse, String start, String end, String newStart, String newEnd) {
+    assertThat(confine("reader", scan(region, reverse, start, end)))
+        .isEqualTo(scan(region, reverse, newStart, newEnd));
+  }
+
+  @Test
+  void aScanOfOnlyForeignKeysIsRefused() {
+    assertRefused("reader", scan(3, false, "f/", "f0"), "may not read the range");
+    assertRefused("reader", scan(3, true, "f0", "f/"), "may not read the range");
+  }
+
+  @Test
+  void aScanOverTwoGrantsIsRefusedRatherThanCutShort() {
+    assertRefused("writer", scan(2, false, "b", "e"), "scan them one by one");
+  }
+
+  @Test
+  void rangeDeletionsAreNeverNarrowed() {
+    RawDeleteRangeRequest open = RawDeleteRangeRequest.newBuilder().setStartKey(key("c/")).build();
+    assertRefused("writer", open, "may not write the range [632F, +inf)");
+    assertRefused("writer", open.toBuilder().setEndKey(key("d0")).build(), "may not write");
+  }
+
+  @Test
+  void aReaderDoesNotWrite() {
+    assertRefused(
+        "reader", RawPutRequest.newBuilder().setKey(key("c/1")).build(), "may not write key");
+  }
+
+  @Test
+  void aRefusalShowsOnlyTheStartOfALongKey() {
+    RawPutRequest put = RawPutRequest.newBuilder().setKey(key("z".repeat(100_000))).build();
+    assertRefused("writer", put, " key " + "7A".repeat(64) + "...");
+  }
+
+  @Test
+  void aTenantsClaimsAboutTransactionsAreDropped() {
+    BroadcastTxnStatusRequest.Builder hint = BroadcastTxnStatusRequest.newBuilder();
+    hint.addTxnStatusBuilder().setStartTs(1).setCommitTs(2);
+    assertThat(confine("writer", hint.build()).getTxnStatusList()).isEmpty();
+  }
+
+  @Test
+  void aReaderChecksTransactionsOfItsWritersButCannotExpireThem() {
+    CheckTxnStatusRequest check =
+        CheckTxnStatusRequest.newBuilder()
+            .setPrimaryKey(key("d/1"))
+            .setCurrentTs(TimeStamp.MAX)
+            .build();
+    assertThat(confine("writer", check)).isEqualTo(check);
+
+    CheckTxnStatusRequest confined = confine("reader", check);
+    assertThat(confined.getVerifyIsPrimary()).isTrue();
+    assertThat(TimeStamp.physicalMillis(confined.getCurrentTs()))
+        .isLessThanOrEqualTo(clock.wallMillis());
+    assertRefused("reader", check.toBuilder().setForceSyncCommit(true).build(), "may not write");
+    assertRefused("other", check, "may not check the transaction");
+  }
+
+  private <Q extends Message> Q confine(String tenant, Q request) {
+    return control.caller(List.of(tenant)).confine(request);
+  }
+
+  private void assertRefused(String tenant, Message request, String message) {
+    assertThatThrownBy(() -> confine(tenant, request))
+        .isInstanceOf(AccessDeniedException.class)
+        .hasMessageContaining(message);
+  }
+
+  private static ScanRequest scan(long region, boolean reverse, String start, String end) {
+    return ScanRequest.newBuilder()
+        .setContext(Context.newBuilder().setRegionId(region))
+        .setReverse(reverse)
+        .setStartKey(key(start))
+        .setEndKey(key(end))
+        .build();
+  }
+
+  private static Rule rule(String name, boolean write, String... prefixes) {
+    Rule.Builder rule = Rule.newBuilder().setName(name);
+    for (String prefix : prefixes) {
+      rule.addGrants(Grant.newBuilder().setWrite(write).setPrefix(key(prefix)));
+    }
+    return rule.build();
+  }
+
+  private static Region region(String start, String end) {
+    return Region.newBuilder().setStartKey(boundary(start)).setEndKey(boundary(end)).build();
+  }
+
+  private static ByteString boundary(String key) {
+    return key.isEmpty()
+        ? ByteString.EMPTY
+        : ByteString.copyFrom(KeyCodec.encode(key(key).toByteArray()));
+  }
+
+  private static ByteString key(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+}
