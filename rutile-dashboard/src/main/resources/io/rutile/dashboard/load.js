@@ -78,7 +78,7 @@ export class Load {
     const last = this.points.at(-1);
     if (!last) return [tile('Requests', '…', 'measuring'), tile('CPU', '…', 'measuring')];
     return [
-      tile('Requests', `${short(total(Object.values(last.requests)))}/s`, last.p99_seconds === null ? 'none answered' : `p99 ${seconds(last.p99_seconds)}`),
+      tile('Requests', `${short(total(Object.values(last.requests)))}/s`, last.p99_seconds === null ? 'no requests served' : `p99 ${seconds(last.p99_seconds)}`),
       tile('CPU', digits(last.cpu_cores), `cores · ${bytes(last.memory_bytes)} memory`),
     ];
   }

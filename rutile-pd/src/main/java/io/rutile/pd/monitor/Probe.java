@@ -1,5 +1,6 @@
 package io.rutile.pd.monitor;
 
+import io.rutile.base.text.Causes;
 import io.rutile.pd.monitor.Fetcher.Reply;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -62,7 +63,7 @@ final class Probe {
     return switch (failure) {
       case TimeoutException _ -> NO_ANSWER;
       case ConnectException _ -> "cannot connect";
-      default -> failure.toString();
+      default -> Causes.describe(failure);
     };
   }
 
