@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.cli.backup.SmallCluster;
-import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -94,10 +93,23 @@ class KvCommandTest {
   @Test
   void readsThePast() {
     try (Rutile db = Rutile.connect(cluster.endpoint())) {
-      db.update(txn -> txn.put(Bytes.of("past"), Bytes.of("old")));
+      kv("put past old");
       long before = db.timestamp();
       kv("put past new");
       assertThat(kv("get past --at " + before)).isEqualTo("old\n");
+    }
+  }
+
+  @Test
+  void watchReplaysChangesSinceATimestamp() {
+    try (Rutile db = Rutile.connect(cluster.endpoint())) {
+      long before = db.timestamp();
+      kv("put w/1 one");
+      kv("put x unwatched");
+      kv("delete w/1");
+
+      assertThat(kv("watch w/ --limit 2 --since " + before))
+          .matches("\\d+\tput\tw/1\tone\n\\d+\tdelete\tw/1\n");
     }
   }
 
@@ -129,6 +141,7 @@ class KvCommandTest {
         "delete  --prefix | must not be empty",
         "scan --from b --to a | must not be above",
         "scan a --to b | either a prefix",
+        "watch --raw | cannot be watched",
         "scan --limit 0 | must be positive"
       })
   void invalidArgumentsAreUsageErrors(String line, String message) {
