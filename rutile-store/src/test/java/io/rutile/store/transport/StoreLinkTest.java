@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.clock.ThreadTimers;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.raftserverpb.Done;
 import io.rutile.proto.raftserverpb.RaftMessage;
@@ -18,6 +20,7 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.store.pd.PdGateway;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -75,6 +78,51 @@ class StoreLinkTest {
         stream.request(1);
       }
       assertThat(reader.frames).isEmpty();
+      link.close();
+    }
+  }
+
+  @Test
+  void aDeadStoreIsReportedOnceAndRetriedLessOftenUntilItIsHeardFrom() {
+    ManualTimers timers = new ManualTimers(0);
+    List<Long> reported = new ArrayList<>();
+    PdGateway failing = pd(CompletableFuture.failedFuture(new IllegalStateException("no store")));
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
+      StoreLink link =
+          new StoreLink(
+              1, new StoreStream.Dialer(channels, failing, timers), () -> 256, reported::add);
+      List<Integer> backoffs = new ArrayList<>();
+      for (int attempt = 0; attempt < 7; attempt++) {
+        backoffs.add(millisUntilAttempt(link, timers));
+      }
+      assertThat(backoffs).containsExactly(0, 200, 400, 800, 1_600, 3_200, 3_200);
+      link.onHeard();
+      assertThat(millisUntilAttempt(link, timers)).isEqualTo(200);
+      assertThat(reported).containsExactly(1L);
+    }
+  }
+
+  private int millisUntilAttempt(StoreLink link, ManualTimers timers) {
+    int millis = 0;
+    for (; link.send(List.of(large)) == 0; millis += 100) {
+      timers.advanceNanos(100_000_000L);
+    }
+    return millis;
+  }
+
+  @Test
+  @Timeout(60)
+  void aStoreWithoutTheLivenessServiceIsReportedAsSuch() throws Exception {
+    CompletableFuture<Long> unsupported = new CompletableFuture<>();
+    try (OnePortServer server = OnePortServer.builder().service(new SlowReader()).start();
+        ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
+      Store store = Store.newBuilder().setAddress("127.0.0.1:" + server.port()).build();
+      PdGateway pd = pd(CompletableFuture.completedFuture(store));
+      HeartbeatLink link =
+          new HeartbeatLink(
+              7, new StoreStream.Dialer(channels, pd, new ManualTimers(0)), unsupported::complete);
+      link.send(Heartbeat.getDefaultInstance());
+      assertThat(unsupported.get()).isEqualTo(7);
       link.close();
     }
   }

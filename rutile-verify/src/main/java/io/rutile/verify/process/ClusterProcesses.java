@@ -37,14 +37,14 @@ public final class ClusterProcesses implements AutoCloseable {
       Map.of("RUTILE_HEAP", "256m", "RUTILE_JAVA_OPTS", "-XX:+UseSerialGC");
   private static final String CONFIG =
       """
+      [storage]
+      reserve-space = "0MB"
+
       [raftstore]
       raft-base-tick-interval = "100ms"
       raft-store-max-leader-lease = "900ms"
       pd-heartbeat-tick-interval = "2s"
       pd-store-heartbeat-tick-interval = "1s"
-
-      [storage]
-      reserve-space = "0MB"
       """;
 
   /**
@@ -119,7 +119,8 @@ public final class ClusterProcesses implements AutoCloseable {
   /**
    * Starts a cluster as above.
    *
-   * @param storeConfig further sections of the stores' configuration file
+   * @param storeConfig further keys of {@code [raftstore]}, then further sections, of the stores'
+   *     configuration file
    */
   public static ClusterProcesses start(Path directory, int stores, int pds, String storeConfig) {
     ClusterProcesses cluster = new ClusterProcesses(directory, storeConfig);

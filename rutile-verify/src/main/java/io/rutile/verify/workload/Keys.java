@@ -14,7 +14,7 @@ public final class Keys {
   private Keys() {}
 
   /** The number-th key of a name; consecutive numbers are in different regions. */
-  static byte[] key(String name, int number) {
+  public static byte[] key(String name, int number) {
     return bytes(LETTERS.charAt(number % LETTERS.length()) + "/" + name + "/" + number);
   }
 

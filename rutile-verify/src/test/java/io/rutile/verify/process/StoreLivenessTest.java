@@ -1,0 +1,65 @@
+package io.rutile.verify.process;
+
+import io.rutile.verify.workload.Connections;
+import io.rutile.verify.workload.Keys;
+import io.rutile.verify.workload.ResumeProbe;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Failover between real processes, with a Raft election timeout too long to play a part. */
+@Tag("night")
+class StoreLivenessTest {
+  private static final int STORES = 3;
+  private static final Duration PATIENCE = Duration.ofSeconds(40);
+  private static final String LIVENESS_ONLY =
+      """
+      raft-election-timeout-ticks = 3000
+      store-liveness-timeout = "1s"
+      """;
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
+
+  @Test
+  void writesResumeAfterALeaderGoesDeafAndAfterItsSuccessorIsKilled() {
+    try (ClusterProcesses cluster = ClusterProcesses.start(directory, STORES, 1, LIVENESS_ONLY);
+        Connections connections = new Connections(cluster.pdEndpoint())) {
+      cluster.await("three replicas", () -> connections.replicated(STORES));
+      ResumeProbe probe = new ResumeProbe(connections, "probe");
+      probe.start();
+      try {
+        awaitWrites(cluster, probe);
+        int deaf = leader(cluster, connections);
+        IntStream.range(0, STORES)
+            .filter(other -> other != deaf)
+            .forEach(other -> cluster.link(other, deaf, Links.State.CUT));
+        cluster.await("another leader", PATIENCE, () -> leader(cluster, connections) != deaf);
+        awaitWrites(cluster, probe);
+
+        cluster.healLinks();
+        cluster.kill(leader(cluster, connections));
+        awaitWrites(cluster, probe);
+      } finally {
+        probe.end();
+      }
+    }
+  }
+
+  private static void awaitWrites(ClusterProcesses cluster, ResumeProbe probe) {
+    long now = System.nanoTime();
+    cluster.await("writes", PATIENCE, () -> probe.writtenAfter(now));
+  }
+
+  private static int leader(ClusterProcesses cluster, Connections connections) {
+    long storeId = connections.leaderStoreOf(Keys.key("probe", 0)).orElseThrow();
+    return IntStream.range(0, STORES)
+        .filter(store -> connections.storeAt(cluster.address(store)) == storeId)
+        .findFirst()
+        .orElseThrow();
+  }
+}
