@@ -15,6 +15,7 @@ import io.rutile.store.testing.SimLatency;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -244,6 +245,36 @@ class StoreHealthTest {
 
     cluster.latency(leader).heal();
     assertThat(cluster.runUntil(() -> !stats(leader).getIsBusy(), 5 * SECOND)).isTrue();
+  }
+
+  @Test
+  void aStalledStoreAcknowledgesNoWriteThatAnotherLeaderReplaced() {
+    start(3, RaftstoreConfig.defaults().with("raftstore.store-liveness-timeout", "0s"));
+    cluster.latency(leader).set(Io.DATA, SimLatency.HUNG);
+    CompletableFuture<Applied> committed = client.tryPut(KEY, "committed");
+    cluster.runNanos(100 * MILLI);
+    cluster.network().cutBoth(cluster.storeId(leader), cluster.storeId(follower(1)));
+    cluster.network().cutBoth(cluster.storeId(leader), cluster.storeId(follower(2)));
+    CompletableFuture<Applied> replaced = client.tryPut(KEY, "replaced");
+    assertThat(cluster.runUntil(this::hasMoved, 60 * SECOND)).isTrue();
+    assertThat(committed).as("before it knows the new leader").isNotDone();
+
+    cluster.network().heal();
+    cluster.runNanos(10 * SECOND);
+    assertThat(committed).isCompleted();
+    assertThat(replaced.state()).isNotEqualTo(Future.State.SUCCESS);
+    assertThat(client.get(KEY)).isEqualTo("committed");
+  }
+
+  @Test
+  void aStoreWhoseLoopsWaitForTheDiskStandsDown() {
+    start(3, RaftstoreConfig.defaults().with("raftstore.store-io-pool-size", 0));
+    cluster.latency(leader).freeze();
+    client.tryPut(KEY, "caught");
+    assertThat(
+            cluster.runUntil(
+                () -> status(follower(1)).isLeader() || status(follower(2)).isLeader(), 2 * SECOND))
+        .isTrue();
   }
 
   @Test

@@ -280,6 +280,5 @@ final class WriteQueue {
             "the peer of region " + regionId + " cannot determine the outcome of the write");
     inFlight.forEach(write -> write.fail(error));
     inFlight.clear();
-    applying.clear();
   }
 }

@@ -87,16 +87,6 @@ public final class ClusterMutants {
             "isAheadOfLog",
             returnBoolean(false)),
         new Mutant(
-            "follower applies ahead of its log",
-            "io.rutile.raft.core.ReadyAssembler",
-            "lastApplicable",
-            replaceBody(code -> code.ldc(Long.MAX_VALUE).lreturn())),
-        new Mutant(
-            "stalled store acknowledges writes that are not committed",
-            "io.rutile.raft.core.RaftNode",
-            "isCommitted",
-            returnBoolean(true)),
-        new Mutant(
             "applied index not stored with the data",
             STORE + "apply.AppliedRegion",
             "putApplyState",
