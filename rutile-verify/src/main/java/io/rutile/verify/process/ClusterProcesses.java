@@ -86,11 +86,14 @@ public final class ClusterProcesses implements AutoCloseable {
   private final List<Server> stores = new ArrayList<>();
   private final List<Server> pds = new ArrayList<>();
 
+  /** The launcher of another release; null for this build. */
+  private @Nullable Path release;
+
   private ClusterProcesses(Path directory, String storeConfig) {
     this.directory = directory;
     try {
       Files.createDirectories(directory);
-      Files.writeString(directory.resolve("tikv.toml"), CONFIG + storeConfig);
+      Files.writeString(directory.resolve("tikv.toml"), storeConfig);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -123,7 +126,23 @@ public final class ClusterProcesses implements AutoCloseable {
    *     configuration file
    */
   public static ClusterProcesses start(Path directory, int stores, int pds, String storeConfig) {
-    ClusterProcesses cluster = new ClusterProcesses(directory, storeConfig);
+    return launchAll(new ClusterProcesses(directory, CONFIG + storeConfig), stores, pds);
+  }
+
+  /** Starts three stores and one PD of another release, with production timers. */
+  public static ClusterProcesses startRelease(Path directory, Path launcher) {
+    ClusterProcesses cluster =
+        new ClusterProcesses(directory, "[storage]\nreserve-space = \"0MB\"\n");
+    cluster.release = launcher;
+    return launchAll(cluster, 3, 1);
+  }
+
+  /** Servers that start from now on run this build. */
+  public void upgrade() {
+    release = null;
+  }
+
+  private static ClusterProcesses launchAll(ClusterProcesses cluster, int stores, int pds) {
     try {
       cluster.launchPds(pds);
       cluster.await("PD serves", () -> cluster.answers(cluster.pdEndpoint(), "/pd/api/v1/leader"));
@@ -171,8 +190,8 @@ public final class ClusterProcesses implements AutoCloseable {
     for (Server member : pds) {
       founders.add(member.name + "=http://127.0.0.1:" + member.statusPort);
     }
-    return RutileProcess.start(
-        directory.resolve(server.name + ".out"),
+    return launch(
+        server,
         List.of(
             "pd-server",
             "--name",
@@ -188,13 +207,12 @@ public final class ClusterProcesses implements AutoCloseable {
             "--initial-cluster",
             String.join(",", founders),
             "--log-file",
-            directory.resolve(server.name + ".log").toString()),
-        ENVIRONMENT);
+            directory.resolve(server.name + ".log").toString()));
   }
 
   private RutileProcess launchStore(Server server) {
-    return RutileProcess.start(
-        directory.resolve(server.name + ".out"),
+    return launch(
+        server,
         List.of(
             "tikv-server",
             "--config",
@@ -210,8 +228,14 @@ public final class ClusterProcesses implements AutoCloseable {
             "--data-dir",
             directory.resolve(server.name).toString(),
             "--log-file",
-            directory.resolve(server.name + ".log").toString()),
-        ENVIRONMENT);
+            directory.resolve(server.name + ".log").toString()));
+  }
+
+  private RutileProcess launch(Server server, List<String> arguments) {
+    Path output = directory.resolve(server.name + ".out");
+    return release == null
+        ? RutileProcess.start(output, arguments, ENVIRONMENT)
+        : RutileProcess.launch(release, output, arguments, ENVIRONMENT);
   }
 
   // What a test does to it.

@@ -51,8 +51,14 @@ public final class RutileProcess implements AutoCloseable {
 
   /** Starts a process with nothing but what it is given. */
   static RutileProcess launch(Path log, List<String> arguments, Map<String, String> environment) {
+    return launch(launcher(), log, arguments, environment);
+  }
+
+  /** The same with the launcher of another distribution. */
+  static RutileProcess launch(
+      Path launcher, Path log, List<String> arguments, Map<String, String> environment) {
     List<String> command = new ArrayList<>();
-    command.add(launcher().toString());
+    command.add(launcher.toString());
     command.addAll(arguments);
     try {
       ProcessBuilder builder =
