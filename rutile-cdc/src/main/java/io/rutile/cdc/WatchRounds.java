@@ -1,5 +1,6 @@
 package io.rutile.cdc;
 
+import java.util.concurrent.CompletableFuture;
 import io.rutile.base.clock.Timers;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,13 +18,16 @@ import java.util.concurrent.TimeUnit;
  */
 final class WatchRounds {
   /** Under load, all commits of this long share a round. */
-  static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
    * A watch that is still blocked after about a second waits for a lock. It asks again when that
    * lock is released.
    */
   static final int ATTEMPTS = 50;
+
+  /** A region that has lost its majority must not hold up the next round for the others. */
+  private static final long ROUND_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final OnDemandResolver resolver;
   private final Timers timers;
@@ -74,6 +78,12 @@ final class WatchRounds {
   }
 
   private void resolve(Map<Long, List<Subscription>> byRegion) {
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    Timers.Timeout limit = timers.after(ROUND_NANOS_MAX, () -> over.complete(null));
+    over.thenRun(() -> {
+      limit.cancel();
+      timers.after(PAUSE_NANOS, this::run);
+    });
     resolver
         .resolve(
             byRegion.keySet(),
@@ -84,6 +94,6 @@ final class WatchRounds {
                 }
               }
             })
-        .whenComplete((_, _) -> timers.after(PAUSE_NANOS, this::run));
+        .whenComplete((_, _) -> over.complete(null));
   }
 }

@@ -50,6 +50,7 @@ final class CdcFixture {
   long safePoint;
   long onDemandTs;
   int rounds;
+  boolean roundsHang;
   boolean pdIsDown;
   long peakMemoryBytes;
 
@@ -72,6 +73,9 @@ final class CdcFixture {
         () -> {},
         (_, onResolved) -> {
           rounds++;
+          if (roundsHang) {
+ return new CompletableFuture<>();
+}
           onResolved.accept(REGION, _ -> onDemandTs);
           return CompletableFuture.completedFuture(null);
         });

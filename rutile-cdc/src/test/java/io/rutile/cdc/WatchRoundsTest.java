@@ -95,6 +95,17 @@ class WatchRoundsTest {
   }
 
   @Test
+  void aRoundThatHangsDoesNotBlockTheNext() {
+    cdc.roundsHang = true;
+    cdc.put("a1", 3, 10);
+    cdc.advance(Duration.ofMillis(100));
+    cdc.roundsHang = false;
+    cdc.onDemandTs = 15;
+    cdc.advance(Duration.ofMillis(200));
+    assertThat(watches.read().resolved).containsExactly(resolved(1, 15));
+  }
+
+  @Test
   void aLockElsewhereInTheRegionDoesNotHoldUpAnIdleWatch() {
     cdc.onDemandTs = 60;
     cdc.feeds.onResolved(REGION, 5);

@@ -1,5 +1,6 @@
 package io.rutile.client.internal.watch;
 
+import io.rutile.base.codec.TimeStamp;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
@@ -23,6 +24,9 @@ import java.util.concurrent.CompletableFuture;
 final class AbandonedLocks {
   private static final int PAGE_LOCKS = 256;
 
+  /** Younger transactions are almost always alive, and many. */
+  private static final long AGE_MILLIS_MIN = 1_000;
+
   private final Router router;
   private final LockResolver resolver;
 
@@ -41,7 +45,7 @@ final class AbandonedLocks {
                 ScanLockRequest.newBuilder()
                     .setStartKey(unsafeWrap(start))
                     .setEndKey(unsafeWrap(end))
-                    .setMaxVersion(now)
+                    .setMaxVersion(TimeStamp.compose(TimeStamp.physicalMillis(now) - AGE_MILLIS_MIN, 0))
                     .setLimit(PAGE_LOCKS)
                     .build(),
                 new HashSet<>(),

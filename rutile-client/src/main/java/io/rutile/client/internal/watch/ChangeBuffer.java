@@ -94,7 +94,9 @@ public final class ChangeBuffer {
   /** Every change up to the timestamp has been added. */
   void advance(long timestamp) {
     synchronized (this) {
-      resolvedTs = Math.max(resolvedTs, timestamp);
+      if (!closed) { // A closed buffer ignores changes, so its checkpoint must stay.
+ resolvedTs = Math.max(resolvedTs, timestamp);
+}
     }
     wakeConsumer();
   }

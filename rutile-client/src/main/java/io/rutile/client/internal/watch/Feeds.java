@@ -41,12 +41,11 @@ interface Feeds {
     /** Asks the store to advance the resolved ts to this timestamp soon, if it knows how. */
     void hurry(long timestamp);
 
-    /**
-     * Tries to get a resolved ts moving again, by resolving abandoned locks.
-     *
-     * @return whether the region has moved, so that this subscription is of no use
-     */
-    CompletableFuture<Boolean> unblock();
+    /** Tries to get the resolved ts moving again, by resolving abandoned locks. */
+    CompletableFuture<?> unblock();
+
+    /** Whether the region is by now known to be led elsewhere. Makes no request. */
+    boolean hasMoved();
 
     /** The listener hears nothing more. */
     void cancel();

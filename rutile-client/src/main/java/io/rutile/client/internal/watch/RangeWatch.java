@@ -1,5 +1,6 @@
 package io.rutile.client.internal.watch;
 
+import java.util.ArrayList;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.RequestException;
@@ -186,22 +187,25 @@ final class RangeWatch implements Subscription.Owner {
     }
   }
 
-  /** To be called every second. Looks into subscriptions whose resolved ts has stopped. */
-  void tick() {
-    int left = UNBLOCKS_PER_TICK;
-    for (Subscription subscription : subscriptions.values()) {
-      if (subscription.tick() && left-- > 0) {
-        whenDone(
-            subscription::unblock,
-            () -> isCurrent(subscription),
-            moved -> {
-              subscription.onUnblocked();
-              if (moved) {
-                onEnded(subscription, () -> CompletableFuture.completedFuture(null));
-              }
-            });
+  /**
+   * To be called every second. A store that freezes or is cut off ends no subscriptions, so a silent
+   * one is replaced once its region has moved.
+   *
+   * @return the other subscriptions whose resolved ts has stalled
+   */
+  List<Subscription> tick() {
+    List<Subscription> stalled = new ArrayList<>();
+    for (Subscription subscription : List.copyOf(subscriptions.values())) {
+      if (!subscription.tick()) {
+        continue;
+      }
+      if (subscription.hasMoved()) {
+        onEnded(subscription, () -> CompletableFuture.completedFuture(null));
+      } else {
+        stalled.add(subscription);
       }
     }
+    return stalled;
   }
 
   /** How much memory {@link #shed} could free if it were called often enough. */

@@ -83,7 +83,7 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
 
   /** Scanning for locks also finds the new leader if this one has frozen or been cut off. */
   @Override
-  public CompletableFuture<Boolean> unblock() {
+  public CompletableFuture<?> unblock() {
     byte[] start = target.start();
     byte[] end = target.end();
     if (unblocks++ % 2 == 1) {
@@ -92,12 +92,11 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
       start = Bytes.compare(route.start(), first) > 0 ? route.start() : first;
       end = Bytes.smallerEnd(route.end(), router.keyspace().endToRequest(Bytes.EMPTY));
     }
-    return locks
-        .resolve(start, end, router.backoff(UNBLOCK_TIMEOUT))
-        .handle((done, failure) -> hasMoved()); // After a failure, the next attempt will tell.
+    return locks.resolve(start, end, router.backoff(UNBLOCK_TIMEOUT));
   }
 
-  private boolean hasMoved() {
+  @Override
+  public boolean hasMoved() {
     Route current = router.regions().cached(target.start());
     return current != null
         && (current.meta().getId() != route.meta().getId()

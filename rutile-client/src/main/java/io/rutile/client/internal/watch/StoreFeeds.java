@@ -1,5 +1,7 @@
 package io.rutile.client.internal.watch;
 
+import io.rutile.client.internal.route.Futures;
+import java.util.Optional;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.rutile.client.internal.route.Backoff;
@@ -43,24 +45,18 @@ final class StoreFeeds implements Feeds {
   @Override
   public CompletableFuture<Leader> locate(byte[] key) {
     Backoff backoff = router.backoff(TIMEOUT);
+    return Futures.retry(() -> router.regions().locate(key, backoff).thenCompose(route -> leaderOf(route, backoff)));
+  }
+
+  private CompletableFuture<Optional<Leader>> leaderOf(Route route, Backoff backoff) {
     return router
         .regions()
-        .locate(key, backoff)
-        .thenCompose(route ->
-            router
-                .regions()
-                .address(route.leader().getStoreId())
-                .<Leader>thenApply(address -> new StoreLeader(route, address))
-                .exceptionallyCompose(failure -> {
-                  router.regions().invalidate(route); // The store may have left the cluster.
-                  return pause(0)
-                      .thenCompose(due ->
-                          CompletableFuture.failedFuture(
-                              new RequestException(
-                                  RequestException.Kind.TIMEOUT,
-                                  "no address for a store",
-                                  failure)));
-                }));
+        .address(route.leader().getStoreId())
+        .thenApply(address -> Optional.<Leader>of(new StoreLeader(route, address)))
+        .exceptionallyCompose(failure -> {
+          router.regions().invalidate(route); // The store may have left the cluster.
+          return Futures.retryAfter(backoff.pause("PD has no address for a store", failure));
+        });
   }
 
   /** Calls that are made while a request is in flight share the next one. */

@@ -17,7 +17,7 @@ final class Subscription implements Feeds.Listener {
   /** Stores send a resolved ts every second, so this many ticks of silence are suspicious. */
   private static final int FIRST_PATIENCE_TICKS = 2;
 
-  private static final int LAST_PATIENCE_TICKS = 8;
+  private static final int LAST_PATIENCE_TICKS = 4;
 
   /** What a subscription reports to. */
   interface Owner {
@@ -44,8 +44,8 @@ final class Subscription implements Feeds.Listener {
   private long hurriedTs;
 
   private int silentTicks;
-  private int patienceTicks = FIRST_PATIENCE_TICKS;
-  private boolean unblocking;
+  private int unblockAtTick = FIRST_PATIENCE_TICKS;
+  private CompletableFuture<?> unblocking = CompletableFuture.completedFuture(null);
 
   Subscription(
       Spans.Span span, Feeds.Leader leader, long requestId, RowMatcher matcher, Owner owner) {
@@ -94,7 +94,7 @@ final class Subscription implements Feeds.Listener {
     if (timestamp > receivedTs) {
       receivedTs = timestamp;
       silentTicks = 0;
-      patienceTicks = FIRST_PATIENCE_TICKS;
+      unblockAtTick = FIRST_PATIENCE_TICKS;
       passOn();
     }
   }
@@ -119,21 +119,23 @@ final class Subscription implements Feeds.Listener {
     }
   }
 
-  /** Counts a second, and returns whether it is time to {@link #unblock}. */
+  /** Counts a second, and returns whether the resolved ts has stalled. */
   boolean tick() {
-    return !unblocking && ++silentTicks >= patienceTicks;
+    return ++silentTicks >= FIRST_PATIENCE_TICKS;
   }
 
-  /** See {@link Feeds.Feed#unblock}. No other attempt is due until {@link #onUnblocked}. */
-  CompletableFuture<Boolean> unblock() {
-    unblocking = true;
-    silentTicks = 0;
-    patienceTicks = Math.min(patienceTicks + 1, LAST_PATIENCE_TICKS);
-    return feed.unblock();
+  boolean hasMoved() {
+    return feed.hasMoved();
   }
 
-  void onUnblocked() {
-    unblocking = false;
+  /** For how many ticks {@link #unblock} has been due; negative if it is not. */
+  int overdueTicks() {
+    return unblocking.isDone() ? silentTicks - unblockAtTick : -1;
+  }
+
+  void unblock() {
+    unblockAtTick = silentTicks + Math.min(silentTicks, LAST_PATIENCE_TICKS);
+    unblocking = feed.unblock();
   }
 
   void shed() {

@@ -1,5 +1,7 @@
 package io.rutile.client.internal.watch;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -9,6 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** The watches of one client, and the memory limit that they share. Owned by the watch thread. */
 final class WatchGroup {
+  /** An overloaded store stalls all its watches, which must not add much to its load. */
+  private static final int UNBLOCKS_PER_TICK = 32;
+
   private final Feeds feeds;
   private final Executor thread;
   private final long limitBytes;
@@ -49,7 +54,11 @@ final class WatchGroup {
   }
 
   void tick() {
-    watches.forEach(RangeWatch::tick);
+    List<Subscription> stalled = new ArrayList<>();
+    watches.forEach(watch -> stalled.addAll(watch.tick()));
+    stalled.removeIf(subscription -> subscription.overdueTicks() < 0);
+    stalled.sort(Comparator.comparingInt(Subscription::overdueTicks).reversed());
+    stalled.stream().limit(UNBLOCKS_PER_TICK).forEach(Subscription::unblock);
   }
 
   /** The watch that holds the most pays, not the one whose rows came last. */

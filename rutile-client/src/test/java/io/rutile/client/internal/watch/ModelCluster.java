@@ -326,6 +326,7 @@ final class ModelCluster implements Feeds {
     final Queue<Runnable> events = new ArrayDeque<>();
     boolean ended;
     boolean frozen;
+    boolean knownToHaveMoved;
 
     ModelFeed(Region region, byte[] start, byte[] end, Listener listener) {
       this.region = region;
@@ -400,11 +401,17 @@ final class ModelCluster implements Feeds {
     }
 
     @Override
-    public CompletableFuture<Boolean> unblock() {
+    public CompletableFuture<?> unblock() {
       return respond(() -> {
         blockers().forEach(txn -> txn.abandoned = false);
-        return frozen;
+        knownToHaveMoved = frozen;
+        return null;
       });
+    }
+
+    @Override
+    public boolean hasMoved() {
+      return knownToHaveMoved;
     }
 
     @Override

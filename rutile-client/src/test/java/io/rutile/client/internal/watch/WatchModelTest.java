@@ -208,6 +208,10 @@ class WatchModelTest {
       read();
       verify();
       if (betweenCommits && random.nextInt(30) == 0) {
+        watch.buffer().close();
+        for (int i = 0; i < 30; i++) {
+          step(); // The watch thread has yet to hear of it.
+        }
         close();
         open(watch.buffer().checkpoint());
       }
