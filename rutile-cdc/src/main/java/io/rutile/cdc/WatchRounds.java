@@ -1,11 +1,11 @@
 package io.rutile.cdc;
 
-import java.util.concurrent.CompletableFuture;
 import io.rutile.base.clock.Timers;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -74,8 +74,8 @@ final class CdcFixture {
         (_, onResolved) -> {
           rounds++;
           if (roundsHang) {
- return new CompletableFuture<>();
-}
+            return new CompletableFuture<>();
+          }
           onResolved.accept(REGION, _ -> onDemandTs);
           return CompletableFuture.completedFuture(null);
         });

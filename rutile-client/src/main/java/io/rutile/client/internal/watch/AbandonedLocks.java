@@ -1,9 +1,9 @@
 package io.rutile.client.internal.watch;
 
-import io.rutile.base.codec.TimeStamp;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.rpc.Rpc;
@@ -45,7 +45,8 @@ final class AbandonedLocks {
                 ScanLockRequest.newBuilder()
                     .setStartKey(unsafeWrap(start))
                     .setEndKey(unsafeWrap(end))
-                    .setMaxVersion(TimeStamp.compose(TimeStamp.physicalMillis(now) - AGE_MILLIS_MIN, 0))
+                    .setMaxVersion(
+                        TimeStamp.compose(TimeStamp.physicalMillis(now) - AGE_MILLIS_MIN, 0))
                     .setLimit(PAGE_LOCKS)
                     .build(),
                 new HashSet<>(),

@@ -95,8 +95,8 @@ public final class ChangeBuffer {
   void advance(long timestamp) {
     synchronized (this) {
       if (!closed) { // A closed buffer ignores changes, so its checkpoint must stay.
- resolvedTs = Math.max(resolvedTs, timestamp);
-}
+        resolvedTs = Math.max(resolvedTs, timestamp);
+      }
     }
     wakeConsumer();
   }

@@ -1,10 +1,10 @@
 package io.rutile.client.internal.watch;
 
-import java.util.ArrayList;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.watch.Spans.Span;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -25,9 +25,6 @@ import java.util.function.Supplier;
  * which ignores it. Owned by the watch thread.
  */
 final class RangeWatch implements Subscription.Owner {
-  /** Limits the requests that one tick causes when a store with many regions stops responding. */
-  private static final int UNBLOCKS_PER_TICK = 64;
-
   /**
    * Regions that are subscribed to together share a request id, and so their resolved ts events.
    */
@@ -188,8 +185,8 @@ final class RangeWatch implements Subscription.Owner {
   }
 
   /**
-   * To be called every second. A store that freezes or is cut off ends no subscriptions, so a silent
-   * one is replaced once its region has moved.
+   * To be called every second. A store that freezes or is cut off ends no subscriptions, so a
+   * silent one is replaced once its region has moved.
    *
    * @return the other subscriptions whose resolved ts has stalled
    */

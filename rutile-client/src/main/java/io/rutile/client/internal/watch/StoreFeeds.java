@@ -1,18 +1,17 @@
 package io.rutile.client.internal.watch;
 
-import io.rutile.client.internal.route.Futures;
-import java.util.Optional;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Cluster;
-import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.txn.SafePoint;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,8 @@ final class StoreFeeds implements Feeds {
   @Override
   public CompletableFuture<Leader> locate(byte[] key) {
     Backoff backoff = router.backoff(TIMEOUT);
-    return Futures.retry(() -> router.regions().locate(key, backoff).thenCompose(route -> leaderOf(route, backoff)));
+    return Futures.retry(
+        () -> router.regions().locate(key, backoff).thenCompose(route -> leaderOf(route, backoff)));
   }
 
   private CompletableFuture<Optional<Leader>> leaderOf(Route route, Backoff backoff) {

@@ -1,9 +1,9 @@
 package io.rutile.client.internal.watch;
 
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
