@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 /**
  * Follows all keys as TiCDC does: one stream for each store, one subscription for each region, a
  * new subscription from the last resolved ts after any error, and a hold on GC at its checkpoint.
- * The first store serves it as a watch, with a resolved ts on demand. Now and then it stops reading or drops a stream. {@link FeedMatcher} judges the protocol, {@link
- * #verify} the content.
+ * The first store serves it as a watch, with a resolved ts on demand. Now and then it stops reading
+ * or drops a stream. {@link FeedMatcher} judges the protocol, {@link #verify} the content.
  */
 final class FeedConsumer {
   private static final long POLL_NANOS_MAX = 400 * SimWorld.MILLI;
@@ -139,8 +139,7 @@ final class FeedConsumer {
   private FeedStream connect(int index) {
     MovementStore store = cluster.store(index);
     Connection.Kind kind = index == 0 ? Connection.Kind.WATCH : Connection.Kind.MULTIPLEXED;
-    return new FeedStream(
-        store, store.feeds.connect(kind, () -> {}), new TreeMap<>());
+    return new FeedStream(store, store.feeds.connect(kind, () -> {}), new TreeMap<>());
   }
 
   private void poll(int index, boolean drop) {
