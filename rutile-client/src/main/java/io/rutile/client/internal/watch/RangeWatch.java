@@ -85,21 +85,14 @@ final class RangeWatch implements Subscription.Owner {
 
   /** Undoes splits after a merge; otherwise a long-lived watch would collect ever more spans. */
   private Span joinNeighbors(Span span, Feeds.Leader leader) {
-    Span joined = span;
     for (Span neighbor : spans.neighbors(span)) {
       Subscription other = subscriptions.get(neighbor);
       if (other != null && other.isWithin(leader)) {
         unsubscribe(neighbor);
-        spans.remove(neighbor);
-        spans.remove(joined);
-        long resolvedTs = Math.min(joined.resolvedTs(), neighbor.resolvedTs());
-        joined =
-            Bytes.compare(neighbor.start, joined.start) < 0
-                ? spans.add(neighbor.start, joined.end, resolvedTs)
-                : spans.add(joined.start, neighbor.end, resolvedTs);
+        return joinNeighbors(spans.join(span, neighbor), leader);
       }
     }
-    return joined;
+    return span;
   }
 
   private void unsubscribe(Span span) {

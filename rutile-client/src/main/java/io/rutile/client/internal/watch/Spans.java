@@ -50,6 +50,16 @@ final class Spans {
     count(span.resolvedTs, -1);
   }
 
+  /** Replaces two neighbors by one span, which is as far behind as either. */
+  Span join(Span one, Span other) {
+    remove(one);
+    remove(other);
+    long resolvedTs = Math.min(one.resolvedTs, other.resolvedTs);
+    return Bytes.compare(one.start, other.start) < 0
+        ? add(one.start, other.end, resolvedTs)
+        : add(other.start, one.end, resolvedTs);
+  }
+
   boolean contains(Span span) {
     return byStart.get(span.start) == span;
   }

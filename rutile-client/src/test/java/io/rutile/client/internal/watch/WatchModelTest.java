@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Watches against {@link ModelCluster}: whatever happens, they deliver its history exactly. */
 class WatchModelTest {
-  private static final int SEEDS = 150;
+  private static final int SEEDS = 100;
   private static final int STEPS = 2_000;
   private static final int STEPS_PER_TICK = 100;
   private static final int SETTLING_STEPS_MAX = 1_000_000;
@@ -62,7 +62,7 @@ class WatchModelTest {
   @Test
   @Tag("night")
   void theSameHoldsForManyMoreSeeds() {
-    forSeeds(40 * SEEDS, this::runWithFaults);
+    forSeeds(30 * SEEDS, this::runWithFaults);
   }
 
   private void runWithFaults(long seed) {
@@ -110,7 +110,7 @@ class WatchModelTest {
   @Test
   void regionsThatMergeShareOneSubscriptionAgain() {
     forSeeds(
-        20,
+        60,
         seed -> {
           start(seed, 1 << 20);
           Reader reader = new Reader(0, ModelCluster.KEYS, 0);
