@@ -37,7 +37,7 @@ class WatchAccessTest {
           "grant pd cluster",
           "grant tikv cluster",
           "grant root admin",
-          "grant alice read-write --prefix-hex=78000000612f", // "a/" in the default keyspace
+          "grant alice read-write --keyspace=DEFAULT --prefix=a/",
           "enable");
       cluster.awaitPolicy(pd, store.address());
       TlsFiles files = cluster.as("alice").identity().files();
