@@ -114,7 +114,7 @@
                 <filter>
                   <artifact>io.rutile:rutile-client</artifact>
                   <includes>
-                    <include>io/rutile/client/*.class</include>
+                    <include>io/rutile/client/*</include>
                     <include>io/rutile/client/internal/**</include>
                     <include>io/rutile/client/pd/**</include>
                   </includes>
