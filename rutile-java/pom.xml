@@ -37,6 +37,13 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
+      <!-- The public API. Of Rutile's other classes and the protos, shading keeps only what it uses. -->
+      <resource>
+        <directory>../rutile-client/target/classes</directory>
+        <includes>
+          <include>io/rutile/client/*.class</include>
+        </includes>
+      </resource>
       <resource>
         <targetPath>META-INF/rutile</targetPath>
         <directory>../rutile-cli/src/main/dist/licenses</directory>
@@ -110,16 +117,22 @@
                 </excludes>
               </artifactSet>
               <filters>
-                <!-- Minimizing keeps what these filters include, and what that refers to. -->
                 <filter>
                   <artifact>io.rutile:rutile-client</artifact>
+                  <excludes>
+                    <exclude>io/rutile/client/*</exclude>
+                    <exclude>io/rutile/client/bulk/**</exclude>
+                    <exclude>io/rutile/client/debug/**</exclude>
+                    <exclude>io/rutile/client/kv/**</exclude>
+                  </excludes>
+                </filter>
+                <!-- These libraries load classes by name, so they are kept whole. -->
+                <filter>
+                  <artifact>com.google.guava:*</artifact>
                   <includes>
-                    <include>io/rutile/client/*</include>
-                    <include>io/rutile/client/internal/**</include>
-                    <include>io/rutile/client/pd/**</include>
+                    <include>**</include>
                   </includes>
                 </filter>
-                <!-- These load classes by name. -->
                 <filter>
                   <artifact>com.google.protobuf:protobuf-java</artifact>
                   <includes>
@@ -133,7 +146,19 @@
                   </includes>
                 </filter>
                 <filter>
-                  <artifact>io.netty:netty-common</artifact>
+                  <artifact>io.netty:*</artifact>
+                  <includes>
+                    <include>**</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>io.perfmark:*</artifact>
+                  <includes>
+                    <include>**</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>org.slf4j:*</artifact>
                   <includes>
                     <include>**</include>
                   </includes>
