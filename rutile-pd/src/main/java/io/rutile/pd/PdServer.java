@@ -422,7 +422,7 @@ public final class PdServer implements AutoCloseable {
     metrics.readings(new MemberMetrics(cycle, store, memberId, config.quota(), clock));
     metrics.readings(new ClusterMetrics(cycle));
     LeaderRedirect redirect = opened(new LeaderRedirect(members, client::build));
-    Leading leading = new Leading(cycle, redirect);
+    Leading leading = new Leading(cycle, redirect, clock);
     Router router = new Router(new BodyQuota(RequestLimits.PARSED_BODY_BYTES));
     new MemberRoutes(cycle, members, redirect::answers, metrics, clock.wallMillis() / 1000)
         .addTo(router);

@@ -1,5 +1,6 @@
 package io.rutile.pd.http;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import io.rutile.pd.cluster.LeaderSession;
@@ -19,12 +20,14 @@ import org.jspecify.annotations.Nullable;
 public final class Leading {
   private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
   private static final int SESSION_POLLS = 100;
-  private static final Duration SESSION_POLL_INTERVAL = Duration.ofMillis(20);
+  private static final long SESSION_POLL_NANOS = 20_000_000L;
 
   private final LeaderCycle cycle;
   private final LeaderRedirect redirect;
+  private final Clock clock;
 
-  public Leading(LeaderCycle cycle, LeaderRedirect redirect) {
+  public Leading(LeaderCycle cycle, LeaderRedirect redirect, Clock clock) {
+    this.clock = clock;
     this.cycle = cycle;
     this.redirect = redirect;
   }
@@ -63,10 +66,10 @@ public final class Leading {
    * A newly elected member is named as the leader before it has loaded its state. TiUP sends its
    * next request as soon as it sees the name and aborts on an error, so that request waits.
    */
-  private @Nullable LeaderSession awaitSession() throws InterruptedException {
+  private @Nullable LeaderSession awaitSession() {
     LeaderSession session = cycle.session();
     for (int poll = 0; session == null && poll < SESSION_POLLS && redirect.isLeader(); poll++) {
-      Thread.sleep(SESSION_POLL_INTERVAL);
+      clock.awaitMonotonic(clock.monotonicNanos() + SESSION_POLL_NANOS);
       session = cycle.session();
     }
     return session;

@@ -68,7 +68,7 @@ class RuleRoutesTest {
 
   @Test
   void refusesIllegalRulesAndChangesNothing() {
-    assertRefused("/rule", "{\"group_id\":\"t\"", "not a JSON object");
+    assertRefused("/rule", "{\"group_id\":\"t\"", "not valid JSON: line 1, column 16");
     assertRefused(
         "/rule", "{\"group_id\":\"t\",\"id\":\"r\",\"role\":\"voter\",\"count\":0}", "count 0");
     assertRefused(
