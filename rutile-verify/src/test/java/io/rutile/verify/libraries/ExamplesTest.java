@@ -58,7 +58,7 @@ class ExamplesTest {
   void theClientContainsNothingThatCouldClash() throws IOException {
     assertThat(files(built("rutile-java", ".jar")))
         .contains("io/rutile/client/Rutile.class")
-        .noneMatch(name -> name.contains("/etcdserverpb/") || name.endsWith(".so"))
+        .noneMatch(name -> name.contains("/tipb/") || name.endsWith(".so"))
         .filteredOn(name -> !name.matches("io/rutile/(shaded/.*|client/[^/]*)"))
         .allMatch(name -> name.matches("META-INF/(MANIFEST.MF|rutile/.*|services/io.rutile.*)"));
     assertThat(files(built("rutile-java", "-sources.jar")))
