@@ -101,7 +101,7 @@ final class MetaLoop implements AutoCloseable {
     if (fresh) {
       snapshotFile.save(base);
     } else if (isRemoved(base.getConfState())) {
-      throw removed();
+      throw MetaStoreException.removed();
     }
     this.machine = new MetaMachine(clock, base);
     this.log = new MetaLog(options.log(), base, this::snapshot);
@@ -141,12 +141,6 @@ final class MetaLoop implements AutoCloseable {
   /** Whether there is a group and this member is not part of it. */
   private boolean isRemoved(ConfState conf) {
     return conf.getVotersCount() > 0 && !GroupChanges.contains(conf, options.memberId());
-  }
-
-  static MetaStoreException removed() {
-    return new MetaStoreException(
-        MetaStoreException.Kind.MEMBER,
-        "this member was removed from the cluster: it can join again with an empty data directory");
   }
 
   private RaftConfig config(MetaSnapshot base, boolean fresh) {
@@ -237,7 +231,7 @@ final class MetaLoop implements AutoCloseable {
     }
     barriers.release(machine.appliedIndex());
     if (leaving) {
-      throw removed();
+      throw MetaStoreException.removed();
     }
   }
 
@@ -252,7 +246,7 @@ final class MetaLoop implements AutoCloseable {
     publish(Leadership.NONE);
     lease.revoke();
     drainClosed();
-    barriers.fail(closed());
+    barriers.fail(MetaStoreException.closed());
     pending.failAll("etcdserver: server stopped");
   }
 
@@ -305,7 +299,7 @@ final class MetaLoop implements AutoCloseable {
         if (leadership.serving()) {
           keepAlive.done().complete(machine.state().leases().renew(keepAlive.leaseId()));
         } else {
-          keepAlive.done().completeExceptionally(notLeader());
+          keepAlive.done().completeExceptionally(MetaStoreException.notLeader());
         }
       }
       case MetaTask.Delivered delivered -> delivered.done().complete(machine.state().revision());
@@ -321,10 +315,6 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  private static MetaStoreException notLeader() {
-    return new MetaStoreException(MetaStoreException.Kind.NOT_LEADER, "etcdserver: not leader");
-  }
-
   private void transfer(long memberId) {
     if (node.isLeader()) {
       changes.transfer(memberId);
@@ -336,7 +326,7 @@ final class MetaLoop implements AutoCloseable {
   private void propose(MetaTask.Propose write) {
     boolean otherTerm = write.term() != 0 && write.term() != leadership.term();
     if (!leadership.serving() || otherTerm) {
-      write.done().completeExceptionally(notLeader());
+      write.done().completeExceptionally(MetaStoreException.notLeader());
       return;
     }
     long sequence = pending.add(write.done());
@@ -350,13 +340,13 @@ final class MetaLoop implements AutoCloseable {
     try {
       node.propose(ByteString.EMPTY, data);
     } catch (ProposalDroppedException e) {
-      pending.refuse(sequence, notLeader());
+      pending.refuse(sequence, MetaStoreException.notLeader());
     }
   }
 
   private void changeMember(MetaTask.ChangeMember change) {
     if (!leadership.serving()) {
-      change.done().completeExceptionally(notLeader());
+      change.done().completeExceptionally(MetaStoreException.notLeader());
       return;
     }
     changes.change(change.record(), change.done());
@@ -562,12 +552,8 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  private static MetaStoreException closed() {
-    return new MetaStoreException(MetaStoreException.Kind.CLOSED, "etcdserver: server stopped");
-  }
-
   private void drainClosed() {
-    MetaStoreException closed = closed();
+    MetaStoreException closed = MetaStoreException.closed();
     for (MetaTask task = queue.poll(); task != null; task = queue.poll()) {
       switch (task) {
         case MetaTask.Propose propose -> propose.done().completeExceptionally(closed);

@@ -39,4 +39,18 @@ public final class MetaStoreException extends RutileException {
   public Kind kind() {
     return kind;
   }
+
+  static MetaStoreException removed() {
+    return new MetaStoreException(
+        Kind.MEMBER,
+        "this member was removed from the cluster: it can join again with an empty data directory");
+  }
+
+  static MetaStoreException notLeader() {
+    return new MetaStoreException(Kind.NOT_LEADER, "etcdserver: not leader");
+  }
+
+  static MetaStoreException closed() {
+    return new MetaStoreException(Kind.CLOSED, "etcdserver: server stopped");
+  }
 }

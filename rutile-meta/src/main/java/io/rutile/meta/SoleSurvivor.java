@@ -65,7 +65,7 @@ public final class SoleSurvivor {
       throw noData(options.directory());
     }
     if (!GroupChanges.contains(stored.getConfState(), options.memberId())) {
-      throw MetaLoop.removed();
+      throw MetaStoreException.removed();
     }
     SoleSurvivor survivor = new SoleSurvivor(options, SnapshotCheck.checked(stored));
     TreeSet<Long> others = survivor.replay(stored.getConfState());

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -210,6 +211,7 @@ class CompactionFilterTest {
   /** At whatever moment of a filtered compaction the signal comes, the process ends. */
   @ParameterizedTest
   @ValueSource(ints = {0, 40, 90, 150})
+  @Tag("night")
   void aProcessThatIsToldToStopWhileItCompactsEnds(int laterMillis) throws Exception {
     Process process = start("on", "signal");
     try {

@@ -221,10 +221,14 @@ public final class TxnMutants {
                     code.pop2()
                         .aload(0)
                         .aload(1)
+                        .aconst_null()
                         .invokevirtual(
                             COMMAND_RUN,
                             "applied",
-                            MethodTypeDesc.of(CD_void, ClassDesc.of(COMMAND + "WriteResult")))
+                            MethodTypeDesc.of(
+                                CD_void,
+                                ClassDesc.of(COMMAND + "WriteResult"),
+                                ClassDesc.of("io.rutile.region.WriteTimeline")))
                         .aconst_null())),
         mutant(
             "lock lives for no time", ACTION + "CleanupAction", "isExpired", returnBoolean(true)),

@@ -41,6 +41,7 @@ class JavaClientClusterTest {
 
   /** A short run for every build. */
   @Test
+  @Tag("night")
   void aStoreIsKilled() throws Exception {
     run(1);
   }

@@ -227,7 +227,7 @@ class TikvCtlOnlineTest {
   void aStoreThatDoesNotAnswerIsNamed() {
     Ctl run = Ctl.run("--host", "127.0.0.1:1", "store");
     assertThat(run.code()).isEqualTo(1);
-    assertThat(run.err()).startsWith("rutile: 127.0.0.1:1: UNAVAILABLE");
+    assertThat(run.err()).startsWith("rutile: 127.0.0.1:1: connection refused");
     assertThat(Ctl.run("metrics").code()).as("--host is needed").isEqualTo(2);
     assertThat(Ctl.run("--host", "a:1", "--ca-path", "ca", "store").err()).contains("--cert-path");
   }
