@@ -58,7 +58,7 @@ public final class Logging {
     ErrorCounter errors = new ErrorCounter();
     errors.setContext(context);
     errors.start();
-    context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(appender);
+    attach(context.getLogger(Logger.ROOT_LOGGER_NAME), appender);
     context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(errors);
     setLevel(context, config.level());
   }
@@ -72,9 +72,16 @@ public final class Logging {
   public static void separate(String logger, String filename, LogConfig config) {
     LoggerContext context = context();
     context.getLogger(logger).setAdditive(false);
-    context
-        .getLogger(logger)
-        .addAppender(inBackground(appender(config.withFile(filename), context), context));
+    attach(
+        context.getLogger(logger),
+        inBackground(appender(config.withFile(filename), context), context));
+  }
+
+  /** Filters on the thread that logs: the level may change before an event is written. */
+  private static void attach(
+      ch.qos.logback.classic.Logger logger, Appender<ILoggingEvent> appender) {
+    appender.addFilter(new BelowFatal());
+    logger.addAppender(appender);
   }
 
   private static BackgroundAppender inBackground(
@@ -106,7 +113,6 @@ public final class Logging {
     OutputStreamAppender<ILoggingEvent> appender =
         config.file().filename().isEmpty() ? console(context) : file(config.file(), context);
     appender.setEncoder(encoder);
-    appender.addFilter(new BelowFatal());
     appender.start();
     return appender;
   }
