@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
@@ -64,10 +65,10 @@ final class FileSummaries {
     if (byName.size() > MAX_CACHED) {
       byName.pollFirstEntry();
     }
-    return summary;
+    return summary == null ? Summary.EMPTY : summary;
   }
 
-  private Summary read(String name) {
+  private @Nullable Summary read(String name) {
     try (Options options = readerOptions.get();
         SstFileReader reader = new SstFileReader(options)) {
       Path path = directory.resolve(name);
@@ -80,7 +81,7 @@ final class FileSummaries {
     } catch (RocksDBException | IOException e) {
       // Usually a compaction has just deleted it. Reads report any other cause.
       LOG.atDebug().addKeyValue("file", name).setCause(e).log("failed to read table properties");
-      return Summary.EMPTY;
+      return null;
     }
   }
 }
