@@ -59,7 +59,8 @@ VARIABLES
   given,    \* the greatest timestamp that anybody was given
   grant,    \* member -> its support: the epoch, whether it is live, the time left of the promise,
             \*           and the last epoch before the member's restart
-  held,     \* member -> the same as the supported leader knows it: epoch, counted, time left
+  held,     \* member -> the same as the supported leader knows it: epoch, counted, time left,
+            \*           and whether a release of that epoch was ever sent
   covered,  \* whether the supported leader stamps its messages
   stamp     \* member -> the epoch on the last message of a leader, 0 for none
 
@@ -85,7 +86,7 @@ Init ==
   /\ stored = 0 /\ bound = [m \in Members |-> 0] /\ last = [m \in Members |-> 0]
   /\ asked = [m \in Members |-> 0] /\ given = 0
   /\ grant = [m \in Members |-> [epoch |-> 0, live |-> FALSE, left |-> 0, forgotten |-> 0]]
-  /\ held = [m \in Members |-> [epoch |-> 0, counted |-> FALSE, left |-> 0]]
+  /\ held = [m \in Members |-> [epoch |-> 0, counted |-> FALSE, left |-> 0, released |-> FALSE]]
   /\ covered = FALSE /\ stamp = [m \in Members |-> 0]
 
 -------------------------------------------------------------------------------
@@ -161,14 +162,15 @@ Learn(m, x) ==
   /\ grant[x].live
   /\ held[x].epoch = grant[x].epoch /\ Upholds("released support is gone") => held[x].counted
   /\ LET left == IF Upholds("support runs from the request") THEN grant[x].left ELSE Promise IN
-     held' = [held EXCEPT ![x] = [epoch |-> grant[x].epoch, counted |-> TRUE, left |-> left]]
+     held' = [held EXCEPT ![x] = [epoch |-> grant[x].epoch, counted |-> TRUE, left |-> left,
+                                  released |-> @.released /\ @.epoch = grant[x].epoch]]
   /\ Void(m, held[x].epoch # grant[x].epoch /\ Upholds("a new epoch voids the lease"))
   /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
 
 (* The leader's store hears nothing from x, or its own disk hangs. *)
 Release(m, x) ==
   /\ held[x].counted
-  /\ held' = [held EXCEPT ![x].counted = FALSE, ![x].left = 0]
+  /\ held' = [held EXCEPT ![x].counted = FALSE, ![x].left = 0, ![x].released = TRUE]
   /\ Void(m, Upholds("releasing support voids the lease"))
   /\ UNCHANGED <<Roles, ban, grant, covered, stamp>>
 
@@ -176,7 +178,7 @@ Release(m, x) ==
 Withdraw(x) ==
   /\ grant[x].live
   /\ \/ grant[x].left = 0 \/ ~Upholds("a promise is kept")
-     \/ held[x].epoch = grant[x].epoch /\ ~held[x].counted
+     \/ held[x].epoch = grant[x].epoch /\ held[x].released
   /\ grant' = [grant EXCEPT ![x].live = FALSE, ![x].left = 0]
   /\ UNCHANGED <<Roles, ban, lease, held, covered, stamp>>
 
