@@ -1,33 +1,43 @@
 package io.rutile.base.log;
 
+import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.event.KeyValuePair;
 
 /**
  * Writes events on its own thread, so that a hung disk or a full pipe blocks no thread that logs.
- * When the queue overflows, its oldest events are dropped. Logback's own asynchronous appender
- * cannot be flushed without stopping it, which a fatal event and a shutdown need. Safe for use by
- * any thread.
+ * Events that do not fit in the queue are dropped and counted in a later warning. Logback's own
+ * asynchronous appender cannot be flushed without stopping it, which a fatal event and a shutdown
+ * need. Safe for use by any thread.
  */
 final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
-  private static final int QUEUE_EVENTS_MAX = 32_768;
+  private static final long QUEUE_BYTES_MAX = 16L << 20;
+
+  /** Heap that an event takes beside its texts, mostly for the caller's stack frames. */
+  private static final int EVENT_BYTES = 1024;
+
   private static final long FLUSH_SECONDS_MAX = 2;
 
   private final Appender<ILoggingEvent> target;
+  private final AtomicLong queuedBytes = new AtomicLong();
+  private final AtomicLong dropped = new AtomicLong();
   private final ThreadPoolExecutor writer =
       new ThreadPoolExecutor(
           1,
           1,
           0,
           TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(QUEUE_EVENTS_MAX),
+          new LinkedBlockingQueue<>(),
           Thread.ofPlatform().name("logger").daemon().factory(),
-          new ThreadPoolExecutor.DiscardOldestPolicy());
+          new ThreadPoolExecutor.DiscardPolicy());
 
   BackgroundAppender(Appender<ILoggingEvent> target) {
     this.target = target;
@@ -39,11 +49,39 @@ final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent>
 
   @Override
   protected void append(ILoggingEvent event) {
+    boolean fatal = Logging.isFatal(event.getMarkerList());
+    if (!fatal && queuedBytes.get() >= QUEUE_BYTES_MAX) {
+      dropped.incrementAndGet();
+      return;
+    }
     event.prepareForDeferredProcessing();
     event.getCallerData(); // only the calling thread can find it
-    writer.execute(() -> target.doAppend(event));
-    if (Logging.isFatal(event.getMarkerList())) {
+    long bytes = sizeOf(event);
+    queuedBytes.addAndGet(bytes);
+    writer.execute(() -> write(event, bytes));
+    if (fatal) {
       flush(); // the process ends next
+    }
+  }
+
+  private static long sizeOf(ILoggingEvent event) {
+    long bytes = EVENT_BYTES + (long) String.valueOf(event.getFormattedMessage()).length();
+    List<KeyValuePair> fields = event.getKeyValuePairs();
+    for (KeyValuePair field : fields == null ? List.<KeyValuePair>of() : fields) {
+      bytes += field.value instanceof CharSequence text ? text.length() : 0;
+    }
+    return bytes;
+  }
+
+  private void write(ILoggingEvent event, long bytes) {
+    target.doAppend(event);
+    long missing = queuedBytes.addAndGet(-bytes) < QUEUE_BYTES_MAX / 2 ? dropped.getAndSet(0) : 0;
+    if (missing > 0) {
+      ((LoggerContext) getContext())
+          .getLogger(BackgroundAppender.class)
+          .atWarn()
+          .addKeyValue("events", missing)
+          .log("dropped log events because the log could not be written fast enough");
     }
   }
 
