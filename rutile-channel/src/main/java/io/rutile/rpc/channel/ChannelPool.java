@@ -15,6 +15,12 @@ import org.jspecify.annotations.Nullable;
  * must not block. Safe for use by any thread.
  */
 public final class ChannelPool implements AutoCloseable {
+  /**
+   * gRPC keeps a call's messages for a transparent retry until the server responds. A stream that
+   * gets no response, such as the liveness heartbeats, would keep 1 MB of them for hours.
+   */
+  private static final int RETRY_BUFFER_BYTES = 16 << 10;
+
   private static final long CLOSE_SECONDS_MAX = 5;
 
   private final ChannelOptions options;
@@ -63,6 +69,7 @@ public final class ChannelPool implements AutoCloseable {
             .keepAliveTime(options.keepAliveMillis(), TimeUnit.MILLISECONDS)
             .keepAliveTimeout(options.keepAliveTimeoutMillis(), TimeUnit.MILLISECONDS)
             .keepAliveWithoutCalls(false) // etcd's port, which is PD's, cuts off who pings idly
+            .perRpcBufferLimit(RETRY_BUFFER_BYTES)
             .flowControlWindow(options.windowBytes())
             .maxInboundMessageSize(options.maxMessageBytes());
     if (loops != null) {
