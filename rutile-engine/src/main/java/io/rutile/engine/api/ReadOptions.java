@@ -10,25 +10,31 @@ import org.jspecify.annotations.Nullable;
  * @param entries how many entries a scan will look at, as far as that is known; 0 when it is not
  * @param around a range that holds the scan's and in which others scan too, so that what the engine
  *     finds out of it is worth keeping; null for none
+ * @param afterTs the scan may omit versions with this timestamp or an older one, and so skip SST
+ *     files that have no others; 0 to omit none
  */
 public record ReadOptions(
-    boolean fillCache, long readaheadBytes, int entries, @Nullable KeyRange around) {
-  public static final ReadOptions DEFAULT = new ReadOptions(true, 0, 0, null);
+    boolean fillCache, long readaheadBytes, int entries, @Nullable KeyRange around, long afterTs) {
+  public static final ReadOptions DEFAULT = new ReadOptions(true, 0, 0, null, 0);
 
   public ReadOptions withFillCache(boolean fill) {
-    return new ReadOptions(fill, readaheadBytes, entries, around);
+    return new ReadOptions(fill, readaheadBytes, entries, around, afterTs);
   }
 
   public ReadOptions withReadaheadBytes(long bytes) {
-    return new ReadOptions(fillCache, bytes, entries, around);
+    return new ReadOptions(fillCache, bytes, entries, around, afterTs);
   }
 
   public ReadOptions withEntries(long count) {
     return new ReadOptions(
-        fillCache, readaheadBytes, (int) Math.min(count, Integer.MAX_VALUE), around);
+        fillCache, readaheadBytes, (int) Math.min(count, Integer.MAX_VALUE), around, afterTs);
   }
 
   public ReadOptions withAround(KeyRange range) {
-    return new ReadOptions(fillCache, readaheadBytes, entries, range);
+    return new ReadOptions(fillCache, readaheadBytes, entries, range, afterTs);
+  }
+
+  public ReadOptions withAfterTs(long timestamp) {
+    return new ReadOptions(fillCache, readaheadBytes, entries, around, timestamp);
   }
 }

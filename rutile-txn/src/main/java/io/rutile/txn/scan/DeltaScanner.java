@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * called. {@link #valueLength} lets the caller reserve memory first. The caller may pause after any
  * change, also in the middle of a key, and continue on another thread.
  *
- * <p>Reads bypass the block cache. Owned by one thread at a time; close it before its snapshot.
+ * <p>Reads bypass the block cache, and skip SST files without new versions. Owned by one thread at
+ * a time; close it before its snapshot.
  */
 public final class DeltaScanner implements AutoCloseable {
   private static final ReadOptions NO_CACHE = ReadOptions.DEFAULT.withFillCache(false);
@@ -69,7 +70,7 @@ public final class DeltaScanner implements AutoCloseable {
     this.upToTs = upToTs;
     this.latestOnly = latestOnly;
     this.values = new ValueCursor(snapshot, lower, upper, NO_CACHE);
-    this.records = snapshot.inPlace(Cf.WRITE, lower, upper, NO_CACHE);
+    this.records = snapshot.inPlace(Cf.WRITE, lower, upper, NO_CACHE.withAfterTs(afterTs));
   }
 
   /**

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.rocks.RocksConfig;
@@ -50,6 +52,50 @@ class DeltaScannerTest {
   void matchesTheModelOnRocksDb(long seed, @TempDir Path directory) {
     try (KvEngine engine = RocksKvEngine.open(directory, RocksConfig.small())) {
       compare(engine, new SplittableRandom(seed));
+    }
+  }
+
+  @Test
+  void skipsFilesWithoutNewVersions(@TempDir Path directory) {
+    int rows = 30_000;
+    try (KvEngine engine = RocksKvEngine.open(directory, RocksConfig.small())) {
+      putFile(engine, rows, 1, 10);
+      putFile(engine, rows, 10_000, 30);
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        assertThat(changesAfter(snapshot, 9)).isEqualTo(rows + 3);
+        long allBlocks = engine.readCounters().blockReads();
+        assertThat(changesAfter(snapshot, 9)).isEqualTo(rows + 3);
+        allBlocks = engine.readCounters().blockReads() - allBlocks;
+
+        assertThat(changesAfter(snapshot, 10)).isEqualTo(3);
+        ReadCounters before = engine.readCounters();
+        assertThat(changesAfter(snapshot, 20)).isEqualTo(3);
+        assertThat(changesAfter(snapshot, 30)).isZero();
+        assertThat(engine.readCounters().since(before).blockReads()).isLessThan(allBlocks / 4);
+        assertThat(changesAfter(snapshot, 9)).isEqualTo(rows + 3);
+      }
+    }
+  }
+
+  /** An SST file with a version of every {@code step}th row. */
+  private static void putFile(KvEngine engine, int rows, int step, long commitTs) {
+    WriteBatch batch = engine.newWriteBatch();
+    byte[] record = new Write(WriteType.PUT, commitTs - 1, new byte[100]).encode();
+    for (int row = 0; row < rows; row += step) {
+      batch.put(Cf.WRITE, KeyCodec.encode(Numbers.longBytes(row), commitTs), record);
+    }
+    engine.write(batch, false);
+    engine.flush(Cf.WRITE);
+  }
+
+  private static int changesAfter(EngineSnapshot snapshot, long afterTs) {
+    try (DeltaScanner scanner =
+        DeltaScanner.allChanges(snapshot, Bytes.EMPTY, Bytes.EMPTY, afterTs)) {
+      int changes = 0;
+      while (scanner.next() != null) {
+        changes++;
+      }
+      return changes;
     }
   }
 

@@ -69,6 +69,7 @@ public final class BlockReader implements AutoCloseable {
   private final Map<Cf, Family> families = new EnumMap<>(Cf.class);
   private final FileLists lists;
   private final SstFileCache files;
+  private final FileTimestamps timestamps;
   private final Supplier<CompletableFuture<Boolean>> selfCheck;
   private volatile CompletableFuture<Boolean> usable = DISABLED;
 
@@ -88,6 +89,7 @@ public final class BlockReader implements AutoCloseable {
                 cf,
                 new Family(handle, new RangeTombstones(cf, database, handle), new ScanBackoff())));
     this.files = new SstFileCache(source);
+    this.timestamps = new FileTimestamps(files);
   }
 
   /**
@@ -183,7 +185,11 @@ public final class BlockReader implements AutoCloseable {
       with.add(reads);
       long sequence = snapshot.getSequenceNumber();
       for (LevelFiles level : lists.of(family.handle, lower, upper, how.around())) {
-        for (List<String> names : level.runs(lower, upper)) {
+        for (List<String> overlapping : level.runs(lower, upper)) {
+          List<String> names = timestamps.newerThan(how.afterTs(), overlapping);
+          if (names.isEmpty()) {
+            continue;
+          }
           if (runs.size() > RUNS_MAX) {
             throw new FallbackException("too many SST files to merge");
           }

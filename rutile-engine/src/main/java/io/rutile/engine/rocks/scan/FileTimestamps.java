@@ -1,0 +1,79 @@
+package io.rutile.engine.rocks.scan;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.memory.OffHeap;
+import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.rocksdb.ReadOptions;
+
+/**
+ * Finds the SST files that an incremental scan can skip. TiKV records a file's newest timestamp as
+ * a table property, which RocksJava cannot write. Here the first scan that meets a file reads its
+ * keys, up to the first new one, and the scans of other regions and later scans use the result.
+ *
+ * <p>Thread-safe.
+ */
+final class FileTimestamps {
+  private static final int CACHED_MAX = 1 << 16;
+
+  /**
+   * @param complete whether all keys were read; otherwise the file may have newer ones
+   */
+  private record Newest(long timestamp, boolean complete) {
+    static final Newest UNKNOWN = new Newest(TimeStamp.MAX, true);
+
+    boolean isAfter(long other) {
+      return Long.compareUnsigned(timestamp, other) > 0;
+    }
+  }
+
+  private final SstFileCache files;
+  private final ConcurrentMap<String, Newest> byName = new ConcurrentHashMap<>();
+
+  FileTimestamps(SstFileCache files) {
+    this.files = files;
+  }
+
+  /** Those of the files that may have a version or a tombstone newer than {@code afterTs}. */
+  List<String> newerThan(long afterTs, List<String> names) {
+    return afterTs == 0 ? names : names.stream().filter(name -> isNewer(name, afterTs)).toList();
+  }
+
+  private boolean isNewer(String name, long afterTs) {
+    Newest newest = byName.get(name);
+    if (newest == null || !(newest.complete() || newest.isAfter(afterTs))) {
+      newest = read(name, afterTs);
+      if (byName.size() >= CACHED_MAX) {
+        byName.clear();
+      }
+      byName.put(name, newest);
+    }
+    return newest.isAfter(afterTs);
+  }
+
+  private Newest read(String name, long afterTs) {
+    try (ReadOptions reads = new ReadOptions().setFillCache(false);
+        SstBlockIterator keys =
+            new SstBlockIterator(files, List.of(name), false, reads, Long.MAX_VALUE)) {
+      long newest = 0;
+      for (keys.seek(Bytes.EMPTY); keys.valid; keys.next()) {
+        long timestamp = timestamp(keys);
+        if (Long.compareUnsigned(timestamp, afterTs) > 0) {
+          return new Newest(timestamp, false);
+        }
+        newest = Long.compareUnsigned(timestamp, newest) > 0 ? timestamp : newest;
+      }
+      return new Newest(newest, true);
+    } catch (FallbackException e) {
+      return Newest.UNKNOWN;
+    }
+  }
+
+  private static long timestamp(SortedRun at) {
+    int offset = at.keyLength - KeyCodec.TIMESTAMP_LENGTH;
+    return offset < 0 ? TimeStamp.MAX : ~OffHeap.getBigEndianLong(at.keyAddress + offset);
+  }
+}
