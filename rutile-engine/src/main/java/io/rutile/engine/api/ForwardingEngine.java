@@ -108,6 +108,11 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
+  public boolean isLevel0Backlogged() {
+    return engine.isLevel0Backlogged();
+  }
+
+  @Override
   public DiskUse diskUse() {
     return engine.diskUse();
   }

@@ -72,6 +72,14 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   }
 
   /**
+   * Whether compaction is so far behind that ingests should wait: their files would pile up in L0
+   * and throttle all writes. As of the last {@link #maintain}; never blocks.
+   */
+  default boolean isLevel0Backlogged() {
+    return false;
+  }
+
+  /**
    * Compacts one range whose space is held mostly by deleted data; false if there is none. Blocks
    * for that compaction.
    */

@@ -2,6 +2,7 @@ package io.rutile.engine.rocks;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.rocks.ffi.BlockCacheCalls;
+import java.util.List;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
@@ -112,5 +113,18 @@ final class LiveOptions {
           .setBlobGarbageCollectionForceThreshold(titan.discardableRatio());
     }
     database.setOptions(families[cf.ordinal()], changes.build());
+  }
+
+  /** Whether a column family has more than twice the L0 files that trigger its compaction. */
+  boolean isLevel0Backlogged() throws RocksDBException {
+    for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
+      CfConfig config = current().of(cf);
+      String files = database.getProperty(families[cf.ordinal()], "rocksdb.num-files-at-level0");
+      if (!config.disableAutoCompactions()
+          && Long.parseLong(files) > 2L * config.level0CompactionTrigger()) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -89,6 +89,7 @@ public final class RocksKvEngine implements KvEngine {
   private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
   private final LockIndex locks = new LockIndex(this::plainSnapshot);
+  private volatile boolean level0Backlogged;
 
   private RocksKvEngine(
       Path path,
@@ -416,6 +417,12 @@ public final class RocksKvEngine implements KvEngine {
   public void maintain() {
     locks.learn();
     run("failed to read memtable properties", resting::look);
+    level0Backlogged = call("failed to count L0 files", live::isLevel0Backlogged);
+  }
+
+  @Override
+  public boolean isLevel0Backlogged() {
+    return level0Backlogged;
   }
 
   @Override

@@ -20,7 +20,9 @@ final class SnapshotAdmission {
         || message.getExtraMsg().getType() != ExtraMessageType.MsgSnapGenPrecheckRequest) {
       return null;
     }
-    boolean room = store.disk().usage() != DiskSpace.Usage.ALREADY_FULL;
+    boolean room =
+        store.disk().usage() != DiskSpace.Usage.ALREADY_FULL
+            && !store.engine().isLevel0Backlogged();
     return RaftMessage.newBuilder()
         .setRegionId(message.getRegionId())
         .setFromPeer(message.getToPeer())
