@@ -182,7 +182,8 @@ public record TikvConfig(
     boolean scarce = memory.memtableBytes() < rocksdb.fullMemtablesBytes();
     items.put(BLOCK_CACHE, String.valueOf(memory.blockCacheBytes()));
     items.put(MEMTABLES, scarce ? memory.memtableBytes() + "" : "0");
-    items.put("server.grpc-concurrency", String.valueOf(Math.clamp(cores, 2, 5)));
+    items.put(
+        "server.grpc-concurrency", String.valueOf(Math.max(Math.clamp(cores, 2, 5), cores / 2)));
     String jobs = "rocksdb.max-background-jobs";
     int jobCount = open.contains(jobs) ? Math.clamp(cores - 1, 2, 9) : rocksdb.maxBackgroundJobs();
     items.put(jobs, String.valueOf(jobCount));
