@@ -2,6 +2,7 @@ package io.rutile.region;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.tree.SortedTree;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,14 @@ public interface RegionSnapshot extends EngineReader, AutoCloseable {
   /** The start_ts of a flashback that the region is in, 0 when it is in none. */
   default long flashbackStartTs() {
     return 0;
+  }
+
+  /**
+   * Pessimistic lock records that the leader has in memory instead of the lock CF, by encoded key.
+   * They never block a read, so only write commands and reads that list locks are shown them.
+   */
+  default SortedTree<byte[]> unreplicatedLocks() {
+    return SortedTree.empty();
   }
 
   @Override

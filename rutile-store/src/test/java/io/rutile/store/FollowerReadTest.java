@@ -12,7 +12,6 @@ import io.rutile.region.ReadGuard;
 import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.region.observe.RecordReader;
 import io.rutile.region.observe.TxnHooks;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
@@ -23,7 +22,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
@@ -46,7 +44,7 @@ class FollowerReadTest {
   private int follower;
 
   /** One key bears a lock in memory. */
-  private final class Hooks implements TxnHooks {
+  private final class Hooks extends IdleHooks {
 
     @Override
     public void raiseMaxTs(long timestamp) {
@@ -59,24 +57,6 @@ class FollowerReadTest {
           ? Optional.of(LockInfo.newBuilder().setLockVersion(7).build())
           : Optional.empty();
     }
-
-    @Override
-    public RuntimeException blocked(LockInfo lock) {
-      return new TxnError.KeyIsLocked(lock).exception();
-    }
-
-    @Override
-    public RecordReader recordReader() {
-      return RecordReader.NONE;
-    }
-
-    @Override
-    public OptionalLong collectedUpTo() {
-      return OptionalLong.of(0);
-    }
-
-    @Override
-    public void onForeignData() {}
   }
 
   @BeforeEach

@@ -61,7 +61,7 @@ class MergeTest {
     return client;
   }
 
-  private static void split(SimCluster cluster, String key, String at) {
+  static void split(SimCluster cluster, String key, String at) {
     RegionHeartbeatRequest region = where(cluster, key);
     CompletableFuture<List<Region>> done =
         cluster
@@ -105,7 +105,7 @@ class MergeTest {
   }
 
   /** Orders a merge again and again, as the placement driver does, until it is done. */
-  private static void merge(SimCluster cluster, String source, String target) {
+  static void merge(SimCluster cluster, String source, String target) {
     long gone = id(cluster, source);
     long into = id(cluster, target);
     for (int i = 0; i < 60; i++) {

@@ -5,6 +5,8 @@ import io.rutile.region.ReadGuard.KeyRange;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** What replication asks of transactions. Called on the store loop; must not block. */
 public interface TxnHooks {
@@ -48,6 +50,15 @@ public interface TxnHooks {
    */
   default boolean admitsEarlyRead(long regionId, long readTs, KeyRange range) {
     return false;
+  }
+
+  /**
+   * The leader is about to transfer, split or merge the region, which ends its in-memory
+   * pessimistic locks. Replicates them, and new ones for the next few seconds. The stage completes
+   * when they are applied or lost; a call right after that returns a completed stage.
+   */
+  default CompletionStage<?> handOverLocks(long regionId) {
+    return CompletableFuture.completedFuture(null);
   }
 
   /** Hooks of a store without transactions. */

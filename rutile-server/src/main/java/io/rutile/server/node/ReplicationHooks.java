@@ -14,9 +14,12 @@ import io.rutile.txn.gc.CollectionLimit;
 import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.record.StoredRecords;
+import io.rutile.txn.storage.TxnStorage;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,15 +36,17 @@ public final class ReplicationHooks implements TxnHooks {
   private long raisedBefore;
   private volatile @Nullable ConcurrencyManager manager;
   private volatile CollectionLimit collection = OptionalLong::empty;
+  private volatile LongFunction<CompletionStage<?>> lockHandover = TxnHooks.NONE::handOverLocks;
   private volatile Runnable earlyReads = () -> {};
 
   public ReplicationHooks(APIVersion api) {
     this.api = api;
   }
 
-  public synchronized void bind(ConcurrencyManager concurrency) {
-    concurrency.raiseMaxTs(raisedBefore);
-    manager = concurrency;
+  public synchronized void bind(TxnStorage storage) {
+    storage.concurrency().raiseMaxTs(raisedBefore);
+    manager = storage.concurrency();
+    lockHandover = storage::handOverLocks;
   }
 
   /** Says how far garbage may have been collected; until then that is not known. */
@@ -54,6 +59,11 @@ public final class ReplicationHooks implements TxnHooks {
    */
   public void bindEarlyReads(Runnable wake) {
     earlyReads = wake;
+  }
+
+  @Override
+  public CompletionStage<?> handOverLocks(long regionId) {
+    return lockHandover.apply(regionId);
   }
 
   @Override

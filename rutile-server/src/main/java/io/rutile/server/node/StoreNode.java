@@ -78,7 +78,7 @@ import org.slf4j.LoggerFactory;
  * are known; calls are UNIMPLEMENTED and health is NOT_SERVING until the end), PD client, data
  * engine and Raft log (these three at the same time), store, transactions, services, status pages.
  * Stop is the reverse: other stores take over the regions that are led here, new calls are refused,
- * calls under way are answered, then the layers below close, so that nothing is acknowledged that
+ * calls in flight are answered, then the layers below close, so that nothing is acknowledged that
  * is not durable, and no thread is left.
  *
  * <p>{@link #start} and {@link #close} are called by one thread.
@@ -204,7 +204,7 @@ public final class StoreNode implements AutoCloseable {
                   pd::resourceGroups, storage.resourceGroups(), clock, wire.timers()))
           .look();
     }
-    hooks.bind(storage.concurrency());
+    hooks.bind(storage);
     leadership.bind(storage);
     resolvedTs.start(
         new ResolvedTs.Parts(

@@ -101,7 +101,7 @@ final class LeaderHandover {
     if (open == null) {
       offerTo(this::isReady, false);
     } else if (age(open) >= REPEAT_NANOS) {
-      closest.filter(this::isReady).ifPresent(this::transferTo);
+      closest.ifPresent(successor -> transferWithLocks(successor.id()));
     }
     return closest.isPresent();
   }
@@ -137,7 +137,7 @@ final class LeaderHandover {
     open.accepted().add(answer.getFrom());
     Predicate<PeerProgress> accepted = progress -> open.accepted().contains(progress.id());
     if (!open.urgent()) {
-      closest(accepted.and(this::isReady)).ifPresent(this::transferTo);
+      closest(accepted.and(this::isReady)).ifPresent(ready -> transferWithLocks(ready.id()));
     } else if (helpsWithStall(open.accepted())) {
       closest(accepted).ifPresent(this::transferTo);
     }
@@ -152,6 +152,17 @@ final class LeaderHandover {
             .image()
             .isMajority(member ->
                 member.getId() == replica.peerId() ? logWorks : accepted.contains(member.getId()));
+  }
+
+  /** Transfers to a successor that is ready, after the in-memory locks are replicated. */
+  void transferWithLocks(long successorId) {
+    Optional<PeerProgress> successor =
+        closest(progress -> progress.id() == successorId && isReady(progress));
+    if (successor.isPresent()
+        && !LockHandover.delays(
+            replica, new PeerCommand.LocksReplicated(replica.regionId(), successorId))) {
+      transferTo(successor.get());
+    }
   }
 
   private void transferTo(PeerProgress successor) {

@@ -38,7 +38,8 @@ final class MergeTarget {
   void propose(PeerCommand.CommitMerge request) {
     if (replica.node().isLeader()
         && replica.appliedTerm() == replica.node().term()
-        && request.epoch().equals(replica.image().epoch())) {
+        && request.epoch().equals(replica.image().epoch())
+        && !LockHandover.delays(replica, request)) {
       RegionErrorException error = proposer.propose(request.command(), null);
       if (error != null) {
         LOG.atInfo()

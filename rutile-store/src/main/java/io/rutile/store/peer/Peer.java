@@ -307,6 +307,7 @@ public final class Peer {
       case PeerCommand.Located located -> leaderWatch.onLocated(located.regions());
       case PeerCommand.Absorbed absorbed -> host.retire(this);
       case PeerCommand.DataProbed _ -> offers.onDataProbed();
+      case PeerCommand.LocksReplicated locks -> handover.transferWithLocks(locks.successorId());
       case PeerCommand.Evacuate _ -> evacuate();
       case PeerCommand.Maintenance task -> maintenance.on(task);
     }

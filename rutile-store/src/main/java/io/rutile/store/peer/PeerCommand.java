@@ -260,6 +260,9 @@ public sealed interface PeerCommand extends StoreCommand {
   /** The store is not fit to lead. May be lost: the next sweep repeats it. */
   record Evacuate(long regionId) implements PeerCommand {}
 
+  /** The locks that a leader transfer to this successor waited for are replicated. */
+  record LocksReplicated(long regionId, long successorId) implements PeerCommand {}
+
   /** The data disk has taken the write that an offer of leadership asked for. Never lost. */
   record DataProbed(long regionId) implements PeerCommand {}
 

@@ -35,7 +35,9 @@ final class PeerOrders {
     } else if (order.hasTransferLeader()) {
       handover.onTransferLeader(order.getTransferLeader());
     } else if (order.hasMerge()) {
-      merge.onOrder(order.getMerge().getTarget());
+      if (!LockHandover.delays(replica, new PeerCommand.Order(order))) {
+        merge.onOrder(order.getMerge().getTarget());
+      }
     } else if (order.hasSplitRegion()) {
       splits.onOrder(order.getSplitRegion());
     }

@@ -204,6 +204,9 @@ final class Splits {
           RequestChecks.epochNotMatch(replica.store(), command.epoch().getVersion(), image));
       return;
     }
+    if (LockHandover.delays(replica, command)) {
+      return;
+    }
     AdminRequest split =
         AdminRequest.newBuilder()
             .setCmdType(AdminCmdType.BatchSplit)

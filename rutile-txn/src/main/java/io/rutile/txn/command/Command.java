@@ -27,6 +27,7 @@ public abstract sealed class Command<R extends Message>
         PessimisticRollback,
         PessimisticRollbackScan,
         Prewrite,
+        ReplicateLocks,
         ResolveLock,
         ResolveLockLite,
         ResolveLockScan,

@@ -29,6 +29,11 @@ public final class MvccGetByKey implements ReadCommand<MvccGetByKeyResponse> {
   }
 
   @Override
+  public boolean listsLocks() {
+    return true;
+  }
+
+  @Override
   public ReadGuard guard() {
     return ReadGuard.LEADER;
   }

@@ -35,6 +35,11 @@ public final class MvccGetByStartTs implements ReadCommand<MvccGetByStartTsRespo
   }
 
   @Override
+  public boolean listsLocks() {
+    return true;
+  }
+
+  @Override
   public ReadGuard guard() {
     return ReadGuard.LEADER;
   }

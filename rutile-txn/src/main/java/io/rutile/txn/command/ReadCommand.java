@@ -30,6 +30,11 @@ public interface ReadCommand<R> {
     return readTs() != 0;
   }
 
+  /** Whether the answer lists pessimistic locks, which may be in the leader's memory only. */
+  default boolean listsLocks() {
+    return false;
+  }
+
   /**
    * Raises max_ts and checks the locks in memory.
    *

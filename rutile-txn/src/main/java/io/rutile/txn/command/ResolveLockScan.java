@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the next stored locks in the region that belong to transactions whose fate is known, and
- * hands them to {@link ResolveLock}, which comes back here for more. Holds no latches.
+ * Finds the next locks in the region that belong to transactions whose fate is known, and hands
+ * them to {@link ResolveLock}, which comes back here for more. Holds no latches.
  */
 public final class ResolveLockScan extends Command<ResolveLockResponse> {
 

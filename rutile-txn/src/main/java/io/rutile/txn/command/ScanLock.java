@@ -59,6 +59,11 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
   }
 
   @Override
+  public boolean listsLocks() {
+    return true;
+  }
+
+  @Override
   public ReadGuard guard() {
     return ReadGuard.LEADER;
   }

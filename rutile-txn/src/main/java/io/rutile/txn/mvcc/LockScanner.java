@@ -1,8 +1,10 @@
 package io.rutile.txn.mvcc;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.tree.SortedTree;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.LockRecord;
@@ -52,7 +54,7 @@ public final class LockScanner {
 
   private LockScanner() {}
 
-  /** Visits the locks of [start, end) that {@code filter} accepts. */
+  /** Visits the locks of [start, end) that {@code filter} accepts, stored or in memory. */
   public static void scan(
       RegionSnapshot snapshot,
       byte[] encodedStart,
@@ -60,20 +62,33 @@ public final class LockScanner {
       Predicate<LockRecord> filter,
       Visitor visitor,
       ReadStatistics statistics) {
-    try (EngineIterator iterator =
+    try (EngineIterator stored =
         snapshot.iterator(Cf.LOCK, encodedStart, encodedEnd, ReadOptions.DEFAULT)) {
-      boolean more = iterator.seek(encodedStart);
       statistics.lock().seek++;
-      while (more) {
-        byte[] value = iterator.value();
+      byte[] storedKey = stored.seek(encodedStart) ? stored.key() : null;
+      SortedTree<byte[]> unreplicated = snapshot.unreplicatedLocks();
+      SortedTree.Node<byte[]> inMemory = unreplicated.atOrAfter(encodedStart);
+      for (boolean more = true; more; statistics.lock().next++) {
+        byte[] key;
+        byte[] value;
+        if (inMemory != null
+            && Bytes.inRange(
+                inMemory.key, encodedStart, storedKey == null ? encodedEnd : storedKey)) {
+          key = inMemory.key;
+          value = inMemory.value;
+        } else if (storedKey != null) {
+          key = storedKey;
+          value = stored.value();
+          storedKey = stored.next() ? stored.key() : null;
+        } else {
+          return;
+        }
+        inMemory = inMemory == null ? null : unreplicated.after(key);
         LockRecord record = LockCodec.decode(value);
         if (filter.test(record)) {
-          byte[] key = iterator.key();
           more = visitor.visit(new KeyLock(key, record), key.length + value.length);
           statistics.lock().processedKeys++;
         }
-        more &= iterator.next();
-        statistics.lock().next++;
       }
     }
   }

@@ -42,7 +42,10 @@ public final class MvccReader implements AutoCloseable {
 
   /** The lock on a key, or null. */
   public @Nullable LockRecord loadLock(byte[] encodedKey) {
-    byte[] record = snapshot.get(Cf.LOCK, encodedKey);
+    byte[] record = snapshot.unreplicatedLocks().get(encodedKey);
+    if (record == null) {
+      record = snapshot.get(Cf.LOCK, encodedKey);
+    }
     statistics.lock().get++;
     return record == null ? null : LockCodec.decode(record);
   }

@@ -2,6 +2,7 @@ package io.rutile.txn.read;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.ForwardingReader;
+import io.rutile.engine.tree.SortedTree;
 import io.rutile.region.Buckets;
 import io.rutile.region.HotRow;
 import io.rutile.region.RegionSnapshot;
@@ -11,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * A region snapshot that says what another one says. It belongs to whoever took that one: closing
  * it closes nothing.
  */
-abstract class ForwardingSnapshot extends ForwardingReader implements RegionSnapshot {
+public abstract class ForwardingSnapshot extends ForwardingReader implements RegionSnapshot {
   private final RegionSnapshot snapshot;
 
-  ForwardingSnapshot(RegionSnapshot snapshot) {
+  protected ForwardingSnapshot(RegionSnapshot snapshot) {
     super(snapshot);
     this.snapshot = snapshot;
   }
@@ -67,6 +68,11 @@ abstract class ForwardingSnapshot extends ForwardingReader implements RegionSnap
   @Override
   public long flashbackStartTs() {
     return snapshot.flashbackStartTs();
+  }
+
+  @Override
+  public SortedTree<byte[]> unreplicatedLocks() {
+    return snapshot.unreplicatedLocks();
   }
 
   @Override

@@ -19,6 +19,7 @@ import io.rutile.txn.command.WriteResult.TxnOutcome;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.groups.Turn;
 import io.rutile.txn.latch.LatchHold;
+import io.rutile.txn.locktable.LockTable;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.read.MeteredSnapshot;
@@ -212,13 +213,21 @@ final class CommandRun<R extends Message> {
   private void process(RegionSnapshot taken) {
     WriteResult<R> result;
     long term;
+    LockTable locks;
+    boolean inMemory;
     try (RegionSnapshot snapshot = taken) {
       if (expired()) {
         throw RegionErrors.deadlineExceeded();
       }
       tracker.startProcessing();
       term = snapshot.term();
-      result = work.process(new MeteredSnapshot(snapshot, memory), tracker.statistics(), memory);
+      locks = scheduler.parts().lockTables().of(context.proto(), snapshot);
+      result =
+          work.process(
+              new MeteredSnapshot(locks.over(snapshot), memory), tracker.statistics(), memory);
+      inMemory =
+          result.modifies().isEmpty()
+              || locks.apply(result.modifies(), result.amendable(), snapshot);
       tracker.endProcessing(result.modifies().isEmpty() ? 0 : keys);
       metrics.processed(tracker.processingNanos(), tracker.statistics());
     } catch (RuntimeException | Error e) {
@@ -227,22 +236,18 @@ final class CommandRun<R extends Message> {
       fail(e);
       return;
     }
-    proceed(result, term);
-  }
-
-  private void proceed(WriteResult<R> result, long term) {
     LockWait wait = result.lockWait();
     if (wait != null) {
       work.waitForLock(wait, reply, () -> scheduler.resume(work, reply, context));
       leave();
-    } else if (result.modifies().isEmpty()) {
+    } else if (inMemory) {
       applied(result, null);
     } else {
-      propose(result, term);
+      propose(result, term, locks);
     }
   }
 
-  private void propose(WriteResult<R> result, long term) {
+  private void propose(WriteResult<R> result, long term, LockTable locks) {
     WriteBatchData data =
         new WriteBatchData(result.modifies(), diskFull(), result.flags())
             .withBefore(result.before());
@@ -258,6 +263,7 @@ final class CommandRun<R extends Message> {
             .toCompletableFuture();
     proposal.whenComplete((where, failure) -> {
       if (failure == null) {
+        locks.onReplicated(result.modifies());
         applied(result, where.timeline());
       } else {
         lost(result, ReadExecutor.cause(failure));

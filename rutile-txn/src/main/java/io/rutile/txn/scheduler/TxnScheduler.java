@@ -14,6 +14,7 @@ import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.groups.ResourceGroups;
 import io.rutile.txn.groups.Turn;
 import io.rutile.txn.latch.Latches;
+import io.rutile.txn.locktable.LockTables;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.usage.Trackers;
@@ -53,6 +54,7 @@ public final class TxnScheduler {
       Timers timers,
       FlowControl flow,
       LockEvents locks,
+      LockTables lockTables,
       TxnStatusCache statuses,
       SchedulerMetrics metrics,
       Trackers trackers,

@@ -81,7 +81,11 @@ public record StorageOptions(
 
   /** What follows from the heap size, by key. A write is copied several times on its way. */
   public static Map<String, String> derivedFromHeap(long heapBytes) {
-    return Map.of("storage.memory-quota", Math.clamp(heapBytes / 12, 8 << 20, 256 << 20) + "");
+    return Map.of(
+        "storage.memory-quota",
+        Math.clamp(heapBytes / 12, 8 << 20, 256 << 20) + "",
+        "pessimistic-txn.in-memory-instance-size-limit",
+        Math.min(heapBytes / 32, 100 << 20) + "");
   }
 
   /** What follows from the number of processors, by key. */
@@ -186,7 +190,31 @@ public record StorageOptions(
                       + " repairs a lost lock if there is no conflict.",
               byDefault = "true",
               online = true)
-          boolean pipelined) {}
+          boolean pipelined,
+      @Setting(
+              about =
+                  "Whether a leader keeps pessimistic locks in memory instead of replicating them."
+                      + " Requires pipelined.",
+              byDefault = "true",
+              online = true)
+          boolean inMemory,
+      @Setting(
+              key = "in-memory-peer-size-limit",
+              about =
+                  "Memory for the pessimistic locks of one region; further ones are replicated.",
+              byDefault = "512KB",
+              bytes = true,
+              online = true)
+          long regionLimitBytes,
+      @Setting(
+              key = "in-memory-instance-size-limit",
+              about =
+                  "Memory for the pessimistic locks of all regions; further ones are replicated.",
+              byDefault = "100MB",
+              derived = true,
+              bytes = true,
+              online = true)
+          long storeLimitBytes) {}
 
   /** The limit of the greatest timestamp of a reader. */
   @Section("storage.max-ts")

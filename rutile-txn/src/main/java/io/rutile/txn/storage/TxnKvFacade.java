@@ -74,13 +74,13 @@ import io.rutile.txn.command.MvccGetByStartTs;
 import io.rutile.txn.command.PessimisticRollback;
 import io.rutile.txn.command.Prewrite;
 import io.rutile.txn.command.ReadCommand;
+import io.rutile.txn.command.ReplicateLocks;
 import io.rutile.txn.command.ResolveLockLite;
 import io.rutile.txn.command.ResolveLockScan;
 import io.rutile.txn.command.ScanLock;
 import io.rutile.txn.command.TxnHeartBeat;
-import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
-import io.rutile.txn.gc.RetentionGuard;
+import io.rutile.txn.locktable.LockTable;
 import io.rutile.txn.lockwait.LockManager;
 import io.rutile.txn.lockwait.PessimisticWaits;
 import io.rutile.txn.read.Encoded;
@@ -92,7 +92,6 @@ import io.rutile.txn.scheduler.CommandWork.LockWaits;
 import io.rutile.txn.scheduler.SchedulerMetrics;
 import io.rutile.txn.scheduler.TxnScheduler;
 import io.rutile.txn.scheduler.TxnStatusCache;
-import io.rutile.txn.usage.Trackers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -115,23 +114,26 @@ final class TxnKvFacade implements TxnKv {
       RegionGate gate,
       ReadExecutor reads,
       TxnScheduler scheduler,
-      ConcurrencyView concurrency,
+      TxnRead.Services services,
       TxnStatusCache statuses,
       PipelinedTxns pipelined,
       LockManager locks,
       TxnGate checks,
-      RetentionGuard retention,
       RangeRequests ranges,
       FlashbackRequests flashbacks,
       Clock clock,
-      Trackers trackers,
       SchedulerMetrics metrics) {}
 
+  /** Size of one Raft entry of a hand-over of in-memory locks. */
+  private static final long REPLICATED_LOCK_BYTES = 256 << 10;
+
   private final Parts parts;
+  private final TxnRead.Services services;
   private final LongPredicate noteBefore;
 
   TxnKvFacade(Parts parts) {
     this.parts = parts;
+    this.services = parts.services();
     this.noteBefore = parts.gate()::wantsBefore;
   }
 
@@ -154,7 +156,7 @@ final class TxnKvFacade implements TxnKv {
 
   /** The answer to a get if its row is at hand; see {@link HotGets}. */
   private @Nullable GetResponse hotGet(GetRequest request, HotRows rows) {
-    if (parts.retention().mayRefuse(request.getVersion())) {
+    if (services.retention().mayRefuse(request.getVersion())) {
       return null;
     }
     KvGet command = new KvGet(request);
@@ -164,9 +166,9 @@ final class TxnKvFacade implements TxnKv {
     long started = parts.clock().monotonicNanos();
     GetResponse response =
         command.hot(
-            parts.concurrency(),
+            services.concurrency(),
             rows,
-            statistics -> parts.trackers().cacheHit(request.getContext(), statistics, started));
+            statistics -> services.trackers().cacheHit(request.getContext(), statistics, started));
     if (response != null) {
       parts.metrics().request(command.tag());
     }
@@ -327,11 +329,11 @@ final class TxnKvFacade implements TxnKv {
   /** Below the safe point, the records that would show a conflict or a rollback may be gone. */
   private @Nullable TxnError refusal(Command<?> command, long startTs, List<Mutation> mutations) {
     TxnError refusal = parts.checks().mutations(command.tag(), command.context(), mutations);
-    if (refusal != null || mutations.isEmpty() || !parts.retention().isOn()) {
+    if (refusal != null || mutations.isEmpty() || !services.retention().isOn()) {
       return refusal;
     }
     byte[] key = KeyCodec.encode(mutations.getFirst().getKey().toByteArray());
-    return parts.retention().refusal(startTs, key, key);
+    return services.retention().refusal(startTs, key, key);
   }
 
   @Override
@@ -375,10 +377,17 @@ final class TxnKvFacade implements TxnKv {
         GetLockWaitInfoResponse.newBuilder().addAllEntries(parts.locks().waits()).build());
   }
 
+  /** Replicates the locks of a closed table. */
+  CompletionStage<?> replicate(LockTable table) {
+    return CompletableFuture.allOf(
+        table.keys(REPLICATED_LOCK_BYTES).stream()
+            .map(keys -> run(new ReplicateLocks(table.region(), keys), null).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
   private <R> TxnRead<R> read(ReadCommand<R> command, @Nullable TxnError refusal) {
     parts.metrics().request(command.tag());
-    return new TxnRead<>(
-        command, parts.concurrency(), parts.retention(), parts.trackers(), refusal);
+    return new TxnRead<>(command, services, refusal);
   }
 
   private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError refusal) {
@@ -403,6 +412,6 @@ final class TxnKvFacade implements TxnKv {
             .scheduler()
             .schedule(
                 new CommandWork<>(
-                    command, parts.concurrency(), parts.statuses(), noteBefore, waits));
+                    command, services.concurrency(), parts.statuses(), noteBefore, waits));
   }
 }

@@ -13,6 +13,7 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.gc.RetentionGuard;
+import io.rutile.txn.locktable.LockTables;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.RequestMemory;
@@ -22,25 +23,25 @@ import org.jspecify.annotations.Nullable;
 
 /** A transactional read as the read pool runs it. Owned by one thread at a time. */
 final class TxnRead<R> implements Read<R> {
+  /** What all reads of a store share. */
+  record Services(
+      ConcurrencyView concurrency,
+      LockTables lockTables,
+      RetentionGuard retention,
+      Trackers trackers) {}
+
   private final ReadCommand<R> command;
-  private final ConcurrencyView concurrency;
-  private final RetentionGuard retention;
+  private final Services services;
   private final Tracker tracker;
   private final @Nullable TxnError refusal;
 
   /**
    * @param refusal why the request is to be refused, null when it is not
    */
-  TxnRead(
-      ReadCommand<R> command,
-      ConcurrencyView concurrency,
-      RetentionGuard retention,
-      Trackers trackers,
-      @Nullable TxnError refusal) {
+  TxnRead(ReadCommand<R> command, Services services, @Nullable TxnError refusal) {
     this.command = command;
-    this.concurrency = concurrency;
-    this.retention = retention;
-    this.tracker = trackers.track(command.context());
+    this.services = services;
+    this.tracker = services.trackers().track(command.context());
     this.refusal = refusal;
   }
 
@@ -64,7 +65,7 @@ final class TxnRead<R> implements Read<R> {
       throw refusal.exception();
     }
     tracker.onDequeued();
-    command.beforeSnapshot(concurrency);
+    command.beforeSnapshot(services.concurrency());
   }
 
   @Override
@@ -75,7 +76,11 @@ final class TxnRead<R> implements Read<R> {
     }
     tracker.startProcessing();
     try {
-      R response = command.read(new TrackedEnv(snapshot, memory, tracker));
+      RegionSnapshot shown =
+          command.listsLocks()
+              ? services.lockTables().of(context(), snapshot).over(snapshot)
+              : snapshot;
+      R response = command.read(new TrackedEnv(shown, memory, tracker));
       checkRetention(snapshot);
       return response;
     } catch (TxnException e) {
@@ -87,6 +92,7 @@ final class TxnRead<R> implements Read<R> {
   }
 
   private void checkRetention(RegionSnapshot snapshot) {
+    RetentionGuard retention = services.retention();
     if (retention.isOn() && command.readsVersions()) {
       retention.check(command.readTs(), snapshot.startKey(), snapshot.endKey());
     }

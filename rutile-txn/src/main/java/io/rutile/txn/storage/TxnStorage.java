@@ -8,6 +8,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.WriteQuota;
+import io.rutile.region.observe.TxnHooks;
 import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.deadlock.DeadlockDetector;
@@ -21,6 +22,7 @@ import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.groups.ResourceGroups;
 import io.rutile.txn.keymode.ApiVersionGate;
+import io.rutile.txn.locktable.LockTables;
 import io.rutile.txn.lockwait.LockManager;
 import io.rutile.txn.pool.PoolMetrics;
 import io.rutile.txn.pool.Priority;
@@ -71,7 +73,7 @@ public final class TxnStorage implements AutoCloseable {
   private final DeadlockDetector detector;
   private final LockManager lockManager;
   private final RawKv raw;
-  private final TxnKv txn;
+  private final TxnKvFacade txn;
   private final TaskPool queryPool;
   private final ReadExecutor queries;
   private final AnswerRoom room;
@@ -81,7 +83,8 @@ public final class TxnStorage implements AutoCloseable {
   private final QueryMetrics queryMetrics;
   private final RawService rawService;
   private final TopSql topSql;
-  private final Trackers trackers;
+  private final LockTables lockTables;
+  private final TxnRead.Services readServices;
   private volatile @Nullable GcWorker gc;
   private volatile @Nullable TtlChecker ttl;
   private volatile boolean closed;
@@ -94,7 +97,7 @@ public final class TxnStorage implements AutoCloseable {
     metrics = new SchedulerMetrics(options.metrics());
     queryMetrics = new QueryMetrics(options.metrics());
     topSql = new TopSql(options.clock(), options.timers());
-    trackers = new Trackers(options.clock(), options.engine(), topSql);
+    Trackers trackers = new Trackers(options.clock(), options.engine(), topSql);
     readPool =
         options
             .pools()
@@ -135,6 +138,7 @@ public final class TxnStorage implements AutoCloseable {
         new EngineFlowControl(
             options.clock(), options.metrics(), EngineFlowControl.Settings.defaults());
     clientWrites = new WriteQuota(options.gate(), options.clock(), options.timers());
+    lockTables = new LockTables(options.timers(), options.metrics());
     TxnStatusCache statuses = new TxnStatusCache(settings.writes().txnStatusCapacity());
     scheduler =
         new TxnScheduler(
@@ -146,6 +150,7 @@ public final class TxnStorage implements AutoCloseable {
                 options.timers(),
                 flow,
                 lockManager,
+                lockTables,
                 statuses,
                 metrics,
                 trackers,
@@ -154,7 +159,7 @@ public final class TxnStorage implements AutoCloseable {
                 settings.writes().latchSlots(),
                 settings.writes().pendingWriteThreshold(),
                 settings.writes().memoryQuota()));
-    scheduler.setPipelined(settings.locks().pipelined());
+    setLocks(settings.locks());
     ReadExecutor reads =
         new ReadExecutor(options.gate(), readPool, groups, options.clock(), options.memory());
     queries =
@@ -173,6 +178,7 @@ public final class TxnStorage implements AutoCloseable {
     gcWorker = options.pools().create("gc-worker", 1, RangeDestroyer.MAX_QUEUED);
     destroyer = new RangeDestroyer(options.engine(), gcWorker);
     retention = new RetentionGuard(options.engine(), options.clock());
+    readServices = new TxnRead.Services(concurrency, lockTables, retention, trackers);
     checks = new TxnGate(apiVersion, settings.writes().maxKeySize());
     txn =
         new TxnKvFacade(
@@ -180,16 +186,14 @@ public final class TxnStorage implements AutoCloseable {
                 options.gate(),
                 reads,
                 scheduler,
-                concurrency,
+                readServices,
                 statuses,
                 pipelined,
                 lockManager,
                 checks,
-                retention,
                 new RangeRequests(options.gate(), destroyer, checks, options.clock()),
                 new FlashbackRequests(options.gate(), checks, options.clock()),
                 options.clock(),
-                trackers,
                 metrics));
     registerGauges(options.metrics());
   }
@@ -303,12 +307,7 @@ public final class TxnStorage implements AutoCloseable {
   public <R extends Message> CompletionStage<R> query(ReadCommand<R> command) {
     metrics.request(command.tag());
     TxnRead<R> read =
-        new TxnRead<>(
-            command,
-            concurrency,
-            retention,
-            trackers,
-            checks.version(command.tag(), command.context()));
+        new TxnRead<>(command, readServices, checks.version(command.tag(), command.context()));
     QueryMetrics.Kind kind = queryMetrics.kind(command.tag());
     long arrived = read.tracker().arrivedNanos();
     kind.arrived();
@@ -434,8 +433,19 @@ public final class TxnStorage implements AutoCloseable {
     }
   }
 
-  /** This store leads a region no more: those who wait for locks in it are answered. */
+  /** The pessimistic locks that leaders keep in memory. */
+  public LockTables lockTables() {
+    return lockTables;
+  }
+
+  /** See {@link TxnHooks#handOverLocks}. */
+  public CompletionStage<?> handOverLocks(long regionId) {
+    return lockTables.handOver(regionId, txn::replicate);
+  }
+
+  /** This store no longer leads a region: drops its in-memory locks and answers its waiters. */
   public void onRegionLost(long regionId) {
+    lockTables.discard(regionId);
     lockManager.cancelRegion(regionId, RegionErrors.notLeader(regionId, null));
   }
 
@@ -464,6 +474,9 @@ public final class TxnStorage implements AutoCloseable {
   /** Changes how requests wait for locks, and when they are told that they have them. */
   public void setLocks(StorageOptions.Locks changed) {
     scheduler.setPipelined(changed.pipelined());
+    lockTables.setLimits(
+        changed.regionLimitBytes(),
+        changed.pipelined() && changed.inMemory() ? changed.storeLimitBytes() : 0);
     lockManager.setTimes(changed.waitTimeout(), changed.wakeUpDelay());
     detector.setTtl(changed.waitTimeout());
   }

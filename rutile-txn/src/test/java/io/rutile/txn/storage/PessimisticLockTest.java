@@ -1,146 +1,25 @@
 package io.rutile.txn.storage;
 
 import static io.rutile.txn.testing.TestStorage.await;
-import static java.time.Duration.ofMillis;
-import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.rutile.proto.deadlock.WaitForEntry;
-import io.rutile.proto.kvrpcpb.APIVersion;
-import io.rutile.proto.kvrpcpb.CommitRequest;
-import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.Deadlock;
-import io.rutile.proto.kvrpcpb.GetLockWaitInfoRequest;
 import io.rutile.proto.kvrpcpb.KeyError;
-import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PessimisticLockKeyResultType;
-import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
 import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
-import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
-import io.rutile.proto.kvrpcpb.PrewriteRequest.PessimisticAction;
-import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 import io.rutile.txn.deadlock.KeyHash;
 import io.rutile.txn.testing.SingleEngineGate;
-import io.rutile.txn.testing.TestStorage;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Waiting for pessimistic locks: who is woken when, and with what. */
-class PessimisticLockTest {
-  private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
-  private static final long NO_WAIT = -1;
-  private static final long SERVER_TIME = 0;
-
-  private final TestStorage store = new TestStorage(APIVersion.V1);
-
-  @BeforeEach
-  void lead() {
-    store.storage().deadlockDetector().setLeader(true);
-  }
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
-
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
-  private static PessimisticLockRequest.Builder lockOf(long startTs, String key, long waitMillis) {
-    return PessimisticLockRequest.newBuilder()
-        .setContext(CONTEXT)
-        .addMutations(Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(bytes(key)))
-        .setPrimaryLock(bytes("primary-" + startTs))
-        .setStartVersion(startTs)
-        .setForUpdateTs(startTs)
-        .setLockTtl(3_000)
-        .setWaitTimeout(waitMillis);
-  }
-
-  private CompletableFuture<PessimisticLockResponse> send(PessimisticLockRequest.Builder request) {
-    return store.storage().txn().pessimisticLock(request.build()).toCompletableFuture();
-  }
-
-  private void lock(long startTs, String key) {
-    PessimisticLockResponse response = await(send(lockOf(startTs, key, NO_WAIT)));
-    assertThat(response.getErrorsList()).isEmpty();
-  }
-
-  /** Sends a request that is going to wait, and returns once it does. */
-  private CompletableFuture<PessimisticLockResponse> sendWaiting(
-      PessimisticLockRequest.Builder request) {
-    int before = waits().size();
-    CompletableFuture<PessimisticLockResponse> reply = send(request);
-    while (waits().size() == before && !reply.isDone()) {
-      Thread.onSpinWait();
-    }
-    assertThat(reply).isNotDone();
-    return reply;
-  }
-
-  private List<WaitForEntry> waits() {
-    return await(store.storage().txn().getLockWaitInfo(GetLockWaitInfoRequest.getDefaultInstance()))
-        .getEntriesList();
-  }
-
-  private void rollback(long startTs, String key) {
-    await(
-        store
-            .storage()
-            .txn()
-            .pessimisticRollback(
-                PessimisticRollbackRequest.newBuilder()
-                    .setContext(CONTEXT)
-                    .setStartVersion(startTs)
-                    .setForUpdateTs(startTs)
-                    .addKeys(bytes(key))
-                    .build()));
-  }
-
-  private void write(long startTs, long commitTs, String key, String value) {
-    PrewriteRequest.Builder prewrite =
-        PrewriteRequest.newBuilder()
-            .setContext(CONTEXT)
-            .addMutations(
-                Mutation.newBuilder().setOp(Op.Put).setKey(bytes(key)).setValue(bytes(value)))
-            .addPessimisticActions(PessimisticAction.DO_PESSIMISTIC_CHECK)
-            .setPrimaryLock(bytes("primary-" + startTs))
-            .setStartVersion(startTs)
-            .setForUpdateTs(startTs)
-            .setLockTtl(3_000);
-    assertThat(await(store.storage().txn().prewrite(prewrite.build())).getErrorsList()).isEmpty();
-    CommitRequest commit =
-        CommitRequest.newBuilder()
-            .setContext(CONTEXT)
-            .setStartVersion(startTs)
-            .setCommitVersion(commitTs)
-            .addKeys(bytes(key))
-            .build();
-    assertThat(await(store.storage().txn().commit(commit)).hasError()).isFalse();
-  }
-
-  private static KeyError onlyError(CompletableFuture<PessimisticLockResponse> reply) {
-    PessimisticLockResponse response = await(reply);
-    assertThat(response.getErrorsList()).hasSize(1);
-    return response.getErrors(0);
-  }
-
-  private void pass(long millis) {
-    store.clock().advanceNanos(TimeUnit.MILLISECONDS.toNanos(millis));
-  }
-
+class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void p2LockedKeysAreRefusedAtOnceOrAfterTheTimeAskedFor() {
     lock(10, "k");
@@ -357,12 +236,6 @@ class PessimisticLockTest {
     assertThat(waits()).extracting(WaitForEntry::getWaitForTxn).containsExactlyInAnyOrder(10L, 11L);
   }
 
-  private static PessimisticLockRequest.Builder shared(long startTs, long forUpdateTs) {
-    return lockOf(startTs, "k", NO_WAIT)
-        .setMutations(0, Mutation.newBuilder().setOp(Op.SharedPessimisticLock).setKey(bytes("k")))
-        .setForUpdateTs(forUpdateTs);
-  }
-
   @Test
   void aResumedWaiterHasTheDeadlineThatItCameWith() {
     lock(10, "k");
@@ -376,68 +249,6 @@ class PessimisticLockTest {
     assertThat(await(late).getRegionError().getServerIsBusy().getReason())
         .isEqualTo("deadline is exceeded");
     lock(30, "k");
-  }
-
-  @Test
-  void aLockIsAnsweredOnceProposedAndMadeGoodWhenItGotLost() {
-    store.gate().holdProposals();
-    lock(10, "k");
-    assertThat(store.gate().heldProposals()).isEqualTo(1);
-    var other = send(lockOf(20, "k", NO_WAIT));
-    store.gate().loseProposals();
-    assertThat(await(other).getErrorsList()).as("the lock got lost").isEmpty();
-    rollback(20, "k");
-    write(10, 30, "k", "v");
-  }
-
-  @Test
-  void aLockThatWasAnsweredIsListedAndTakenBackThoughItIsNotAppliedYet() {
-    store.gate().holdProposals();
-    lock(10, "k");
-    ScanLockRequest list =
-        ScanLockRequest.newBuilder().setContext(CONTEXT).setMaxVersion(20).build();
-    var listed = store.storage().txn().scanLock(list).toCompletableFuture();
-    assertThat(listed).isNotDone();
-    store.gate().releaseProposals();
-    assertThat(await(listed).getLocksList())
-        .extracting(LockInfo::getLockVersion)
-        .containsExactly(10L);
-    store.gate().holdProposals();
-    lock(11, "j");
-    var takenBack =
-        store
-            .storage()
-            .txn()
-            .pessimisticRollback(
-                PessimisticRollbackRequest.newBuilder()
-                    .setContext(CONTEXT)
-                    .setStartVersion(11)
-                    .setForUpdateTs(11)
-                    .build());
-    store.gate().releaseProposals();
-    assertThat(await(takenBack).getErrorsList()).isEmpty();
-    assertThat(await(store.storage().txn().scanLock(list)).getLocksCount()).isEqualTo(1);
-  }
-
-  @Test
-  void sharersAndThoseWhoWantNoPipeliningAreAnsweredOnceTheirLockIsApplied() {
-    store.gate().holdProposals();
-    var sharer = send(shared(10, 10));
-    awaitProposals(1);
-    store.storage().setLocks(new StorageOptions.Locks(ofSeconds(1), ofMillis(20), false));
-    var alone = send(lockOf(20, "j", NO_WAIT));
-    awaitProposals(2);
-    assertThat(sharer).isNotDone();
-    assertThat(alone).isNotDone();
-    store.gate().releaseProposals();
-    assertThat(await(sharer).getErrorsList()).isEmpty();
-    assertThat(await(alone).getErrorsList()).isEmpty();
-  }
-
-  private void awaitProposals(int count) {
-    while (store.gate().heldProposals() < count) {
-      Thread.onSpinWait();
-    }
   }
 
   @Test

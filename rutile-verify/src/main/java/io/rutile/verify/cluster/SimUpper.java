@@ -144,7 +144,7 @@ final class SimUpper implements SimCluster.Upper {
                 (name, threads, most) -> new Pool(),
                 new MetricRegistry()));
     storage = opened;
-    hooks.bind(opened.concurrency());
+    hooks.bind(opened);
     leadership.bind(opened);
     extension.onOpened(
         new Parts(store, engine, opened, hooks, placement, new Pool(), fibers, this::after));

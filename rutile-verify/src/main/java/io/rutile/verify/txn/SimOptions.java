@@ -1,5 +1,6 @@
 package io.rutile.verify.txn;
 
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
@@ -15,6 +16,7 @@ import java.util.random.RandomGenerator;
  * @param oracleStepMillis how long timestamps follow each other without a gap
  * @param collectNanos time between collections of garbage
  * @param pipelinedLocks whether pessimistic locks are answered before they are applied
+ * @param lockTableBytes room for a region's in-memory locks: none, about two locks, or plenty
  */
 record SimOptions(
     int clients,
@@ -30,7 +32,8 @@ record SimOptions(
     int slowPercent,
     long oracleStepMillis,
     long collectNanos,
-    boolean pipelinedLocks) {
+    boolean pipelinedLocks,
+    long lockTableBytes) {
   static final long MILLI = 1_000_000;
 
   static SimOptions random(RandomGenerator random) {
@@ -49,6 +52,7 @@ record SimOptions(
         random.nextInt(10),
         random.nextBoolean() ? 10 : 100,
         (50 + random.nextInt(300)) * MILLI,
-        random.nextBoolean());
+        random.nextInt(4) > 0,
+        List.of(0, 300, 1 << 20).get(random.nextInt(3)));
   }
 }

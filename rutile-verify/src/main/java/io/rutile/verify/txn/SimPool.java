@@ -16,7 +16,13 @@ record SimPool(TxnSim sim) implements TaskPool {
 
   @Override
   public void resume(Priority priority, Runnable task) {
-    sim.after(sim.delay() / 4, task);
+    sim.after(
+        sim.delay() / 4,
+        () -> {
+          sim.regions().forEach(SimRegion::traceLockTable);
+          task.run();
+          sim.regions().forEach(SimRegion::traceLockTable);
+        });
   }
 
   @Override

@@ -1,9 +1,12 @@
 package io.rutile.verify.txn;
 
+import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.tree.SortedTree;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
 import io.rutile.region.HotRows;
+import io.rutile.region.Modify;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
@@ -12,6 +15,7 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
 import io.rutile.txn.testing.SingleEngineGate;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +39,7 @@ final class SimRegion {
   final byte[] start;
   final byte[] end;
   private @Nullable SimStore leader;
+  private SortedTree<byte[]> tracedLocks = SortedTree.empty();
 
   SimRegion(TxnSim sim, KvEngine engine, long id, byte[] start, byte[] end) {
     this.sim = sim;
@@ -116,6 +121,7 @@ final class SimRegion {
   }
 
   private Applied apply(Entry entry) {
+    traceLockTable();
     Applied where = machine.apply(entry.data());
     sim.note(() -> "region " + id + " applies " + Records.describe(entry.data()));
     sim.history.applied(entry.data());
@@ -123,15 +129,51 @@ final class SimRegion {
     return where;
   }
 
+  /** Tells the trace of the in-memory locks that came and went, which no write shows. */
+  void traceLockTable() {
+    SortedTree<byte[]> before = tracedLocks;
+    SortedTree<byte[]> now =
+        leader == null ? SortedTree.empty() : leader.storage().lockTables().locks(id);
+    if (now == before) {
+      return;
+    }
+    tracedLocks = now;
+    try (RegionSnapshot stored = machineSnapshot()) {
+      for (SortedTree.Node<byte[]> at = before.first(); at != null; at = before.after(at.key)) {
+        if (now.get(at.key) == null && stored.get(Cf.LOCK, at.key) == null) {
+          sim.steps.applied(WriteBatchData.of(List.of(new Modify.Delete(Cf.LOCK, at.key))));
+        }
+      }
+    }
+    for (SortedTree.Node<byte[]> at = now.first(); at != null; at = now.after(at.key)) {
+      if (!Arrays.equals(before.get(at.key), at.value)) {
+        sim.inMemoryLocks++;
+        sim.steps.applied(WriteBatchData.of(List.of(new Modify.Put(Cf.LOCK, at.key, at.value))));
+      }
+    }
+  }
+
+  /** A planned change of leader, which waits for the in-memory locks to be replicated. */
+  void transferLeader(SimStore next) {
+    SimStore from = leader;
+    if (from != null) {
+      from.storage()
+          .handOverLocks(id)
+          .thenRun(() -> sim.after(sim.delay(), () -> changeLeader(next)));
+    }
+  }
+
   /**
    * Ends the leadership of a store and begins that of another, or of the same one, a little later.
    */
   void changeLeader(SimStore next) {
+    traceLockTable();
     sim.note(() -> "region " + id + " loses its leader");
     settleLog();
     SimStore before = leader;
     leader = null;
     sim.steps.leaderless(this);
+    traceLockTable();
     machine.nextTerm();
     machine.setMaxTsSynced(false);
     if (before != null) {

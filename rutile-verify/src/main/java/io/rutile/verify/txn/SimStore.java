@@ -39,7 +39,12 @@ final class SimStore implements RegionGate {
             new StorageOptions.Reads(1, 1000),
             new StorageOptions.Writes(8192, 1, LATCH_SLOTS, 100L << 20, 256L << 20, TXN_STATUSES),
             new StorageOptions.Locks(
-                LOCK_WAIT, Duration.ofMillis(20), sim.options.pipelinedLocks()),
+                LOCK_WAIT,
+                Duration.ofMillis(20),
+                sim.options.pipelinedLocks(),
+                true,
+                sim.options.lockTableBytes(),
+                1 << 20),
             ConfigRecords.defaults(StorageOptions.MaxTs.class));
     storage =
         TxnStorage.start(

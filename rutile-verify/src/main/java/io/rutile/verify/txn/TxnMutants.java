@@ -231,6 +231,11 @@ public final class TxnMutants {
                                 ClassDesc.of("io.rutile.region.WriteTimeline")))
                         .aconst_null())),
         mutant(
+            "replicated lock stays in memory too",
+            "io.rutile.txn.locktable.LockTable",
+            "onReplicated",
+            doNothing()),
+        mutant(
             "lock lives for no time", ACTION + "CleanupAction", "isExpired", returnBoolean(true)),
         mutant(
             "lock of another transaction overwritten",

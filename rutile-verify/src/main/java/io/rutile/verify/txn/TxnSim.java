@@ -44,6 +44,7 @@ public final class TxnSim {
       long async,
       long asyncResolved,
       long pessimistic,
+      long inMemoryLocks,
       long shared,
       long pipelined,
       long fallBacks,
@@ -81,6 +82,7 @@ public final class TxnSim {
   long async;
   long asyncResolved;
   long pessimistic;
+  long inMemoryLocks;
   long shared;
   long pipelined;
   long fallBacks;
@@ -166,6 +168,7 @@ public final class TxnSim {
         async,
         asyncResolved,
         pessimistic,
+        inMemoryLocks,
         shared,
         pipelined,
         fallBacks,
@@ -205,7 +208,12 @@ public final class TxnSim {
       crash(random.nextInt(stores.size()));
     } else {
       leaderChanges++;
-      regions.get(random.nextInt(regions.size())).changeLeader(anyStore());
+      SimRegion region = regions.get(random.nextInt(regions.size()));
+      if (random.nextBoolean()) {
+        region.transferLeader(anyStore());
+      } else {
+        region.changeLeader(anyStore());
+      }
     }
   }
 

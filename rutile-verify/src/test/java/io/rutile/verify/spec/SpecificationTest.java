@@ -28,6 +28,11 @@ class SpecificationTest {
   }
 
   @Test
+  void lockTable() {
+    holds("LockTable", "LockTable.cfg");
+  }
+
+  @Test
   void regionMerge() {
     holds("RegionMerge", "RegionMerge.cfg");
   }
@@ -63,7 +68,8 @@ class SpecificationTest {
   void everyRuleIsNeeded() throws IOException {
     List<String> idle = new ArrayList<>();
     int rules = 0;
-    for (String module : List.of("Percolator", "RegionMerge", "LeaderLease", "ResolvedTs")) {
+    for (String module :
+        List.of("Percolator", "LockTable", "RegionMerge", "LeaderLease", "ResolvedTs")) {
       Matcher found = RULE.matcher(Files.readString(Tlc.SPECS.resolve(module + ".tla")));
       TreeSet<String> names = new TreeSet<>();
       while (found.find()) {

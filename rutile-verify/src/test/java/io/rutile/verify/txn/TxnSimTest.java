@@ -65,6 +65,7 @@ class TxnSimTest {
     private long async;
     private long asyncResolved;
     private long pessimistic;
+    private long inMemoryLocks;
     private long shared;
     private long pipelined;
     private long fallBacks;
@@ -84,6 +85,7 @@ class TxnSimTest {
       async += result.async();
       asyncResolved += result.asyncResolved();
       pessimistic += result.pessimistic();
+      inMemoryLocks += result.inMemoryLocks();
       shared += result.shared();
       pipelined += result.pipelined();
       fallBacks += result.fallBacks();
@@ -103,6 +105,7 @@ class TxnSimTest {
         async,
         asyncResolved,
         pessimistic,
+        inMemoryLocks,
         shared,
         pipelined,
         fallBacks,
@@ -118,8 +121,8 @@ class TxnSimTest {
     @Override
     public String toString() {
       return ("seeds=%d txns=%d reads=%d requests=%d deaths=%d one_phase=%d async=%d"
-              + " async_resolved=%d pessimistic=%d shared=%d pipelined=%d fall_backs=%d overlaps=%d"
-              + " resolved=%d leader_changes=%d crashes=%d collected=%d")
+              + " async_resolved=%d pessimistic=%d in_memory_locks=%d shared=%d pipelined=%d"
+              + " fall_backs=%d overlaps=%d resolved=%d leader_changes=%d crashes=%d collected=%d")
           .formatted(
               seeds,
               txns,
@@ -130,6 +133,7 @@ class TxnSimTest {
               async,
               asyncResolved,
               pessimistic,
+              inMemoryLocks,
               shared,
               pipelined,
               fallBacks,

@@ -1,0 +1,25 @@
+package io.rutile.store.peer;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Holds a leader transfer, split or merge back until the pessimistic locks that the leader has in
+ * memory are replicated. Called on the store loop.
+ */
+final class LockHandover {
+  private LockHandover() {}
+
+  /**
+   * Returns true if the caller must stop: {@code retry} is posted once the locks are replicated.
+   */
+  static boolean delays(Replica replica, PeerCommand retry) {
+    CompletableFuture<?> replicated =
+        replica.store().hooks().handOverLocks(replica.regionId()).toCompletableFuture();
+    if (replicated.isDone()) {
+      return false;
+    }
+    PeerHost host = replica.host();
+    replicated.whenComplete((done, failure) -> host.post(retry.regionId(), retry));
+    return true;
+  }
+}

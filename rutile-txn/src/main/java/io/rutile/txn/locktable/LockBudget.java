@@ -1,0 +1,56 @@
+package io.rutile.txn.locktable;
+
+import io.rutile.base.metric.CompatCounter;
+import io.rutile.base.metric.MetricRegistry;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The memory that a store's lock tables may take. Safe for use by any thread. */
+final class LockBudget {
+  private final AtomicLong usedBytes = new AtomicLong();
+  private final CompatCounter.Child kept;
+  private final CompatCounter.Child full;
+
+  private volatile long regionLimitBytes;
+  private volatile long storeLimitBytes;
+
+  LockBudget(MetricRegistry metrics) {
+    CompatCounter results =
+        metrics.counter(
+            "tikv_in_memory_pessimistic_locking",
+            "Pessimistic lock requests kept in memory (success) or replicated for lack of room"
+                + " (full)",
+            "result");
+    kept = results.labels("success");
+    full = results.labels("full");
+    metrics
+        .gauge(
+            "tikv_pessimistic_lock_memory_size",
+            "Size of the in-memory pessimistic locks, in bytes")
+        .labels()
+        .callback(usedBytes::get);
+  }
+
+  void setLimits(long regionBytes, long storeBytes) {
+    regionLimitBytes = regionBytes;
+    storeLimitBytes = storeBytes;
+  }
+
+  boolean isEnabled() {
+    return storeLimitBytes > 0;
+  }
+
+  /** Returns false, having taken nothing, if the region or the store would exceed its limit. */
+  boolean reserve(long regionBytes, long growth) {
+    if (usedBytes.addAndGet(growth) > storeLimitBytes || regionBytes + growth > regionLimitBytes) {
+      release(growth);
+      full.increment();
+      return false;
+    }
+    kept.increment();
+    return true;
+  }
+
+  void release(long bytes) {
+    usedBytes.addAndGet(-bytes);
+  }
+}

@@ -1,0 +1,180 @@
+package io.rutile.txn.locktable;
+
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.tree.SortedTree;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.Modify;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.read.ForwardingSnapshot;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The in-memory pessimistic locks of one region, for one term and one epoch version.
+ *
+ * <p>Losing such a lock is safe, because prewrite then checks for conflicts itself. Keeping one too
+ * long is not: prewrite trusts a lock that it finds. In a later term or version another leader may
+ * have written the key, so a table never outlives its own; see {@code specs/LockTable.tla}.
+ *
+ * <p>Any thread may read. A key's lock changes only under the key's latch.
+ */
+public final class LockTable {
+  /** Heap that a lock takes beside its key and record. */
+  private static final int OVERHEAD_BYTES = 80;
+
+  private final Context region;
+  private final long term;
+  private final LockBudget budget;
+
+  private volatile SortedTree<byte[]> locks = SortedTree.empty();
+  private long bytes;
+  private boolean closed;
+  private @Nullable CompletionStage<?> handOver;
+
+  /**
+   * @param region names the region, its epoch and this store's peer
+   */
+  LockTable(Context region, long term, LockBudget budget) {
+    this.region = region;
+    this.term = term;
+    this.budget = budget;
+  }
+
+  public Context region() {
+    return region;
+  }
+
+  SortedTree<byte[]> locks() {
+    return locks;
+  }
+
+  /** Positive if this table is newer than that term and version, zero if it is theirs. */
+  int compareWith(long otherTerm, long version) {
+    return term != otherTerm
+        ? Long.compare(term, otherTerm)
+        : Long.compare(region.getRegionEpoch().getVersion(), version);
+  }
+
+  /** The snapshot with the locks that this table has now. */
+  public RegionSnapshot over(RegionSnapshot snapshot) {
+    SortedTree<byte[]> now = locks;
+    if (now.size() == 0) {
+      return snapshot;
+    }
+    return new ForwardingSnapshot(snapshot) {
+      @Override
+      public SortedTree<byte[]> unreplicatedLocks() {
+        return now;
+      }
+    };
+  }
+
+  /**
+   * Carries out a write in memory, all of it or nothing: one that only removes locks of this table,
+   * or only acquires locks for which there is room.
+   *
+   * @param mayBeLost whether prewrite can amend the locks that the write puts
+   * @return false if the write has to be replicated; call {@link #onReplicated} once it is
+   */
+  public boolean apply(List<Modify> modifies, boolean mayBeLost, RegionSnapshot snapshot) {
+    boolean acquires = mayBeLost && budget.isEnabled();
+    for (Modify modify : modifies) {
+      boolean local =
+          switch (modify) {
+            case Modify.Put put ->
+                acquires && put.cf() == Cf.LOCK && snapshot.get(Cf.LOCK, put.key()) == null;
+            case Modify.Delete delete -> delete.cf() == Cf.LOCK && locks.get(delete.key()) != null;
+            case Modify.DeleteRange _ -> false;
+          };
+      if (!local) {
+        return false;
+      }
+    }
+    return change(modifies, true);
+  }
+
+  /** A replicated write has replaced or removed the locks of its keys. */
+  public void onReplicated(List<Modify> modifies) {
+    if (locks.size() > 0) {
+      change(modifies, false);
+    }
+  }
+
+  private synchronized boolean change(List<Modify> modifies, boolean keepsPuts) {
+    SortedTree<byte[]> changed = locks;
+    long growth = 0;
+    boolean puts = false;
+    for (Modify modify : modifies) {
+      byte[] key = lockKey(modify);
+      if (key == null) {
+        continue;
+      }
+      growth -= sizeOf(key, changed.get(key));
+      if (keepsPuts && modify instanceof Modify.Put put) {
+        changed = changed.put(key, put.value());
+        growth += sizeOf(key, put.value());
+        puts = true;
+      } else {
+        changed = changed.remove(key);
+      }
+    }
+    if (!puts) {
+      budget.release(-growth);
+    } else if (closed || !budget.reserve(bytes, growth)) {
+      return false;
+    }
+    locks = changed;
+    bytes += growth;
+    return true;
+  }
+
+  private static byte @Nullable [] lockKey(Modify modify) {
+    return switch (modify) {
+      case Modify.Put put -> put.cf() == Cf.LOCK ? put.key() : null;
+      case Modify.Delete delete -> delete.cf() == Cf.LOCK ? delete.key() : null;
+      case Modify.DeleteRange _ -> null;
+    };
+  }
+
+  private static long sizeOf(byte[] key, byte @Nullable [] record) {
+    return record == null ? 0 : key.length + record.length + OVERHEAD_BYTES;
+  }
+
+  /** The keys that are locked now, in groups whose locks take about {@code groupBytes}. */
+  public List<List<byte[]>> keys(long groupBytes) {
+    SortedTree<byte[]> now = locks;
+    List<List<byte[]>> groups = new ArrayList<>();
+    long room = 0;
+    for (SortedTree.Node<byte[]> at = now.first(); at != null; at = now.after(at.key)) {
+      if (room <= 0) {
+        groups.add(new ArrayList<>());
+        room = groupBytes;
+      }
+      groups.getLast().add(at.key);
+      room -= sizeOf(at.key, at.value);
+    }
+    return groups;
+  }
+
+  /** Stops taking locks and runs {@code replicate}, both only once. Returns its stage. */
+  synchronized CompletionStage<?> handOver(Supplier<CompletionStage<?>> replicate) {
+    if (handOver == null) {
+      closed = true;
+      handOver = replicate.get();
+    }
+    return handOver;
+  }
+
+  /** Drops all locks and takes no more. Returns whether the table was open. */
+  synchronized boolean discard() {
+    boolean open = !closed;
+    closed = true;
+    locks = SortedTree.empty();
+    budget.release(bytes);
+    bytes = 0;
+    return open;
+  }
+}

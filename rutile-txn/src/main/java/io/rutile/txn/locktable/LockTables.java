@@ -1,0 +1,116 @@
+package io.rutile.txn.locktable;
+
+import io.rutile.base.clock.Timers;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.tree.SortedTree;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.RegionSnapshot;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** The {@link LockTable} of each region that this store leads. Safe for use by any thread. */
+public final class LockTables {
+  /**
+   * How long a closed table stays. It outlasts the commands in flight, which would otherwise open a
+   * new one, and the transfer, split or merge that it was closed for.
+   */
+  private static final long CLOSED_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final Map<Long, LockTable> tables = new ConcurrentHashMap<>();
+  private final Timers timers;
+  private final LockBudget budget;
+
+  /** For commands that may neither see nor keep locks in memory. */
+  private final LockTable none;
+
+  public LockTables(Timers timers, MetricRegistry metrics) {
+    this.timers = timers;
+    this.budget = new LockBudget(metrics);
+    this.none = new LockTable(Context.getDefaultInstance(), 0, budget);
+    none.discard();
+  }
+
+  /** Applies to new locks. With a store limit of 0, all of them are replicated. */
+  public void setLimits(long regionBytes, long storeBytes) {
+    budget.setLimits(regionBytes, storeBytes);
+  }
+
+  /** The table that goes with a leader's snapshot, which was taken for {@code request}. */
+  public LockTable of(Context request, RegionSnapshot snapshot) {
+    if (snapshot.flashbackStartTs() != 0) {
+      // A flashback rewrites keys whether they are locked or not.
+      discard(snapshot.regionId());
+      return none;
+    }
+    long term = snapshot.term();
+    long version = request.getRegionEpoch().getVersion();
+    LockTable table = tables.get(snapshot.regionId());
+    if (table == null || table.compareWith(term, version) < 0) {
+      table = replace(request, snapshot);
+    }
+    return table.compareWith(term, version) == 0 ? table : none;
+  }
+
+  private LockTable replace(Context request, RegionSnapshot snapshot) {
+    Context region =
+        Context.newBuilder()
+            .setRegionId(snapshot.regionId())
+            .setRegionEpoch(request.getRegionEpoch())
+            .setPeer(request.getPeer())
+            .setApiVersion(request.getApiVersion())
+            .build();
+    LockTable fresh = new LockTable(region, snapshot.term(), budget);
+    return tables.merge(
+        snapshot.regionId(),
+        fresh,
+        (old, _) -> {
+          if (old.compareWith(snapshot.term(), region.getRegionEpoch().getVersion()) >= 0) {
+            return old;
+          }
+          old.discard();
+          return fresh;
+        });
+  }
+
+  /** The locks that a region has in memory now, by encoded key. */
+  public SortedTree<byte[]> locks(long regionId) {
+    return tables.getOrDefault(regionId, none).locks();
+  }
+
+  /**
+   * Closes the region's table, so that new locks are replicated, and has {@code replicate} write
+   * the locks in it. Calls while it is closed return the same stage.
+   */
+  public CompletionStage<?> handOver(
+      long regionId, Function<LockTable, CompletionStage<?>> replicate) {
+    LockTable table = tables.get(regionId);
+    if (table == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return table.handOver(() -> {
+      removeLater(regionId, table);
+      return replicate.apply(table);
+    });
+  }
+
+  /** Drops the region's locks. */
+  public void discard(long regionId) {
+    LockTable table = tables.get(regionId);
+    if (table != null && table.discard()) {
+      removeLater(regionId, table);
+    }
+  }
+
+  private void removeLater(long regionId, LockTable table) {
+    timers.after(
+        CLOSED_NANOS,
+        () -> {
+          table.discard();
+          tables.remove(regionId, table);
+        });
+  }
+}

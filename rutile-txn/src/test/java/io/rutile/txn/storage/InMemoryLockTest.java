@@ -1,0 +1,159 @@
+package io.rutile.txn.storage;
+
+import static io.rutile.txn.testing.TestStorage.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
+import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.region.RegionContext;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockCodec;
+import io.rutile.txn.testing.SingleEngineGate;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Pessimistic locks that the leader keeps in memory. */
+class InMemoryLockTest extends PessimisticLockFixture {
+  private static final long REGION = SingleEngineGate.REGION_ID;
+
+  @Test
+  void lockAndRollbackProposeNothing() {
+    store.gate().holdProposals();
+    lock(10, "k");
+    assertThat(onlyError(send(lockOf(20, "k", NO_WAIT))).getLocked().getLockVersion())
+        .isEqualTo(10);
+    rollback(10, "k");
+    lock(20, "k");
+    assertThat(store.gate().heldProposals()).isZero();
+  }
+
+  @Test
+  void prewriteReplacesTheLock() {
+    lock(10, "k");
+    write(10, 30, "k", "v");
+    assertThat(inMemory()).isZero();
+    assertThat(listed()).isEmpty();
+  }
+
+  @Test
+  void locksOverALimitAreReplicatedAndAllAreListedInOrder() {
+    setLimits(250, 1 << 20);
+    List.of("d", "b", "c", "a", "e").forEach(key -> lock(10, key));
+    assertThat(listed()).containsExactly("a", "b", "c", "d", "e");
+    assertThat(inMemory()).isEqualTo(2);
+
+    setLimits(1 << 20, 250);
+    lock(10, "f");
+    assertThat(inMemory()).isEqualTo(2);
+    rollback(10, "b");
+    lock(10, "g");
+    assertThat(listed()).containsExactly("a", "c", "d", "e", "f", "g");
+    assertThat(inMemory()).isEqualTo(2);
+  }
+
+  @Test
+  void requestsWithoutKeysAndDebuggersSeeTheLock() {
+    lock(10, "k");
+    MvccGetByKeyRequest show =
+        MvccGetByKeyRequest.newBuilder().setContext(CONTEXT).setKey(bytes("k")).build();
+    assertThat(await(store.storage().txn().mvccGetByKey(show)).getInfo().getLock().getStartTs())
+        .isEqualTo(10);
+    PessimisticRollbackRequest all =
+        PessimisticRollbackRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartVersion(10)
+            .setForUpdateTs(10)
+            .build();
+    await(store.storage().txn().pessimisticRollback(all));
+    assertThat(listed()).isEmpty();
+  }
+
+  @Test
+  void aStoredLockIsRefreshedInTheLockCf() {
+    setLimits(0, 0);
+    lock(10, "k");
+    setLimits(1 << 20, 1 << 20);
+    await(send(lockOf(10, "k", NO_WAIT).setForUpdateTs(15)));
+    assertThat(listed()).containsExactly("k");
+    assertThat(stored("k").forUpdateTs()).isEqualTo(15);
+    assertThat(inMemory()).isZero();
+  }
+
+  @Test
+  void aLockEndsWithItsTerm() {
+    lock(10, "k");
+    store.gate().nextTerm();
+    lock(20, "k");
+  }
+
+  @Test
+  void aLockEndsWithItsEpochVersion() {
+    lock(10, "k");
+    Context later =
+        CONTEXT.toBuilder().setRegionEpoch(RegionEpoch.newBuilder().setVersion(2)).build();
+    assertThat(await(send(lockOf(20, "k", NO_WAIT).setContext(later))).getErrorsList()).isEmpty();
+  }
+
+  @Test
+  void aLockEndsWithAFlashback() {
+    lock(10, "k");
+    await(store.gate().setFlashback(RegionContext.of(CONTEXT), 50));
+    assertThat(listed()).isEmpty();
+    await(store.gate().setFlashback(RegionContext.of(CONTEXT), 0));
+    lock(60, "k");
+  }
+
+  @Test
+  void aHandoverReplicatesOldAndNewLocksUntilItExpires() {
+    lock(10, "k");
+    await(store.storage().handOverLocks(REGION));
+    assertThat(stored("k").startTs()).isEqualTo(10);
+    lock(10, "l");
+    assertThat(store.storage().handOverLocks(REGION).toCompletableFuture()).isDone();
+    assertThat(inMemory()).isZero();
+
+    pass(5_000);
+    lock(10, "m");
+    assertThat(inMemory()).isEqualTo(1);
+    assertThat(listed()).containsExactly("k", "l", "m");
+  }
+
+  @Test
+  void aHandoverDoesNotOverwriteAPrewriteInFlight() {
+    lock(10, "k");
+    store.gate().holdProposals();
+    var prewrite = store.storage().txn().prewrite(prewriteOf(10, "k", "v"));
+    awaitProposals(1);
+    var handover = store.storage().handOverLocks(REGION);
+    store.gate().releaseProposals();
+    await(prewrite);
+    await(handover);
+    assertThat(stored("k").isPessimistic()).isFalse();
+  }
+
+  private void setLimits(long regionBytes, long storeBytes) {
+    store.storage().lockTables().setLimits(regionBytes, storeBytes);
+  }
+
+  private int inMemory() {
+    return store.storage().lockTables().locks(REGION).size();
+  }
+
+  private Lock stored(String key) {
+    byte[] dataKey = KeyCodec.dataKey(KeyCodec.encode(bytes(key).toByteArray()));
+    return (Lock) LockCodec.decode(store.engine().get(Cf.LOCK, dataKey));
+  }
+
+  private List<String> listed() {
+    ScanLockRequest all =
+        ScanLockRequest.newBuilder().setContext(CONTEXT).setMaxVersion(40).build();
+    return await(store.storage().txn().scanLock(all)).getLocksList().stream()
+        .map(lock -> lock.getKey().toStringUtf8())
+        .toList();
+  }
+}

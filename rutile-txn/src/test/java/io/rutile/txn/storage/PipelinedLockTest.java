@@ -1,0 +1,82 @@
+package io.rutile.txn.storage;
+
+import static io.rutile.txn.testing.TestStorage.await;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Pessimistic locks that are replicated, but answered before they are applied. */
+class PipelinedLockTest extends PessimisticLockFixture {
+  @BeforeEach
+  void keepNoneInMemory() {
+    store
+        .storage()
+        .setLocks(
+            new StorageOptions.Locks(ofSeconds(1), ofMillis(20), true, false, 1 << 20, 1 << 20));
+  }
+
+  @Test
+  void aLockIsAnsweredOnceProposedAndMadeGoodWhenItGotLost() {
+    store.gate().holdProposals();
+    lock(10, "k");
+    assertThat(store.gate().heldProposals()).isEqualTo(1);
+    var other = send(lockOf(20, "k", NO_WAIT));
+    store.gate().loseProposals();
+    assertThat(await(other).getErrorsList()).as("the lock got lost").isEmpty();
+    rollback(20, "k");
+    write(10, 30, "k", "v");
+  }
+
+  @Test
+  void aLockThatWasAnsweredIsListedAndTakenBackThoughItIsNotAppliedYet() {
+    store.gate().holdProposals();
+    lock(10, "k");
+    ScanLockRequest list =
+        ScanLockRequest.newBuilder().setContext(CONTEXT).setMaxVersion(20).build();
+    var listed = store.storage().txn().scanLock(list).toCompletableFuture();
+    assertThat(listed).isNotDone();
+    store.gate().releaseProposals();
+    assertThat(await(listed).getLocksList())
+        .extracting(LockInfo::getLockVersion)
+        .containsExactly(10L);
+    store.gate().holdProposals();
+    lock(11, "j");
+    var takenBack =
+        store
+            .storage()
+            .txn()
+            .pessimisticRollback(
+                PessimisticRollbackRequest.newBuilder()
+                    .setContext(CONTEXT)
+                    .setStartVersion(11)
+                    .setForUpdateTs(11)
+                    .build());
+    store.gate().releaseProposals();
+    assertThat(await(takenBack).getErrorsList()).isEmpty();
+    assertThat(await(store.storage().txn().scanLock(list)).getLocksCount()).isEqualTo(1);
+  }
+
+  @Test
+  void sharersAndThoseWhoWantNoPipeliningAreAnsweredOnceTheirLockIsApplied() {
+    store.gate().holdProposals();
+    var sharer = send(shared(10, 10));
+    awaitProposals(1);
+    store
+        .storage()
+        .setLocks(
+            new StorageOptions.Locks(ofSeconds(1), ofMillis(20), false, true, 1 << 20, 1 << 20));
+    var alone = send(lockOf(20, "j", NO_WAIT));
+    awaitProposals(2);
+    assertThat(sharer).isNotDone();
+    assertThat(alone).isNotDone();
+    store.gate().releaseProposals();
+    assertThat(await(sharer).getErrorsList()).isEmpty();
+    assertThat(await(alone).getErrorsList()).isEmpty();
+  }
+}
