@@ -146,6 +146,26 @@ class RutileTest {
   }
 
   @Test
+  void aLostLockIsNoConflictWhileAnEarlierPrewriteMayStillAmendIt() {
+    KeyError taken =
+        KeyError.newBuilder()
+            .setAbort("PessimisticLockNotFound { reason: LockTsMismatch }")
+            .build();
+    Response.Builder refusal =
+        Response.newBuilder().setPrewrite(PrewriteResponse.newBuilder().addErrors(taken));
+    cluster.script =
+        request -> {
+          cluster.script = next -> completedFuture(refusal);
+          return breakStream(Status.UNAVAILABLE);
+        };
+    Transaction txn = db.begin();
+    txn.put(KEY, KEY);
+
+    assertThatThrownBy(txn::commit).isInstanceOf(UndeterminedException.class);
+    assertThat(cluster.received).noneMatch(Request::hasBatchRollback);
+  }
+
+  @Test
   void aTimeoutIsUndeterminedOnlyForAWriteThatWasSent() {
     db.raw().get(KEY);
     cluster.script = request -> new CompletableFuture<>();

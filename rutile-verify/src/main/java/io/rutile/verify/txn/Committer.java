@@ -118,10 +118,19 @@ final class Committer {
           response.getErrorsList().forEach(this::checkMode);
           CompletableFuture<Void> cleared =
               tries == 0 ? null : txn.resolve(response.getErrorsList());
-          return cleared == null
-              ? rollBackAfter(keys).thenCompose(done -> TxnRun.giveUp("not prewritten"))
-              : cleared.thenCompose(done -> prewrite(keys, tries - 1));
+          if (cleared != null) {
+            return cleared.thenCompose(done -> prewrite(keys, tries - 1));
+          }
+          return kind != Kind.TWO_PHASES
+                  && response.getErrorsList().stream().allMatch(Committer::mayPass)
+              ? TxnRun.giveUp("undetermined")
+              : rollBackAfter(keys).thenCompose(done -> TxnRun.giveUp("not prewritten"));
         });
+  }
+
+  /** Another lock is in the way. It may go, and a late copy of the prewrite then commit. */
+  private static boolean mayPass(KeyError error) {
+    return error.hasLocked() || error.getAbort().contains("TsMismatch");
   }
 
   /** Nobody else can have made a key shared that the transaction has for itself. */

@@ -97,6 +97,11 @@ final class KeyErrors {
         error.getAbort().isEmpty() ? error.toString() : error.getAbort());
   }
 
+  /** Whether a prewrite found another pessimistic lock in place of the transaction's own. */
+  static boolean isLockTaken(KeyError error) {
+    return error.getAbort().contains("TsMismatch");
+  }
+
   private static RequestException conflict(String message) {
     return new RequestException(Kind.CONFLICT, message);
   }

@@ -185,6 +185,11 @@ final class Prewriter {
    */
   private CompletableFuture<Boolean> onKeyErrors(
       List<KeyError> errors, List<Mutation> batch, Backoff backoff) {
+    if (backoff.undetermined() && inDoubt() && errors.stream().anyMatch(KeyErrors::isLockTaken)) {
+      // The other lock may go too. The earlier attempt would then amend ours, and commit.
+      throw new RequestException(
+          Kind.UNDETERMINED, "a pessimistic lock was lost while a prewrite was in flight");
+    }
     boolean holdsLocks = batch.size() < mutations.size() || !locks.held().isEmpty();
     return txn.resolver()
         .resolveForWrite(errors, backoff)
