@@ -28,6 +28,10 @@
       <artifactId>rutile-txn</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.agrona</groupId>
+      <artifactId>agrona</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-base</artifactId>
       <type>test-jar</type>

@@ -3,8 +3,7 @@ package io.rutile.coprocessor.statistics;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.FMSketch;
-import java.util.HashSet;
-import java.util.Set;
+import org.agrona.collections.LongHashSet;
 
 /**
  * Estimates how many values are distinct (Flajolet and Martin): it keeps the hashes that end in so
@@ -16,7 +15,7 @@ final class DistinctSketch {
 
   private final MemoryAccount memory = QueryMemory.current().retained();
   private final int size;
-  private Set<Long> hashes = new HashSet<>();
+  private LongHashSet hashes = new LongHashSet();
   private long mask;
   private int reservedHashes;
 
@@ -36,7 +35,7 @@ final class DistinctSketch {
     hashes.add(hash);
     if (hashes.size() > size) {
       mask = mask << 1 | 1;
-      hashes.removeIf(kept -> (kept & mask) != 0);
+      hashes.removeIfLong(kept -> (kept & mask) != 0);
     }
   }
 
@@ -50,11 +49,14 @@ final class DistinctSketch {
   /** Makes this one what the other is. */
   void copy(DistinctSketch other) {
     reserve(other.hashes.size());
-    hashes = new HashSet<>(other.hashes);
+    hashes = new LongHashSet();
+    hashes.addAll(other.hashes);
     mask = other.mask;
   }
 
   FMSketch toProto() {
-    return FMSketch.newBuilder().setMask(mask).addAllHashset(hashes).build();
+    FMSketch.Builder sketch = FMSketch.newBuilder().setMask(mask);
+    hashes.forEachLong(sketch::addHashset);
+    return sketch.build();
   }
 }

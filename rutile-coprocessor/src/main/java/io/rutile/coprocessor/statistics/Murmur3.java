@@ -43,6 +43,9 @@ final class Murmur3 {
 
   /** The bytes up to the end as a number, lowest first; 0 if there are none. */
   private static long tail(byte[] bytes, int from, int to) {
+    if (from < to && to >= Long.BYTES) {
+      return (long) LONGS.get(bytes, to - Long.BYTES) >>> Byte.SIZE * (Long.BYTES - (to - from));
+    }
     long value = 0;
     for (int i = to - 1; i >= from; i--) {
       value = value << Byte.SIZE | bytes[i] & 0xff;
