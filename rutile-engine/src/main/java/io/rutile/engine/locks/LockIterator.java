@@ -4,6 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.NeighborLookup;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.locks.Place.OneLock;
 import io.rutile.engine.locks.Place.Stretch;
@@ -26,6 +27,7 @@ final class LockIterator implements EngineIterator {
   /** On the entry, while that lies in a stretch. */
   private @Nullable EngineIterator stretch;
 
+  private @Nullable NeighborLookup singles;
   private boolean closed;
 
   LockIterator(
@@ -120,7 +122,10 @@ final class LockIterator implements EngineIterator {
     }
     switch (place.value) {
       case OneLock lock -> {
-        value = snapshot.engine().get(Cf.LOCK, place.key);
+        if (singles == null) {
+          singles = new NeighborLookup(snapshot.engine(), Cf.LOCK);
+        }
+        value = singles.get(place.key);
         key = value == null ? null : place.key.clone();
         return key != null;
       }
@@ -188,5 +193,8 @@ final class LockIterator implements EngineIterator {
   public void close() {
     closed = true;
     leave();
+    if (singles != null) {
+      singles.close();
+    }
   }
 }

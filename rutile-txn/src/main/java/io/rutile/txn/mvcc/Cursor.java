@@ -91,7 +91,7 @@ final class Cursor implements AutoCloseable {
   }
 
   /** Whether so many steps lead to the target or beyond. */
-  private boolean stepTo(byte[] target, int steps) {
+  boolean stepTo(byte[] target, int steps) {
     for (int step = 0; valid; step++) {
       if (Bytes.compare(key(), target) >= 0) {
         return true;

@@ -24,6 +24,12 @@ import org.jspecify.annotations.Nullable;
  * about its records. Owned by one thread; closed before its snapshot.
  */
 public final class MvccReader implements AutoCloseable {
+  /** Keys that are sought before the reader tries to step from one to the next. */
+  private static final int FILTERED_KEYS = 32;
+
+  /** Keys in a row that may be out of reach before it goes back to seeks, for twice as long. */
+  private static final int TRIES = 2;
+
   private final RegionSnapshot snapshot;
   private final ReadStatistics statistics;
   private final Versions versions;
@@ -33,6 +39,10 @@ public final class MvccReader implements AutoCloseable {
 
   /** No version of the cursor's key lies above its position and at or below this. */
   private long anchorTs;
+
+  private int keysSought;
+  private int nextTry = FILTERED_KEYS;
+  private int triesLeft;
 
   public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics) {
     this.snapshot = snapshot;
@@ -132,16 +142,12 @@ public final class MvccReader implements AutoCloseable {
   }
 
   private Cursor seek(byte[] encodedKey, long timestamp) {
-    Cursor writes = cursor;
-    if (writes == null) {
-      writes = new Cursor(snapshot.versions(), statistics.write());
-      cursor = writes;
-    }
+    Cursor writes = cursor == null ? use(snapshot.versions()) : cursor;
     byte[] target = KeyCodec.appendTimestamp(encodedKey, timestamp);
-    byte[] previous = cursorKey;
-    if (previous != null
-        && Long.compareUnsigned(timestamp, anchorTs) <= 0
-        && Bytes.compare(previous, encodedKey) == 0) {
+    int order = cursorKey == null ? -1 : Bytes.compare(encodedKey, cursorKey);
+    if (order > 0) {
+      writes = advance(writes, target);
+    } else if (order == 0 && Long.compareUnsigned(timestamp, anchorTs) <= 0) {
       writes.nearSeekVersion(target);
     } else {
       writes.seekVersion(target);
@@ -149,6 +155,36 @@ public final class MvccReader implements AutoCloseable {
     cursorKey = encodedKey;
     anchorTs = timestamp;
     return writes;
+  }
+
+  /**
+   * Moves on to a later key. The keys of a large command are often neighbors, which a cursor over
+   * all rows reaches in a step or two. If they are not, seeks with Bloom filters are cheaper.
+   */
+  private Cursor advance(Cursor from, byte[] target) {
+    Cursor writes = from;
+    if (triesLeft == 0 && ++keysSought == nextTry) {
+      writes = use(snapshot.nearby(Cf.WRITE));
+      triesLeft = TRIES;
+    } else if (triesLeft > 0) {
+      if (writes.stepTo(target, Cursor.SEEK_BOUND)) {
+        triesLeft = TRIES;
+        return writes;
+      }
+      if (--triesLeft == 0) {
+        nextTry *= 2;
+        writes = use(snapshot.versions());
+      }
+    }
+    writes.seekVersion(target);
+    return writes;
+  }
+
+  private Cursor use(EngineIterator iterator) {
+    close();
+    Cursor opened = new Cursor(iterator, statistics.write());
+    cursor = opened;
+    return opened;
   }
 
   private void anchorAtPosition(Cursor writes, byte[] encodedKey) {

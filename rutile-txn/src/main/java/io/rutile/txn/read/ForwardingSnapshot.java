@@ -76,7 +76,7 @@ public abstract class ForwardingSnapshot extends ForwardingReader implements Reg
   }
 
   @Override
-  public final void close() {
+  public void close() {
     // The snapshot belongs to the task.
   }
 }

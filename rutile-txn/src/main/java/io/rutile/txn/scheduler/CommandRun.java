@@ -22,6 +22,7 @@ import io.rutile.txn.latch.LatchHold;
 import io.rutile.txn.locktable.LockTable;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.read.LockSteppingSnapshot;
 import io.rutile.txn.read.MeteredSnapshot;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.read.RequestMemory;
@@ -215,7 +216,8 @@ final class CommandRun<R extends Message> {
     long term;
     LockTable locks;
     boolean inMemory;
-    try (RegionSnapshot snapshot = taken) {
+    try (taken;
+        RegionSnapshot snapshot = new LockSteppingSnapshot(taken)) {
       if (expired()) {
         throw RegionErrors.deadlineExceeded();
       }

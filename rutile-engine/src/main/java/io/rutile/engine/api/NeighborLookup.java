@@ -1,0 +1,58 @@
+package io.rutile.engine.api;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Point lookups that step a cursor while each key is the next entry after the last, as the locks of
+ * a large transaction are. A step costs a tenth of a get. Owned by one thread; closed before its
+ * reader.
+ */
+public final class NeighborLookup implements AutoCloseable {
+  private static final int FIRST_HITS = 8;
+
+  private final EngineReader reader;
+  private final Cf cf;
+  private @Nullable EngineIterator cursor;
+  private int hits;
+  private int steps;
+
+  /** Keys found in a row before a cursor is tried. Doubles after a try that did not pay off. */
+  private long hitsBeforeTry = FIRST_HITS;
+
+  public NeighborLookup(EngineReader reader, Cf cf) {
+    this.reader = reader;
+    this.cf = cf;
+  }
+
+  /** The same as {@link EngineReader#get}, for a key that the reader shows. */
+  public byte @Nullable [] get(byte[] key) {
+    if (cursor != null) {
+      if (cursor.next() && Arrays.equals(cursor.key(), key)) {
+        steps++;
+        return cursor.value();
+      }
+      close();
+      hitsBeforeTry = steps < FIRST_HITS ? 2 * hitsBeforeTry : FIRST_HITS;
+    }
+    byte[] value = reader.get(cf, key);
+    hits = value == null ? 0 : hits + 1;
+    if (hits >= hitsBeforeTry) {
+      hits = 0;
+      steps = 0;
+      cursor = reader.nearby(cf);
+      if (!cursor.seek(key, key.length)) {
+        close();
+      }
+    }
+    return value;
+  }
+
+  @Override
+  public void close() {
+    if (cursor != null) {
+      cursor.close();
+      cursor = null;
+    }
+  }
+}
