@@ -2,6 +2,7 @@ package io.rutile.bench.copr;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.base.memory.OffHeap;
@@ -36,9 +37,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile bench copr}: queries over a table in a storage engine of its own, in this process
- * and on one thread, by turns with a bare iteration over the same entries. Processor time is
- * counted, so that other work on the machine disturbs little.
+ * {@code rutile bench copr}: queries over tables in a storage engine of their own, in this process
+ * and on one thread, interleaved with a bare iteration over the plain table. CPU time is counted,
+ * so that other work on the machine disturbs little.
  */
 @Command(
     name = "copr",
@@ -75,7 +76,7 @@ public final class CoprBench implements Callable<Integer> {
         tasks.put("bare RocksDB iteration", () -> iterate(engine));
         for (SampleQuery query : SampleQuery.values()) {
           DAGRequest request = query.request();
-          tasks.put(query.title, () -> run(request, snapshot));
+          tasks.put(query.title, () -> run(query, request, snapshot));
         }
         report(tasks);
       }
@@ -89,7 +90,8 @@ public final class CoprBench implements Callable<Integer> {
   private void iterate(EngineReader reader) {
     long sum = 0;
     try (InPlaceCursor cursor =
-        reader.inPlace(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        reader.inPlace(
+            Cf.WRITE, Bytes.EMPTY, KeyCodec.encode(SampleTable.PLAIN.end()), ReadOptions.DEFAULT)) {
       cursor.hold();
       for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {
         sum += OffHeap.getByte(cursor.keyAddress()) + OffHeap.getByte(cursor.valueAddress());
@@ -101,11 +103,11 @@ public final class CoprBench implements Callable<Integer> {
     }
   }
 
-  private static void run(DAGRequest request, EngineReader reader) {
+  private static void run(SampleQuery sample, DAGRequest request, EngineReader reader) {
     Query query =
         new Query(
             request,
-            List.of(new KeyRange(SampleTable.start(), SampleTable.end())),
+            List.of(new KeyRange(sample.table.key(0), sample.table.end())),
             (backward, keyOnly, commitTs) ->
                 new RowBlocks(
                     reader,
@@ -117,7 +119,8 @@ public final class CoprBench implements Callable<Integer> {
             Clock.system());
     Query.Result result = query.run(() -> {});
     if (result.response().hasError() || result.response().getChunksCount() == 0) {
-      throw new IllegalStateException("a query failed: " + result.response().getError());
+      throw new IllegalStateException(
+          sample.title + " returned no rows: " + result.response().getError());
     }
   }
 

@@ -1,103 +1,124 @@
 package io.rutile.bench.copr;
 
-import com.google.protobuf.ByteString;
-import io.rutile.base.codec.Numbers;
-import io.rutile.proto.tipb.Aggregation;
+import static io.rutile.bench.copr.Plans.DATE;
+import static io.rutile.bench.copr.Plans.DECIMAL;
+import static io.rutile.bench.copr.Plans.DOUBLE;
+import static io.rutile.bench.copr.Plans.LONG;
+import static io.rutile.bench.copr.Plans.TEXT;
+import static io.rutile.bench.copr.Plans.aggregation;
+import static io.rutile.bench.copr.Plans.call;
+import static io.rutile.bench.copr.Plans.column;
+import static io.rutile.bench.copr.Plans.count;
+import static io.rutile.bench.copr.Plans.date;
+import static io.rutile.bench.copr.Plans.decimal;
+import static io.rutile.bench.copr.Plans.integer;
+import static io.rutile.bench.copr.Plans.real;
+import static io.rutile.bench.copr.Plans.selection;
+import static io.rutile.bench.copr.Plans.sum;
+import static io.rutile.bench.copr.Plans.text;
+import static io.rutile.bench.copr.SampleTable.LINEITEM;
+import static io.rutile.bench.copr.SampleTable.PLAIN;
+
 import io.rutile.proto.tipb.ByItem;
-import io.rutile.proto.tipb.ColumnInfo;
 import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.EncodeType;
 import io.rutile.proto.tipb.ExecType;
 import io.rutile.proto.tipb.Executor;
 import io.rutile.proto.tipb.Expr;
-import io.rutile.proto.tipb.ExprType;
-import io.rutile.proto.tipb.FieldType;
 import io.rutile.proto.tipb.ScalarFuncSig;
-import io.rutile.proto.tipb.Selection;
-import io.rutile.proto.tipb.TableScan;
 import io.rutile.proto.tipb.TopN;
-import java.util.ArrayList;
 import java.util.List;
 
-/** Queries over {@link SampleTable}, in the form in which TiDB sends them. */
+/** Queries over a {@link SampleTable}, in the form in which TiDB sends them. */
+@SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
 enum SampleQuery {
-  COUNT(
-      "count(*)", List.of(1), aggregation(List.of(), aggregate(ExprType.Count, Types.LONG, one()))),
+  COUNT("count(*)", PLAIN, List.of(1), aggregation(List.of(), count())),
   FILTERED_SUM(
       "sum(double), half the rows filtered out",
+      PLAIN,
       List.of(5),
-      Executor.newBuilder()
-          .setTp(ExecType.TypeSelection)
-          .setSelection(Selection.newBuilder().addConditions(belowHalf(0)))
-          .build(),
-      aggregation(List.of(), aggregate(ExprType.Sum, Types.DOUBLE, column(0, Types.DOUBLE)))),
+      selection(call(ScalarFuncSig.LTReal, LONG, column(0, DOUBLE), real(0.5))),
+      aggregation(List.of(), sum(column(0, DOUBLE)))),
   TEN_GROUPS(
       "sum(double) by 10 groups",
+      PLAIN,
       List.of(3, 5),
-      aggregation(
-          List.of(column(0, Types.LONG)),
-          aggregate(ExprType.Sum, Types.DOUBLE, column(1, Types.DOUBLE)))),
+      aggregation(List.of(column(0, LONG)), sum(column(1, DOUBLE)))),
   MANY_GROUPS(
       "sum(double) by 100,000 groups",
+      PLAIN,
       List.of(4, 5),
-      aggregation(
-          List.of(column(0, Types.LONG)),
-          aggregate(ExprType.Sum, Types.DOUBLE, column(1, Types.DOUBLE)))),
+      aggregation(List.of(column(0, LONG)), sum(column(1, DOUBLE)))),
   TOP(
       "top 100 by the random bigint, all columns",
+      PLAIN,
       List.of(1, 2, 3, 4, 5, 6, 7, 8),
       Executor.newBuilder()
           .setTp(ExecType.TypeTopN)
           .setTopN(
               TopN.newBuilder()
                   .setLimit(100)
-                  .addOrderBy(ByItem.newBuilder().setExpr(column(1, Types.LONG))))
+                  .addOrderBy(ByItem.newBuilder().setExpr(column(1, LONG))))
           .build()),
-  TWO_COLUMNS("bigint and text of all rows", List.of(2, 6));
-
-  /** Apart from the enum, whose constants are made before its static fields. */
-  private static final class Types {
-    static final FieldType LONG =
-        FieldType.newBuilder().setTp(8).setFlen(20).setCollate(63).build();
-    static final FieldType DOUBLE =
-        FieldType.newBuilder().setTp(5).setFlen(22).setDecimal(-1).setCollate(63).build();
-  }
-
-  /** MySQL's numbers of types, by column. */
-  private static final int[] TYPES = {8, 8, 8, 8, 5, 15, 15, 10};
-
-  private static final int BINARY = 63;
-  private static final int UTF8MB4_BIN = 46;
+  TWO_COLUMNS("bigint and text of all rows", PLAIN, List.of(2, 6)),
+  Q1(
+      "lineitem: TPC-H Q1",
+      LINEITEM,
+      List.of(3, 4, 5, 6, 7, 8, 9),
+      selection(call(ScalarFuncSig.LETime, LONG, column(6, DATE), date(1998, 9, 2))),
+      aggregation(
+          List.of(column(4, TEXT), column(5, TEXT)),
+          sum(money(0)),
+          sum(money(1)),
+          sum(discounted()),
+          sum(
+              times(
+                  discounted(), call(ScalarFuncSig.PlusDecimal, DECIMAL, decimal("1"), money(3)))),
+          sum(money(2)),
+          count())),
+  Q6(
+      "lineitem: TPC-H Q6",
+      LINEITEM,
+      List.of(3, 4, 5, 9),
+      selection(
+          call(ScalarFuncSig.GETime, LONG, column(3, DATE), date(1994, 1, 1)),
+          call(ScalarFuncSig.LTTime, LONG, column(3, DATE), date(1995, 1, 1)),
+          call(ScalarFuncSig.GEDecimal, LONG, money(2), decimal("0.05")),
+          call(ScalarFuncSig.LEDecimal, LONG, money(2), decimal("0.07")),
+          call(ScalarFuncSig.LTDecimal, LONG, money(0), decimal("24"))),
+      aggregation(List.of(), sum(times(money(1), money(2))))),
+  KEY_GROUPS(
+      "lineitem: sum(decimal) by line number",
+      LINEITEM,
+      List.of(2, 4),
+      aggregation(List.of(column(0, LONG)), sum(money(1)), count())),
+  LIKE(
+      "lineitem: count(*) where comment like '%ab%'",
+      LINEITEM,
+      List.of(10),
+      selection(call(ScalarFuncSig.LikeSig, LONG, column(0, TEXT), text("%ab%"), integer('\\'))),
+      aggregation(List.of(), count()));
 
   final String title;
+  final SampleTable table;
   private final List<Integer> columnIds;
   private final List<Executor> above;
 
-  SampleQuery(String title, List<Integer> columnIds, Executor... above) {
+  SampleQuery(String title, SampleTable table, List<Integer> columnIds, Executor... above) {
     this.title = title;
+    this.table = table;
     this.columnIds = columnIds;
     this.above = List.of(above);
   }
 
   DAGRequest request() {
-    TableScan.Builder scan = TableScan.newBuilder().setTableId(SampleTable.TABLE_ID);
-    for (int id : columnIds) {
-      int type = TYPES[id - 1];
-      scan.addColumns(
-          ColumnInfo.newBuilder()
-              .setColumnId(id)
-              .setTp(type)
-              .setColumnLen(-1)
-              .setDecimal(-1)
-              .setCollation(type == 15 ? -UTF8MB4_BIN : BINARY)
-              .setPkHandle(id == 1));
-    }
-    List<Executor> executors = new ArrayList<>();
-    executors.add(Executor.newBuilder().setTp(ExecType.TypeTableScan).setTblScan(scan).build());
-    executors.addAll(above);
     DAGRequest.Builder request =
         DAGRequest.newBuilder()
-            .addAllExecutors(executors)
+            .addExecutors(
+                Executor.newBuilder()
+                    .setTp(ExecType.TypeTableScan)
+                    .setTblScan(table.scan(columnIds)))
+            .addAllExecutors(above)
             .setEncodeType(EncodeType.TypeChunk)
             .setFlags(482)
             .setTimeZoneName("UTC");
@@ -114,40 +135,16 @@ enum SampleQuery {
         : columnIds.size();
   }
 
-  private static Executor aggregation(List<Expr> groups, Expr function) {
-    return Executor.newBuilder()
-        .setTp(ExecType.TypeAggregation)
-        .setAggregation(Aggregation.newBuilder().addAllGroupBy(groups).addAggFunc(function))
-        .build();
+  private static Expr money(int offset) {
+    return column(offset, DECIMAL);
   }
 
-  private static Expr aggregate(ExprType function, FieldType type, Expr argument) {
-    return Expr.newBuilder().setTp(function).setFieldType(type).addChildren(argument).build();
+  /** Q1's {@code price * (1 - discount)}. */
+  private static Expr discounted() {
+    return times(money(1), call(ScalarFuncSig.MinusDecimal, DECIMAL, decimal("1"), money(2)));
   }
 
-  private static Expr column(int offset, FieldType type) {
-    return expression(ExprType.ColumnRef, offset ^ Long.MIN_VALUE, type);
-  }
-
-  private static Expr one() {
-    return expression(ExprType.Int64, 1 ^ Long.MIN_VALUE, Types.LONG);
-  }
-
-  private static Expr belowHalf(int offset) {
-    return Expr.newBuilder()
-        .setTp(ExprType.ScalarFunc)
-        .setSig(ScalarFuncSig.LTReal)
-        .setFieldType(Types.LONG)
-        .addChildren(column(offset, Types.DOUBLE))
-        .addChildren(expression(ExprType.Float64, Numbers.doubleToComparable(0.5), Types.DOUBLE))
-        .build();
-  }
-
-  private static Expr expression(ExprType kind, long value, FieldType type) {
-    return Expr.newBuilder()
-        .setTp(kind)
-        .setVal(ByteString.copyFrom(Numbers.longBytes(value)))
-        .setFieldType(type)
-        .build();
+  private static Expr times(Expr a, Expr b) {
+    return call(ScalarFuncSig.MultiplyDecimal, DECIMAL, a, b);
   }
 }

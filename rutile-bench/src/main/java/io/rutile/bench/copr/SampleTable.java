@@ -1,100 +1,155 @@
 package io.rutile.bench.copr;
 
+import static io.rutile.bench.copr.PackedRows.decimal;
+import static io.rutile.bench.copr.PackedRows.integer;
+import static io.rutile.bench.copr.PackedRows.randomDate;
+import static io.rutile.bench.copr.PackedRows.randomText;
+import static io.rutile.bench.copr.Plans.DATE;
+import static io.rutile.bench.copr.Plans.DECIMAL;
+import static io.rutile.bench.copr.Plans.DOUBLE;
+import static io.rutile.bench.copr.Plans.LONG;
+import static io.rutile.bench.copr.Plans.TEXT;
+
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
+import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.tipb.FieldType;
+import io.rutile.proto.tipb.TableScan;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
 
-/**
- * A table as TiDB stores it, in row format 2: its key, a random bigint, a group of 10, a group of
- * 100,000, a double below 1, texts of 10 and 33 characters, a day.
- */
-final class SampleTable {
-  static final long TABLE_ID = 77;
-  static final int COLUMNS = 8;
+/** Tables as TiDB stores them. Column IDs count from 1. */
+@SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
+enum SampleTable {
+  /**
+   * The best case, with one version per row in one SST level: an integer key, a random bigint, a
+   * group of 10, a group of 100,000, a double below 1, texts of 10 and 33 characters, a date.
+   */
+  PLAIN(77, List.of(LONG, LONG, LONG, LONG, DOUBLE, TEXT, TEXT, DATE)) {
+    @Override
+    byte[] key(long row) {
+      return TableKeys.record(id, row);
+    }
+
+    @Override
+    byte[] row(SplittableRandom random) {
+      return PackedRows.row(
+          2,
+          integer(random.nextLong(), 8),
+          integer(random.nextInt(10), 1),
+          integer(random.nextInt(100_000), 4),
+          Numbers.longBytes(Numbers.doubleToComparable(random.nextDouble())),
+          randomText(random, 10),
+          randomText(random, 33),
+          randomDate(random, 2020, 6));
+    }
+  },
+
+  /**
+   * The columns of TPC-H's lineitem that Q1 and Q6 read, in a table that is being updated: a
+   * clustered key of order and line number; quantity, price, discount and tax; return flag and line
+   * status; ship date; comment.
+   */
+  LINEITEM(78, List.of(LONG, LONG, DECIMAL, DECIMAL, DECIMAL, DECIMAL, TEXT, TEXT, DATE, TEXT)) {
+    private static final int LINES = 4;
+    private static final byte INT_DATUM = 3;
+
+    @Override
+    byte[] key(long row) {
+      return ByteBuffer.allocate(TableKeys.PREFIX_BYTES + 2 * (1 + Long.BYTES))
+          .put(TableKeys.records(id))
+          .put(INT_DATUM)
+          .putLong(row / LINES ^ Long.MIN_VALUE)
+          .put(INT_DATUM)
+          .putLong(row % LINES ^ Long.MIN_VALUE)
+          .array();
+    }
+
+    @Override
+    byte[] row(SplittableRandom random) {
+      return PackedRows.row(
+          3,
+          cents(100 * random.nextInt(1, 51)),
+          cents(random.nextInt(90_000, 10_000_000)),
+          cents(random.nextInt(11)),
+          cents(random.nextInt(9)),
+          new byte[] {(byte) "ANR".charAt(random.nextInt(3))},
+          new byte[] {(byte) "FO".charAt(random.nextInt(2))},
+          randomDate(random, 1992, 7),
+          randomText(random, random.nextInt(10, 44)));
+    }
+
+    private static byte[] cents(int cents) {
+      return decimal(BigDecimal.valueOf(cents, 2).toPlainString());
+    }
+  };
+
   static final long READ_TS = 480_000_000_000_000_000L;
 
   private static final long FIRST_TS = 460_000_000_000_000_000L;
+  private static final long UPDATE_TS = 470_000_000_000_000_000L;
   private static final int ROWS_AT_ONCE = 1000;
-  private static final int PREFIX_BYTES = 11;
-  private static final int VERSION = 128;
-  private static final int DATE_SHIFT = 41;
 
-  private SampleTable() {}
+  final long id;
+  private final List<FieldType> types;
 
-  /** The table's first row key, and the end of all its row keys. */
-  static byte[] start() {
-    return key(Long.MIN_VALUE);
+  SampleTable(long id, List<FieldType> types) {
+    this.id = id;
+    this.types = types;
   }
 
-  static byte[] end() {
-    return Bytes.prefixEnd(Arrays.copyOf(start(), PREFIX_BYTES));
+  abstract byte[] key(long row);
+
+  abstract byte[] row(SplittableRandom random);
+
+  byte[] end() {
+    return TableKeys.recordsEnd(id);
   }
 
-  static byte[] key(long handle) {
-    return ByteBuffer.allocate(19)
-        .put((byte) 't')
-        .putLong(TABLE_ID ^ Long.MIN_VALUE)
-        .put((byte) '_')
-        .put((byte) 'r')
-        .putLong(handle ^ Long.MIN_VALUE)
-        .array();
+  TableScan scan(List<Integer> columnIds) {
+    TableScan.Builder scan = TableScan.newBuilder().setTableId(id);
+    for (int column : columnIds) {
+      scan.addColumns(
+          Plans.columnInfo(column, types.get(column - 1))
+              .setPkHandle(this == PLAIN && column == 1));
+    }
+    return this == PLAIN
+        ? scan.build()
+        : scan.addPrimaryColumnIds(1).addPrimaryColumnIds(2).build();
   }
 
-  /** Writes rows 0 to {@code rows}, one version each, and compacts them. */
+  /**
+   * Writes both tables. Of lineitem, every fourth row has a newer version in L0, and every
+   * twentieth another in the memtable.
+   */
   static void fill(KvEngine engine, int rows) {
-    SplittableRandom random = new SplittableRandom(5);
-    for (int row = 0; row < rows; ) {
+    PLAIN.write(engine, rows, 1, FIRST_TS);
+    LINEITEM.write(engine, rows, 1, FIRST_TS);
+    engine.flush(Cf.WRITE);
+    engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
+    LINEITEM.write(engine, rows, 4, UPDATE_TS);
+    engine.flush(Cf.WRITE);
+    LINEITEM.write(engine, rows, 20, UPDATE_TS + 1);
+  }
+
+  private void write(KvEngine engine, int rows, int step, long firstTs) {
+    SplittableRandom random = new SplittableRandom(firstTs);
+    for (long row = 0; row < rows; ) {
       WriteBatch batch = engine.newWriteBatch();
-      for (int i = 0; i < ROWS_AT_ONCE && row < rows; i++, row++) {
-        long committed = FIRST_TS + (long) row * (1 << 18);
+      for (int i = 0; i < ROWS_AT_ONCE && row < rows; i++, row += step) {
+        long committed = firstTs + (row << 18);
         Write write = new Write(WriteType.PUT, committed - 50, row(random));
         batch.put(Cf.WRITE, KeyCodec.encode(key(row), committed), write.encode());
       }
       engine.write(batch, false);
     }
-    engine.flush(Cf.WRITE);
-    engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
-  }
-
-  static byte[] row(SplittableRandom random) {
-    ByteBuffer values = ByteBuffer.allocate(128).order(ByteOrder.LITTLE_ENDIAN);
-    short[] ends = new short[COLUMNS - 1];
-    ends[0] = (short) values.putLong(random.nextLong()).position();
-    ends[1] = (short) values.put((byte) random.nextInt(10)).position();
-    ends[2] = (short) values.putInt(random.nextInt(100_000)).position();
-    long comparable = Numbers.doubleToComparable(random.nextDouble());
-    ends[3] = (short) values.putLong(Long.reverseBytes(comparable)).position();
-    ends[4] = (short) values.put(text(random, 10)).position();
-    ends[5] = (short) values.put(text(random, 33)).position();
-    long day =
-        (2020 + random.nextInt(6)) * 13L + random.nextInt(1, 13) << 5 | random.nextInt(1, 29);
-    ends[6] = (short) values.putLong(day << DATE_SHIFT).position();
-    int length = 6 + ends.length + 2 * ends.length + values.position();
-    ByteBuffer row = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-    row.put((byte) VERSION).put((byte) 0).putShort((short) ends.length).putShort((short) 0);
-    for (int id = 2; id <= COLUMNS; id++) {
-      row.put((byte) id);
-    }
-    for (short end : ends) {
-      row.putShort(end);
-    }
-    return row.put(values.array(), 0, values.position()).array();
-  }
-
-  private static byte[] text(SplittableRandom random, int length) {
-    byte[] text = new byte[length];
-    for (int i = 0; i < length; i++) {
-      text[i] = (byte) random.nextInt('a', 'z' + 1);
-    }
-    return text;
   }
 }

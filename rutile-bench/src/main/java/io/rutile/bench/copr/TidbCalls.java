@@ -70,7 +70,7 @@ public final class TidbCalls implements Callable<Integer> {
         TidbPdCalls.announce(channels.channel(pd.leaderAddress()));
         TidbPdCalls.locate(channels.channel(pd.leaderAddress()), pd.clusterId());
         if (round % ROUNDS_A_SPLIT == 0) {
-          ByteString beforeRows = unsafeWrap(SampleTable.key(round - ROUNDS));
+          ByteString beforeRows = unsafeWrap(SampleTable.PLAIN.key(round - ROUNDS));
           leader.store.splitRegion(
               SplitRegionRequest.newBuilder()
                   .setContext(leader.context)
@@ -87,18 +87,21 @@ public final class TidbCalls implements Callable<Integer> {
     SplittableRandom random = new SplittableRandom(round);
     Transaction transaction = db.begin(COMMITS.get(round % COMMITS.size()));
     for (int row = 0; row < ROWS_A_ROUND; row++) {
-      Bytes key = Bytes.of(SampleTable.key((long) round * ROWS_A_ROUND + row));
+      long number = (long) round * ROWS_A_ROUND + row;
+      Bytes key = Bytes.of(SampleTable.PLAIN.key(number));
       if (row == 0 && round % 2 == 0) {
         transaction.getForUpdate(key);
       }
-      transaction.put(key, Bytes.of(SampleTable.row(random)));
+      transaction.put(key, Bytes.of(SampleTable.PLAIN.row(random)));
+      transaction.put(
+          Bytes.of(SampleTable.LINEITEM.key(number)), Bytes.of(SampleTable.LINEITEM.row(random)));
     }
     transaction.commit();
   }
 
   private static Leader leaderOfTable(ChannelPool channels, PdClient pd) {
     RegionInfo info =
-        PdClient.await(pd.getRegion(KeyCodec.encode(SampleTable.key(0)))).orElseThrow();
+        PdClient.await(pd.getRegion(KeyCodec.encode(SampleTable.PLAIN.key(0)))).orElseThrow();
     Peer peer = info.leader() == null ? info.region().getPeers(0) : info.leader();
     String address = PdClient.await(pd.getStore(peer.getStoreId())).getAddress();
     return new Leader(
@@ -106,12 +109,12 @@ public final class TidbCalls implements Callable<Integer> {
   }
 
   private static void query(Leader leader, long now) {
-    KeyRange rows =
-        KeyRange.newBuilder()
-            .setStart(unsafeWrap(SampleTable.key(0)))
-            .setEnd(unsafeWrap(SampleTable.end()))
-            .build();
     for (SampleQuery query : SampleQuery.values()) {
+      KeyRange rows =
+          KeyRange.newBuilder()
+              .setStart(unsafeWrap(query.table.key(0)))
+              .setEnd(unsafeWrap(query.table.end()))
+              .build();
       ByteString plan =
           query.request().toBuilder().setCollectExecutionSummaries(true).build().toByteString();
       leader.store.coprocessor(
@@ -126,7 +129,7 @@ public final class TidbCalls implements Callable<Integer> {
   }
 
   private static void lookAtRow(Leader leader, long now) {
-    ByteString key = unsafeWrap(SampleTable.key(0));
+    ByteString key = unsafeWrap(SampleTable.PLAIN.key(0));
     Context context = leader.context;
     leader.store.kvBatchGet(
         BatchGetRequest.newBuilder().setContext(context).addKeys(key).setVersion(now).build());
