@@ -15,6 +15,7 @@ import io.rutile.proto.metapb.Region;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -307,6 +308,26 @@ class PdSimCasesTest {
 
     assertRests(sim);
     result(sim, "hot-read", sim.readSpread());
+  }
+
+  /** Every region is about as hot as the threshold, so the set of hot ones keeps changing. */
+  @Test
+  void noiseInAnEvenLoadMovesNoReplica() {
+    PdSim sim = sim(4, Map.of(), Map.of());
+    sim.spreadRegions(48, 3, stores(1, 4));
+    SplittableRandom random = new SplittableRandom(SEED);
+
+    for (int minute = 0; minute < 30; minute++) {
+      for (long region = 1; region <= 48; region++) {
+        long read = random.nextLong(4 << 10, 14 << 10);
+        sim.traffic.put(region, new Traffic(read, 10, 5, random.nextLong(4 << 10, 14 << 10), 4));
+      }
+      sim.runSeconds(60);
+    }
+
+    assertThat(sim.regions.values())
+        .as("seed %d", SEED)
+        .allMatch(region -> region.getRegionEpoch().getConfVer() == 1);
   }
 
   @Test

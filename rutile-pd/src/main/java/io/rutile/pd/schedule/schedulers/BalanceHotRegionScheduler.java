@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * helps the first may not overload the target in the second, and when no store stands out in the
  * first the second decides.
  *
+ * <p>Leaders move at once. A replica costs a snapshot, so it moves only off a store that has stood
+ * out for five minutes, as in PD; otherwise the noise of an even load would move replicas forever.
+ *
  * <p>A move shows in the stores' reports only some reports later. Until then it is added to them
  * here, and the region is left alone.
  *
@@ -46,6 +49,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   private static final long NANOS = 1_000_000_000L;
   private static final long MIN_ECHO_NANOS = 60 * NANOS;
+
+  private static final long OVERLOAD_NANOS = 300 * NANOS;
 
   /** What is evened out. */
   private enum Burden {
@@ -87,7 +92,11 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   /** A move that may be worth it; the lower the ratio, the more. */
   private record Candidate(Operator operator, HotPeer peer, long target, double ratio) {}
 
+  /** A store that stands out in the first or second dimension of a burden. */
+  private record Overload(Burden burden, int dimension, long store) {}
+
   private final HotSettings settings;
+  private final Map<Overload, Long> overloadedSince = new HashMap<>();
   private final Map<Long, Pending> pending = new HashMap<>();
 
   BalanceHotRegionScheduler(Map<String, ?> settings) {
@@ -188,12 +197,11 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       Planning planning, Burden burden, int dimension, Map<Long, Load> loads) {
     Dimension first = dimensions(burden).get(dimension);
     double mean = mean(loads, first);
-    if (mean < burden.kind.threshold().of(first)) {
-      return null;
-    }
     List<Long> sources = new ArrayList<>(loads.keySet());
-    sources.removeIf(
-        store -> loadOf(loads, store).of(first) <= mean * settings.srcToleranceRatio());
+    sources.removeIf(store ->
+        mean < burden.kind.threshold().of(first)
+            || loadOf(loads, store).of(first) <= mean * settings.srcToleranceRatio());
+    noteOverloads(burden, dimension, sources, planning.image().nowNanos());
     sources.sort(
         Comparator.comparingDouble((Long store) -> loadOf(loads, store).of(first)).reversed());
     for (long source : sources) {
@@ -209,6 +217,15 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       }
     }
     return null;
+  }
+
+  private void noteOverloads(Burden burden, int dimension, List<Long> stores, long nowNanos) {
+    overloadedSince
+        .keySet()
+        .removeIf(old ->
+            old.burden == burden && old.dimension == dimension && !stores.contains(old.store));
+    stores.forEach(
+        store -> overloadedSince.putIfAbsent(new Overload(burden, dimension, store), nowNanos));
   }
 
   private static double mean(Map<Long, Load> loads, Dimension dimension) {
@@ -251,6 +268,11 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       return null;
     }
     List<Long> targets = new ArrayList<>(loads.keySet());
+    long now = planning.image().nowNanos();
+    Overload source = new Overload(burden, dimension, peer.storeId());
+    if (now - overloadedSince.getOrDefault(source, now) < OVERLOAD_NANOS) {
+      targets.removeIf(store -> region.peerOnStore(store) == null);
+    }
     targets.sort(
         Comparator.comparingDouble(
             store -> loadOf(loads, store).of(dimensions(burden).get(dimension))));
