@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Point lookups that step a cursor while each key is the next entry after the last, as the locks of
- * a large transaction are. A step costs a tenth of a get. Owned by one thread; closed before its
+ * a large transaction are. A step is far cheaper than a get. Owned by one thread; closed before its
  * reader.
  */
 public final class NeighborLookup implements AutoCloseable {
