@@ -23,6 +23,7 @@ import org.rocksdb.CompactionPriority;
 import org.rocksdb.CompressionOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
@@ -223,6 +224,9 @@ final class RocksOptions implements AutoCloseable {
     if (config.bloomBitsPerKey() > 0) {
       table.setFilterPolicy(own(new BloomFilter(config.bloomBitsPerKey(), false)));
       table.setOptimizeFiltersForMemory(true);
+      // A whole file's filter takes megabytes. One that is larger than a shard of the block cache
+      // is never cached, and every lookup would read it.
+      table.setPartitionFilters(true).setIndexType(IndexType.kTwoLevelIndexSearch);
     }
     ColumnFamilyOptions options = own(emptyFamily(versioned, filter));
     BlockReader.pinOptions(options, table);

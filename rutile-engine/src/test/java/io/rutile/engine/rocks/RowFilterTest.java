@@ -10,10 +10,13 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineMetric;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.rocks.ffi.RowPrefix;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -45,6 +48,34 @@ class RowFilterTest {
 
       assertThat(blocksPerLookup(engine, 0)).isBetween(0.9, 1.1);
       assertThat(blocksPerLookup(engine, 1)).isLessThan(0.1);
+    }
+  }
+
+  @Test
+  void aFilterLargerThanACacheShardIsNotReadWholeByEachLookup() {
+    int rows = 600_000;
+    int lookups = 1_000;
+    RocksConfig config = RocksConfig.defaults(8 << 20);
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), config)) {
+      assumeTrue(RowPrefix.isAvailable());
+      Path file = directory.resolve("rows.sst");
+      try (SstWriter writer = engine.newSstWriter(Cf.WRITE, file)) {
+        for (int row = 0; row < rows; row++) {
+          writer.put(version(2L * row, 10), Bytes.EMPTY);
+        }
+        writer.finish();
+      }
+      engine.ingest(Cf.WRITE, List.of(file), true);
+
+      ReadCounters before = engine.readCounters();
+      for (int row = 0; row < rows; row += rows / lookups) {
+        try (EngineSnapshot snapshot = engine.snapshot();
+            EngineIterator cursor = snapshot.versions()) {
+          assertThat(seek(cursor, version(2L * row + 1, 99))).isFalse();
+        }
+      }
+      assertThat(engine.readCounters().since(before).blockReadBytes() / lookups)
+          .isLessThan(8 << 10);
     }
   }
 
