@@ -82,8 +82,10 @@ public record CfConfig(
             online = true)
         long hardPendingCompactionBytes,
     @Setting(
-            about = "Maximum total size of the input files of one compaction.",
-            byDefault = "2GB",
+            about =
+                "Maximum total size of the input files of one compaction. It also limits how much"
+                    + " of the next level one file overlaps, and so what compacting a region rewrites.",
+            byDefault = "256MB",
             min = "1MB",
             bytes = true,
             online = true)
