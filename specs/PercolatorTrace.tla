@@ -61,5 +61,10 @@ TraceNext ==
   IF step > Len(Traces[run]) THEN UNCHANGED <<vars, run, step>>
   ELSE Does(Traces[run][step]) /\ step' = step + 1 /\ run' = run
 
+(* ReadsStay for writes only: a read passes a lock that changes no value, and
+   that lock may then commit below the read's timestamp. *)
+ValuesRead(k, ts) == Values(k, ts, AllPuts[run] \cup AllDeletes[run])
+ValuesStay == [][\A k \in Keys : \A ts \in {seen[k]} : ValuesRead(k, ts)' = ValuesRead(k, ts)]_vars
+
 TraceSpec == TraceInit /\ [][TraceNext]_<<vars, run, step>>
 ===============================================================================
