@@ -14,8 +14,11 @@ public final class FreeSpace {
   /** In bytes, oldest first. */
   private final long[] reports;
 
+  private final double meanBytes;
+
   private FreeSpace(long[] reports) {
     this.reports = reports;
+    this.meanBytes = weightedMean(reports);
   }
 
   FreeSpace with(long bytes) {
@@ -28,6 +31,10 @@ public final class FreeSpace {
 
   /** Mean in bytes, in which a report weighs the more the newer it is; 0 before the first one. */
   public double meanBytes() {
+    return meanBytes;
+  }
+
+  private static double weightedMean(long[] reports) {
     double sum = 0;
     double weights = 0;
     for (int i = 0; i < reports.length; i++) {

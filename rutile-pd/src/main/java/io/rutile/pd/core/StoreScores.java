@@ -36,15 +36,21 @@ public final class StoreScores {
    */
   public static double regionScore(
       StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib) {
+    return regionScore(store, held, config, deltaMib, store.freeSpace().meanBytes());
+  }
+
+  /** The region score that the store would have with the given free space. */
+  public static double regionScore(
+      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib, double freeBytes) {
     return config.regionScoreFormulaVersion().equals("v1")
-        ? scoreByThresholds(store, held, config, deltaMib)
-        : scoreBySpace(store, held, config, deltaMib);
+        ? scoreByThresholds(store, held, config, deltaMib, freeBytes)
+        : scoreBySpace(store, held, config, deltaMib, freeBytes);
   }
 
   /** Size while there is room, the room itself when there is little, a blend between. */
   private static double scoreByThresholds(
-      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib) {
-    double available = store.freeSpace().meanBytes() / MIB;
+      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib, double freeBytes) {
+    double available = freeBytes / MIB;
     double capacity = store.stats().getCapacity() / MIB;
     double used = Math.max(0, capacity - available);
     double amplification = used < 1 || held.regionSizeMib() == 0 ? 1 : held.regionSizeMib() / used;
@@ -68,8 +74,8 @@ public final class StoreScores {
 
   /** The less free space beyond the reserve, the steeper size counts. */
   private static double scoreBySpace(
-      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib) {
-    double available = store.freeSpace().meanBytes() / GIB;
+      StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib, double freeBytes) {
+    double available = freeBytes / GIB;
     double capacity = store.stats().getCapacity() / GIB;
     double size = Math.max(0, held.regionSizeMib() + deltaMib);
     double reserve = Math.max(RESERVED_GIB, capacity * (1 - config.lowSpaceRatio()));

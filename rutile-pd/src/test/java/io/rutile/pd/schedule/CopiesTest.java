@@ -154,8 +154,8 @@ class CopiesTest {
     for (PdSim sim : sims(Map.of())) {
       for (long id = 1; id <= 4; id++) {
         sim.addStore(id);
-        sim.freeGib.put(id, id == 4 ? 7L : 150L);
       }
+      sim.freeBytes = id -> (id == 4 ? 7L : 150L) << 30;
       sim.addRegions(5, 1, 1);
 
       sim.runSeconds(120);

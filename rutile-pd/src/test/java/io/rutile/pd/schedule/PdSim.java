@@ -69,8 +69,8 @@ final class PdSim {
   final Set<Long> busy = new HashSet<>();
   final Set<Long> stopping = new HashSet<>();
 
-  /** Free space of stores in GiB, of 1000; 900 for all others. */
-  final Map<Long, Long> freeGib = new TreeMap<>();
+  /** Free bytes by store ID, of 1000 GiB. */
+  LongUnaryOperator freeBytes = id -> 900 * GIB;
 
   /** Whether leaders say that they miss the peers of dead stores, as they do after a while. */
   boolean missesPeers = true;
@@ -231,7 +231,7 @@ final class PdSim {
         StoreStats.newBuilder()
             .setStoreId(id)
             .setCapacity(1000 * GIB)
-            .setAvailable(freeGib.getOrDefault(id, 900L) * GIB)
+            .setAvailable(freeBytes.applyAsLong(id))
             .setSlowScore(slowScores.getOrDefault(id, 1L))
             .setIsBusy(busy.contains(id))
             .setIsStopping(stopping.contains(id))

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -63,15 +64,19 @@ class PdSimCasesTest {
         SEED);
   }
 
-  /** Goes on until nothing has moved for a minute, which must come soon. */
   private static void assertRests(PdSim sim) {
+    assertSettles(sim);
+    assertThat(sim.pingPongs).as("peers brought and taken away again, seed %d", SEED).isZero();
+  }
+
+  /** Goes on until nothing has moved for a minute, which must come soon. */
+  private static void assertSettles(PdSim sim) {
     int before = -1;
     for (int minute = 0; minute < 20 && before != sim.orders; minute++) {
       before = sim.orders;
       sim.runSeconds(60);
     }
     assertThat(sim.orders).as("a balanced cluster rests, seed %d", SEED).isEqualTo(before);
-    assertThat(sim.pingPongs).as("peers brought and taken away again, seed %d", SEED).isZero();
   }
 
   private static boolean isReplicated(PdSim sim, int voters) {
@@ -118,6 +123,36 @@ class PdSimCasesTest {
     assertRests(sim);
     assertThat(isReplicated(sim, 3)).isTrue();
     result(sim, "scale-out", sim.regionSpread());
+  }
+
+  @Test
+  void scaleOutOnOneNearlyFullDisk() {
+    PdSim sim = sim(3, Map.of(), Map.of());
+    SplittableRandom noise = new SplittableRandom(SEED);
+    sim.freeBytes = id -> (30L << 30) + noise.nextLong(1L << 30);
+    sim.spreadRegions(120, 3, 1, 2, 3);
+    sim.runSeconds(20);
+    sim.addStore(4, "zone", "e", "host", "h4");
+
+    runUntil(sim, 1800, () -> sim.regionSpread().width() <= 9);
+
+    assertRests(sim);
+  }
+
+  @Test
+  void aNearlyFullStoreShedsRegionsUntilFreeSpaceIsEven() {
+    PdSim sim = sim(4, Map.of(), Map.of());
+    sim.regionMib = 1024;
+    SplittableRandom noise = new SplittableRandom(SEED);
+    LongUnaryOperator free =
+        id -> (id == 1 ? 100L : 130L) - sim.image().regions().onStore(id).regionCount();
+    sim.freeBytes = id -> (free.applyAsLong(id) << 30) + noise.nextLong(1L << 30);
+    sim.spreadRegions(120, 3, stores(1, 4));
+
+    runUntil(sim, 3600, () -> free.applyAsLong(1) >= 22);
+
+    // Mean free space lags behind the moves, so a few regions may come back.
+    assertSettles(sim);
   }
 
   @Test

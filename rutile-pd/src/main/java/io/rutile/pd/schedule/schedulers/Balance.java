@@ -20,6 +20,9 @@ final class Balance {
   private static final double MIN_TOLERANCE = 1;
   private static final long INFLUENCE_AMPLIFICATION = 5;
 
+  /** A difference in free space below this share of a disk's capacity is noise. */
+  private static final double FREE_SPACE_NOISE = 0.005;
+
   private Balance() {}
 
   /** Score with everything under way done; what stores are sorted by. */
@@ -73,12 +76,34 @@ final class Balance {
 
   /** Score with everything under way done; what stores are sorted by. */
   static double regionScore(ClusterImage image, StoreInfo store, Influence influence) {
-    return regionScoreWith(image, store, influence.of(store.id()).regionSizeMib());
+    return regionScoreWith(
+        image, store, influence.of(store.id()).regionSizeMib(), freeBytes(image, store));
   }
 
-  private static double regionScoreWith(ClusterImage image, StoreInfo store, long deltaMib) {
+  private static double regionScoreWith(
+      ClusterImage image, StoreInfo store, long deltaMib, double freeBytes) {
     return StoreScores.regionScore(
-        store, image.regions().onStore(store.id()), image.config().schedule(), deltaMib);
+        store, image.regions().onStore(store.id()), image.config().schedule(), deltaMib, freeBytes);
+  }
+
+  /**
+   * Stores whose free space differs only by noise all get the figure of the first of them. On a
+   * nearly full disk, one megabyte of free space outweighs gigabytes of regions in the score, so
+   * regions would otherwise chase every compaction, and never settle among stores that share a
+   * disk.
+   */
+  private static double freeBytes(ClusterImage image, StoreInfo store) {
+    double own = store.freeSpace().meanBytes();
+    for (StoreInfo other : image.liveStores()) {
+      if (Math.abs(other.freeSpace().meanBytes() - own) <= noiseBytes(store, other)) {
+        return other.freeSpace().meanBytes();
+      }
+    }
+    return own;
+  }
+
+  private static double noiseBytes(StoreInfo one, StoreInfo other) {
+    return FREE_SPACE_NOISE * Math.min(one.stats().getCapacity(), other.stats().getCapacity());
   }
 
   /**
@@ -97,7 +122,13 @@ final class Balance {
     long tolerance = tolerances * Math.max(region.sizeMib(), sizeTolerance(planning));
     long out = Math.abs(influence.of(source.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
     long in = Math.abs(influence.of(target.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
-    return regionScoreWith(image, source, -out - tolerance)
-        > regionScoreWith(image, target, in + tolerance);
+    double sourceFree = freeBytes(image, source);
+    double targetFree = freeBytes(image, target);
+    if (sourceFree != targetFree) {
+      // Hysteresis: moves by size stop at one times the noise, and moves by space start beyond two.
+      sourceFree += 2 * noiseBytes(source, target);
+    }
+    return regionScoreWith(image, source, -out - tolerance, sourceFree)
+        > regionScoreWith(image, target, in + tolerance, targetFree);
   }
 }
