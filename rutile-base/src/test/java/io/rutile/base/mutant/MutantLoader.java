@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeTransform;
 import java.util.Arrays;
 import java.util.List;
 
@@ -63,16 +64,19 @@ public final class MutantLoader extends ClassLoader {
     if (!found) {
       throw new IllegalArgumentException("no method to change for mutant " + mutant);
     }
-    byte[] changed =
-        ClassFile.of()
-            .transformClass(
-                model,
-                ClassTransform.transformingMethodBodies(
-                    method -> method.methodName().equalsString(mutant.methodName()),
-                    mutant.transform()));
-    if (Arrays.equals(changed, code)) {
+    byte[] changed = transform(model, mutant.methodName(), mutant.transform());
+    // Any transform re-encodes the method, so the original bytes are no baseline.
+    if (Arrays.equals(changed, transform(model, mutant.methodName(), CodeTransform.ACCEPT_ALL))) {
       throw new IllegalArgumentException("mutant " + mutant + " changes nothing");
     }
     return changed;
+  }
+
+  private static byte[] transform(ClassModel model, String methodName, CodeTransform change) {
+    return ClassFile.of()
+        .transformClass(
+            model,
+            ClassTransform.transformingMethodBodies(
+                method -> method.methodName().equalsString(methodName), change));
   }
 }

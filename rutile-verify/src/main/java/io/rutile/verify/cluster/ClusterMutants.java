@@ -98,7 +98,7 @@ public final class ClusterMutants {
             returnBoolean(false)),
         new Mutant(
             "heartbeats extend the lease while leadership is handed over",
-            STORE + "peer.Leadership",
+            "io.rutile.raft.core.LeaderLease",
             "onProgress",
             insteadOfCall("RaftNode", "leaseRevoked", code -> code.pop().iconst_0())),
         new Mutant(
