@@ -169,9 +169,19 @@ final class RegionSteps {
       }
     }
 
+    /** The store may have had another peer of the target, and lost it, before this merge. */
+    private boolean isOfEarlierPeer(Event event) {
+      return !isTarget(event)
+          && target.getPeersList().stream()
+              .filter(peer -> peer.getStoreId() == event.store())
+              .noneMatch(peer ->
+                  event.region().getPeersList().stream()
+                      .anyMatch(had -> had.getId() == peer.getId()));
+    }
+
     private void ofTarget(Event event, int store) {
       if (event.removed()) {
-        if (gone.add(event.store())) {
+        if (!isOfEarlierPeer(event) && gone.add(event.store())) {
           trace.step("remove", "store", store);
         }
         return;

@@ -43,6 +43,9 @@ final class TxnTrace {
     private final Set<String> deletes = new TreeSet<>();
     private final Set<String> shared = new HashSet<>();
 
+    /** Locked exclusively once. Such a key stays in the plan if it is lost and then shared. */
+    private final Set<String> owned = new HashSet<>();
+
     /** One key, or none yet. */
     private final Set<String> primary = new TreeSet<>();
 
@@ -296,7 +299,8 @@ final class TxnTrace {
       step("acquire", "key", key, "txn", txn, "ts", new Time(now.forUpdateTs()));
     } else if (isNew(key, now)) {
       step(now.useAsyncCommit() ? "apply" : "prewrite", "key", key, "txn", txn, "min", min);
-    } else if (before != null && now.minCommitTs() > before.minCommitTs()) {
+    } else if (before != null && now.minCommitTs() > before.minCommitTs() && isPrimary(key)) {
+      // A repeated flush may raise that of a secondary too, which decides nothing.
       step("push", "txn", txn, "min", min);
     }
   }
@@ -333,14 +337,18 @@ final class TxnTrace {
   private void remember(String key, KeyChange change) {
     if (change.lock instanceof Lock lock) {
       locks.put(key, lock);
+      plan(lock.startTs()).owned.add(key);
     } else if (change.locks) {
       locks.remove(key);
     }
     change.writes.forEach((timestamp, write) -> records.put(new Version(key, timestamp), write));
     if (change.lock instanceof SharedLocks sharers) {
       for (Lock sharer : sharers.members()) {
-        plan(sharer.startTs()).shared.add(key);
-        plan(sharer.startTs()).keys.remove(key);
+        Plan plan = plan(sharer.startTs());
+        if (!plan.owned.contains(key)) {
+          plan.shared.add(key);
+          plan.keys.remove(key);
+        }
       }
     }
   }

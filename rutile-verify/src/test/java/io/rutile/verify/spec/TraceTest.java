@@ -17,8 +17,10 @@ import java.lang.constant.MethodTypeDesc;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -63,15 +65,33 @@ class TraceTest {
   @Test
   @Tag("night")
   void manySeedsFollow() {
-    for (long from = 100; from < 1_100; from += 50) {
-      accepted("PercolatorTrace", traces(from, from + 49, TraceTest::transactions));
+    inBatches(
+        25, (from, to) -> accepted("PercolatorTrace", traces(from, to, TraceTest::transactions)));
+    inBatches(
+        20,
+        (from, to) ->
+            accepted(
+                "LeaderLeaseTrace",
+                traces(from, to, seed -> MetaSteps.run(seed, directory, true))));
+    inBatches(5, TraceTest::cluster);
+  }
+
+  /**
+   * In 167 a lost exclusive lock is taken again as a shared one; 294 raises a secondary's bound.
+   */
+  @Test
+  @Tag("night")
+  void rareRunsFollow() {
+    accepted("PercolatorTrace", List.of(transactions(167), transactions(294)));
+  }
+
+  /** Checks ranges of seeds for a third of the nightly time. */
+  private static void inBatches(int size, BiConsumer<Long, Long> check) {
+    Duration time = Duration.ofSeconds(Long.getLong("rutile.night.seconds", 1_800)).dividedBy(3);
+    long began = System.nanoTime();
+    for (long from = 100; System.nanoTime() - began < time.toNanos(); from += size) {
+      check.accept(from, from + size - 1);
     }
-    for (long from = 100; from < 200; from += 20) {
-      accepted(
-          "LeaderLeaseTrace",
-          traces(from, from + 19, seed -> MetaSteps.run(seed, directory, true)));
-    }
-    cluster(100, 160);
   }
 
   @Test
