@@ -28,7 +28,6 @@ import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RateLimiter;
-import org.rocksdb.RateLimiterMode;
 import org.rocksdb.Statistics;
 import org.rocksdb.StatsLevel;
 import org.rocksdb.WALRecoveryMode;
@@ -47,7 +46,7 @@ final class RocksOptions implements AutoCloseable {
 
   private static final double INDEX_SHARE_OF_CACHE = 0.1;
   private static final double FILTER_SHARE_OF_MEMTABLE = 0.01;
-  private static final long RATE_REFILL_MICROS = 100_000;
+  private static final long RATE_REFILL_MICROS = 10_000;
   private static final int RATE_FAIRNESS = 10;
   private static final long NO_RATE_LIMIT = 1L << 40;
   private static final long INFO_LOG_BYTES = 16L << 20;
@@ -75,14 +74,8 @@ final class RocksOptions implements AutoCloseable {
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
     blockCache = own(new LRUCache(config.blockCacheBytes(), -1, false, INDEX_SHARE_OF_CACHE));
     statistics = config.statistics() ? own(new Statistics()) : null;
-    rateLimiter =
-        own(
-            new RateLimiter(
-                rate(config),
-                RATE_REFILL_MICROS,
-                RATE_FAIRNESS,
-                RateLimiterMode.WRITES_ONLY,
-                config.rateBytesPerSecond() > 0));
+    // Not auto-tuned: RocksDB tunes toward the initial rate, which would undo an online change.
+    rateLimiter = own(new RateLimiter(rate(config), RATE_REFILL_MICROS, RATE_FAIRNESS));
     database = own(emptyDatabase());
     fillDatabase(config);
     if (environment != null) {
