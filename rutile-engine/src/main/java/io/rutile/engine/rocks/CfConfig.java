@@ -13,7 +13,7 @@ public record CfConfig(
     @Setting(
             key = "block-size",
             about = "Size of an SST data block before compression.",
-            byDefault = "32KB",
+            byDefault = "16KB",
             min = "1KB",
             max = "1GB",
             bytes = true)

@@ -114,13 +114,12 @@ public record RocksConfig(
         boolean flowControl,
     @Section(
             value = "defaultcf",
-            defaults = {"block-size=16KB", "titan.blob-run-mode=normal"})
+            defaults = {"block-size=8KB", "titan.blob-run-mode=normal"})
         CfConfig defaultCf,
     @Section("writecf") CfConfig writeCf,
     @Section(
             value = "lockcf",
             defaults = {
-              "block-size=16KB",
               "write-buffer-size=32MB",
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
@@ -131,7 +130,6 @@ public record RocksConfig(
     @Section(
             value = "raftcf",
             defaults = {
-              "block-size=16KB",
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
               "compression-per-level=no,no,no,no,no,no,no",

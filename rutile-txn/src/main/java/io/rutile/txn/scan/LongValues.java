@@ -12,14 +12,11 @@ import io.rutile.txn.mvcc.CfStatistics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values of the default family in the order in which a scan comes upon them. The first few are
- * looked up; from then on a cursor goes along, since the next value is nearly always its next
- * entry. Owned by the scan.
+ * Values of the default family in the order in which a scan comes upon them. The first is looked
+ * up; from then on a cursor goes along, since the next value is nearly always its next entry. Owned
+ * by the scan.
  */
 final class LongValues implements AutoCloseable {
-  /** Lookups before a cursor is worth its making. */
-  private static final int LOOKUPS = 8;
-
   private final EngineReader reader;
   private final ScanRange range;
   private final ReadOptions options;
@@ -28,7 +25,7 @@ final class LongValues implements AutoCloseable {
   private final OffHeapBuffer lookedUp = new OffHeapBuffer();
   private @Nullable InPlaceCursor cursor;
   private boolean valid;
-  private int lookups;
+  private boolean first = true;
   private long address;
   private int length;
 
@@ -65,8 +62,7 @@ final class LongValues implements AutoCloseable {
    * @throws io.rutile.txn.error.TxnException DefaultNotFound when it is missing
    */
   void find(long key, int keyLength, long startTs) {
-    boolean found =
-        lookups < LOOKUPS ? lookUp(key, keyLength, startTs) : walk(key, keyLength, startTs);
+    boolean found = first ? lookUp(key, keyLength, startTs) : walk(key, keyLength, startTs);
     if (!found) {
       byte[] encodedKey = OffHeap.toArray(key, keyLength);
       throw new TxnError.DefaultNotFound(KeyCodec.decode(encodedKey), startTs).exception();
@@ -76,7 +72,7 @@ final class LongValues implements AutoCloseable {
   }
 
   private boolean lookUp(long key, int keyLength, long startTs) {
-    lookups++;
+    first = false;
     statistics.countGet();
     byte[] engineKey = KeyCodec.appendTimestamp(OffHeap.toArray(key, keyLength), startTs);
     byte[] value = reader.get(Cf.DEFAULT, engineKey);
