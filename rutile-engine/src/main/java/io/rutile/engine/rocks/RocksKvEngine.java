@@ -281,8 +281,9 @@ public final class RocksKvEngine implements KvEngine {
           try (CompactRangeOptions how = new CompactRangeOptions()) {
             how.setExclusiveManualCompaction(false);
             if (bottommost) {
+              // Files that this compaction has just written to the last level are not redone.
               how.setBottommostLevelCompaction(
-                  CompactRangeOptions.BottommostLevelCompaction.kForce);
+                  CompactRangeOptions.BottommostLevelCompaction.kForceOptimized);
             }
             database.compactRange(family(cf), start, RangeEstimates.bound(end), how);
           }

@@ -61,7 +61,9 @@ public record GcSettings(
           long rows,
       @Setting(
               key = "redundant-rows-percent-threshold",
-              about = "Percentage of obsolete MVCC versions at which a region is compacted.",
+              about =
+                  "Percentage of obsolete MVCC versions at which a region is compacted, if they also"
+                      + " reach a fiftieth of one of the other two thresholds.",
               byDefault = "20",
               min = "1",
               max = "100",
@@ -75,11 +77,18 @@ public record GcSettings(
               bytes = true,
               online = true)
           long bytes) {
+    /**
+     * The percentage counts only from this fraction of an absolute threshold. A compaction rewrites
+     * whole SST files, however few versions the region has.
+     */
+    private static final int MIN_FRACTION = 50;
+
     /** Whether {@code garbage} out of {@code total} entries is worth a compaction. */
     boolean isReached(long garbage, long total, long garbageBytes) {
+      boolean matters = garbage >= rows / MIN_FRACTION || garbageBytes >= bytes / MIN_FRACTION;
       return garbage > 0
           && (garbage >= rows
-              || garbage * 100.0 >= (double) total * percent
+              || (matters && garbage * 100.0 >= (double) total * percent)
               || garbageBytes >= bytes);
     }
 

@@ -7,10 +7,12 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.region.Modify;
+import io.rutile.txn.gc.CompactionPlan.Span;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.gc.SurveySchedule.History;
 import io.rutile.txn.gc.SurveySchedule.Mark;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -28,10 +30,11 @@ import org.slf4j.LoggerFactory;
  * garbage, the worker deletes what the filter cannot drop, compacts the write CF for the rest, and
  * compacts the default CF to free the space of the deleted values. Smaller amounts wait for the
  * engine's own compactions. Without the filter, a region is swept ({@link VersionSweep}) and all
- * its garbage deleted; the default CF is then compacted by the same rule.
+ * its garbage deleted; the default CF is then compacted by the same rule. The compactions of
+ * several regions are gathered in a {@link CompactionPlan}.
  *
  * <p>Threads: rounds and their steps are tasks of the worker, one after the other; a step blocks it
- * for one batch or one region's compactions.
+ * for one batch or one compaction.
  */
 final class LocalCollection {
   private static final Logger LOG = LoggerFactory.getLogger(LocalCollection.class);
@@ -41,6 +44,9 @@ final class LocalCollection {
   private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final int RECLAIM_RANGES = 256;
+
+  /** Regions whose compactions are planned together. */
+  private static final int PLANNED_REGIONS = 64;
 
   private final KvEngine engine;
   private final LocalRemover remover;
@@ -82,12 +88,10 @@ final class LocalCollection {
   /** Scans the regions that are due; called on the worker, which then runs {@code done}. */
   void round(List<LocalRegion> regions, SafePoints safePoints, Runnable done) {
     GcSettings current = settings.get();
-    Deque<Task> due = new ArrayDeque<>();
+    Deque<History> due = new ArrayDeque<>();
     try {
       schedule.update(regions, reportedRows.takeMissed());
-      for (History history : schedule.due(safePoints, current)) {
-        due.add(new Task(history, safePoints, current.compactionFilter()));
-      }
+      due.addAll(schedule.due(safePoints, current));
     } catch (RuntimeException e) {
       metrics.failures.increment();
       LOG.warn("failed to plan a GC round, will retry", e);
@@ -95,7 +99,8 @@ final class LocalCollection {
     metrics.processed.set(0);
     metrics.skipped.set(regions.size() - due.size());
     boolean reclaims = clock.monotonicNanos() - reclaimedNanos >= RECLAIM_INTERVAL_NANOS;
-    next(due, reclaims ? () -> reclaimSpace(RECLAIM_RANGES, done) : done);
+    Runnable last = reclaims ? () -> reclaimSpace(RECLAIM_RANGES, done) : done;
+    new Batch(new Round(due, safePoints, current.compactionFilter(), last)).scanNext();
   }
 
   /**
@@ -117,16 +122,6 @@ final class LocalCollection {
     }
   }
 
-  private void next(Deque<Task> due, Runnable done) {
-    Task task = stopped.getAsBoolean() ? null : due.poll();
-    if (task == null) {
-      done.run();
-      return;
-    }
-    metrics.tasks.increment();
-    task.begin(() -> next(due, done));
-  }
-
   private void onRemoved(GarbageSweep.Batch batch) {
     metrics.scannedRecords.add(batch.scanned());
     metrics.removedRecords.add(batch.removed());
@@ -134,6 +129,73 @@ final class LocalCollection {
       if (modify instanceof Modify.Delete delete && delete.cf() == Cf.DEFAULT) {
         schedule.onValueDeleted(delete.key());
       }
+    }
+  }
+
+  /**
+   * @param due regions that have not been scanned yet
+   * @param surveys whether the compaction filter is on
+   */
+  private record Round(Deque<History> due, SafePoints safePoints, boolean surveys, Runnable done) {}
+
+  /** Scans due regions until enough of them want compactions, and then runs those. */
+  private final class Batch {
+    private final Round round;
+    private final CompactionPlan plan = new CompactionPlan();
+
+    /** Records the results that hold only after the compactions. */
+    private final List<Runnable> afterCompactions = new ArrayList<>();
+
+    Batch(Round round) {
+      this.round = round;
+    }
+
+    void scanNext() {
+      Deque<History> due = round.due();
+      if (stopped.getAsBoolean() || (due.isEmpty() && afterCompactions.isEmpty())) {
+        round.done().run();
+      } else if (due.isEmpty() || afterCompactions.size() == PLANNED_REGIONS) {
+        step(() -> compactNext(plan.joined(engine, CompactionPlan.MAX_JOINED_BYTES)));
+      } else {
+        metrics.tasks.increment();
+        new Task(due.remove(), this).begin();
+      }
+    }
+
+    private void compactNext(Deque<Span> spans) {
+      Span span = spans.poll();
+      if (span == null) {
+        afterCompactions.forEach(Runnable::run);
+        nextBatch();
+        return;
+      }
+      long began = clock.monotonicNanos();
+      // Only the filter needs the last level rewritten; deletions are merged into it anyway.
+      engine.compactRange(span.cf(), span.start(), span.end(), span.cf() == Cf.WRITE);
+      metrics.compactions.observeNanos(clock.monotonicNanos() - began);
+      step(() -> compactNext(spans));
+    }
+
+    /** If a step fails or GC stops, the regions of this batch are due again in the next round. */
+    private void step(Runnable step) {
+      remover.after(
+          0,
+          () -> {
+            try {
+              if (!stopped.getAsBoolean()) {
+                step.run();
+                return;
+              }
+            } catch (RuntimeException e) {
+              metrics.failures.increment();
+              LOG.warn("GC compaction failed, will retry", e);
+            }
+            nextBatch();
+          });
+    }
+
+    private void nextBatch() {
+      remover.after(0, new Batch(round)::scanNext);
     }
   }
 
@@ -145,22 +207,22 @@ final class LocalCollection {
     private final byte[] start;
     private final byte[] end;
     private final @Nullable VersionSurvey survey;
-    private Runnable done = () -> {};
+    private final Batch batch;
     private long startedNanos;
     private boolean wrote;
     private long dueAt = TimeStamp.MAX;
 
-    Task(History history, SafePoints safePoints, boolean surveys) {
+    Task(History history, Batch batch) {
       this.history = history;
+      this.batch = batch;
       this.region = history.region();
-      this.safePoint = safePoints.within(region.start(), region.end());
+      this.safePoint = batch.round.safePoints().within(region.start(), region.end());
       this.start = KeyCodec.dataKey(region.start());
       this.end = KeyCodec.dataEndKey(region.end());
-      this.survey = surveys ? new VersionSurvey(safePoint) : null;
+      this.survey = batch.round.surveys() ? new VersionSurvey(safePoint) : null;
     }
 
-    void begin(Runnable after) {
-      done = after;
+    void begin() {
       startedNanos = clock.monotonicNanos();
       history.mark = null;
       VersionSurvey counts = survey;
@@ -182,7 +244,7 @@ final class LocalCollection {
         metrics.failures.increment();
         LOG.atWarn().addKeyValue("region_id", region.id()).setCause(e).log("GC failed, will retry");
       }
-      done.run();
+      batch.scanNext();
     }
 
     private void survey(VersionSurvey counts, byte[] from) {
@@ -195,13 +257,12 @@ final class LocalCollection {
       if (next != null) {
         then(0, () -> survey(counts, next));
       } else if (survey == null) {
-        reclaimValues(counts);
-        finishSweep();
+        finish(false, wantsValuesCompacted(counts), this::sweepMark);
       } else if (counts.hasLeftovers()
           && (history.missedRows || counts.reaches(settings.get().compactAt()))) {
         then(0, () -> sweep(start));
       } else {
-        compact(counts);
+        finishSurvey(counts);
       }
     }
 
@@ -213,70 +274,79 @@ final class LocalCollection {
               settings.get().batchKeys(),
               GarbageSweep.MAX_BATCH_BYTES,
               MAX_BATCH_SCANNED);
-      GarbageSweep.Batch batch =
+      GarbageSweep.Batch swept =
           remover.remove(snapshot ->
               survey == null
                   ? VersionSweep.next(snapshot, from, end, aim)
                   : VersionSweep.nextLeftovers(snapshot, from, end, aim));
-      onRemoved(batch);
-      wrote |= !batch.modifies().isEmpty();
-      dueAt = Long.compareUnsigned(batch.dueAt(), dueAt) < 0 ? batch.dueAt() : dueAt;
-      byte[] next = batch.next();
-      then(batch.bytes(), next == null ? this::afterSweep : () -> sweep(next));
+      onRemoved(swept);
+      wrote |= !swept.modifies().isEmpty();
+      dueAt = Long.compareUnsigned(swept.dueAt(), dueAt) < 0 ? swept.dueAt() : dueAt;
+      byte[] next = swept.next();
+      then(swept.bytes(), next == null ? this::afterSweep : () -> sweep(next));
     }
 
     private void afterSweep() {
       if (survey != null) {
-        compact(survey);
+        finishSurvey(survey);
       } else if (history.deletedValues > 0) {
         survey(new VersionSurvey(safePoint), start); // to weigh them against the live ones
       } else {
-        finishSweep();
+        finish(false, false, this::sweepMark);
       }
     }
 
     /** A sweep skips the remaining versions of the keys it collects, so its forecast is partial. */
-    private void finishSweep() {
-      finish(new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt, 0));
+    private Mark sweepMark() {
+      return new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt, 0);
     }
 
-    private void compact(VersionSurvey counts) {
+    private void finishSurvey(VersionSurvey counts) {
       GcSettings.CompactAt thresholds = settings.get().compactAt();
       boolean reached = counts.reaches(thresholds);
-      if (reached) {
-        compact(Cf.WRITE);
-      }
-      reclaimValues(counts);
       long records = counts.records() - (reached ? counts.garbage() : 0);
       long worthAt = counts.worthAt(thresholds, reached);
       finish(
-          new Mark(
-              true, safePoint, region.appliedIndex(), records, worthAt, schedule.estimate(region)));
+          reached,
+          wantsValuesCompacted(counts),
+          () ->
+              new Mark(
+                  true,
+                  safePoint,
+                  region.appliedIndex(),
+                  records,
+                  worthAt,
+                  schedule.estimate(region)));
     }
 
-    private void reclaimValues(VersionSurvey counts) {
+    private boolean wantsValuesCompacted(VersionSurvey counts) {
       history.liveValues = counts.liveValues();
       if (counts.meanValueBytes() > 0) {
         history.meanValueBytes = counts.meanValueBytes();
       }
-      if (history.hasSpaceToReclaim(settings.get().compactAt())) {
-        compact(Cf.DEFAULT);
-        history.deletedValues = 0;
+      return history.hasSpaceToReclaim(settings.get().compactAt());
+    }
+
+    private void finish(boolean compactsWrites, boolean compactsValues, Supplier<Mark> mark) {
+      if (compactsWrites) {
+        batch.plan.add(Cf.WRITE, start, end);
       }
-    }
-
-    /** Only the filter needs the last level rewritten; deletions are merged into it anyway. */
-    private void compact(Cf cf) {
-      long began = clock.monotonicNanos();
-      engine.compactRange(cf, start, end, cf == Cf.WRITE);
-      metrics.compactions.observeNanos(clock.monotonicNanos() - began);
-    }
-
-    private void finish(Mark mark) {
-      schedule.onScanned(history, mark);
-      metrics.processed.add(1);
+      if (compactsValues) {
+        batch.plan.add(Cf.DEFAULT, start, end);
+      }
+      Runnable record =
+          () -> {
+            history.deletedValues = compactsValues ? 0 : history.deletedValues;
+            schedule.onScanned(history, mark.get());
+            metrics.processed.add(1);
+          };
+      if (compactsWrites || compactsValues) {
+        batch.afterCompactions.add(record);
+      } else {
+        record.run();
+      }
       metrics.regionSeconds.observeNanos(clock.monotonicNanos() - startedNanos);
-      remover.after(0, done);
+      remover.after(0, batch::scanNext);
     }
   }
 }

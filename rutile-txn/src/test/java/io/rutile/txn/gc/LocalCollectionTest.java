@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.ManualTimers;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
@@ -38,6 +39,9 @@ class LocalCollectionTest {
   private long safePoint;
   private long appliedIndex = 100;
 
+  /** Empty for a store with one region. */
+  private byte[] splitKey = Bytes.EMPTY;
+
   @AfterEach
   void close() {
     history.close();
@@ -55,9 +59,7 @@ class LocalCollectionTest {
                 List::of,
                 () -> CompletableFuture.completedFuture(SafePoints.ofCluster(safePoint)),
                 List.of(),
-                () ->
-                    List.of(
-                        new LocalRegions.LocalRegion(7, Bytes.EMPTY, Bytes.EMPTY, appliedIndex)),
+                this::regions,
                 engine,
                 filter,
                 new QueuePool(),
@@ -67,6 +69,14 @@ class LocalCollectionTest {
             settings);
     worker.start();
     return worker;
+  }
+
+  private List<LocalRegions.LocalRegion> regions() {
+    LocalRegions.LocalRegion first =
+        new LocalRegions.LocalRegion(7, Bytes.EMPTY, splitKey, appliedIndex);
+    return splitKey.length == 0
+        ? List.of(first)
+        : List.of(first, new LocalRegions.LocalRegion(8, splitKey, Bytes.EMPTY, appliedIndex));
   }
 
   private void poll(long newSafePoint) {
@@ -102,6 +112,28 @@ class LocalCollectionTest {
     assertThat(history.readFrom(150)).isEqualTo(before);
     assertThat(history.garbageAt(150)).isZero();
     history.checkNoOrphans();
+    worker.close();
+  }
+
+  @Test
+  void aTinyRegionIsNotCompactedForItsPercentage() {
+    history.addKeys(new Random(5), 30);
+    GcWorker worker = start(settings(true, GcSettings.defaults().compactAt()));
+    assertThat(history.garbageAt(VersionHistory.END_TS)).isGreaterThan(30);
+    poll(VersionHistory.END_TS);
+    assertThat(engine.compactions()).isZero();
+    worker.close();
+  }
+
+  @Test
+  void smallRegionsShareOneCompaction() {
+    history.addKeys(new Random(5), 60);
+    List<String> keys = List.copyOf(history.readFrom(150).getFirst().keySet());
+    splitKey = KeyCodec.encode(keys.get(keys.size() / 2).getBytes(StandardCharsets.UTF_8));
+    GcWorker worker = start(settings(true, SOON));
+    poll(150);
+    assertThat(engine.compactions()).isOne();
+    assertThat(history.garbageAt(150)).isZero();
     worker.close();
   }
 
@@ -179,7 +211,9 @@ class LocalCollectionTest {
     GcSettings.CompactAt thresholds = new GcSettings.CompactAt(1000, 20, 1 << 20);
     assertThat(thresholds.isReached(999, 5000, (1 << 20) - 1)).isFalse();
     assertThat(thresholds.isReached(1000, 1_000_000, 0)).isTrue();
-    assertThat(thresholds.isReached(2, 10, 0)).isTrue();
+    assertThat(thresholds.isReached(20, 100, 0)).isTrue();
+    assertThat(thresholds.isReached(2, 10, 1 << 15)).isTrue();
+    assertThat(thresholds.isReached(19, 20, 0)).as("too few for the percentage to count").isFalse();
     assertThat(thresholds.isReached(1, 1_000_000, 1 << 20)).isTrue();
     assertThat(thresholds.isReached(0, 0, 0)).isFalse();
   }

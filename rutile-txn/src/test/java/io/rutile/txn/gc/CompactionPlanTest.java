@@ -1,0 +1,34 @@
+package io.rutile.txn.gc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.memory.MemoryKvEngine;
+import org.junit.jupiter.api.Test;
+
+class CompactionPlanTest {
+  @Test
+  void joinsRangesOfOneColumnFamilyUpToTheLimit() {
+    try (MemoryKvEngine engine = new MemoryKvEngine();
+        WriteBatch batch = engine.newWriteBatch()) {
+      for (int key = 0; key < 10; key++) {
+        batch.put(Cf.WRITE, key(key), new byte[99]);
+      }
+      engine.write(batch, false);
+      CompactionPlan plan = new CompactionPlan();
+      plan.add(Cf.DEFAULT, key(1), key(2));
+      for (int key : new int[] {8, 2, 0, 4}) {
+        plan.add(Cf.WRITE, key(key), key(key + 1));
+      }
+
+      assertThat(plan.joined(engine, 300))
+          .map(span -> span.cf() + " " + span.start()[0] + "-" + span.end()[0])
+          .containsExactly("WRITE 0-3", "WRITE 4-5", "WRITE 8-9", "DEFAULT 1-2");
+    }
+  }
+
+  private static byte[] key(int number) {
+    return new byte[] {(byte) number};
+  }
+}
