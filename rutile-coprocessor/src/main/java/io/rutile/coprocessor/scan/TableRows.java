@@ -116,7 +116,7 @@ public final class TableRows implements RowReader {
    * use then. Null when they are too many or not simple.
    */
   public @Nullable DirectColumns direct(EvalContext context) {
-    if (schema.isEmpty() || schema.size() > DIRECT_MAX) {
+    if (schema.isEmpty() || schema.size() > DIRECT_MAX || primary.length > 0) {
       return null;
     }
     DirectColumns.Kind[] kinds = new DirectColumns.Kind[schema.size()];
@@ -135,10 +135,7 @@ public final class TableRows implements RowReader {
     if (scan.getColumns(column).getPkHandle()) {
       return type.evalType() == EvalType.INT ? DirectColumns.Kind.HANDLE : null;
     }
-    if (column == tableIdColumn
-        || column == commitTsColumn
-        || placeInKey(column) >= 0
-        || !type.hasEvalType()) {
+    if (column == tableIdColumn || column == commitTsColumn || !type.hasEvalType()) {
       return null;
     }
     return switch (type.evalType()) {
@@ -175,7 +172,7 @@ public final class TableRows implements RowReader {
    */
   @Override
   public void locate(RowBlock block) {
-    if (findShapes(block)) {
+    if (primary.length == 0 && findShapes(block)) {
       keys.check(block);
       columns.open(block, column -> locate(block, column));
       return;
@@ -221,7 +218,7 @@ public final class TableRows implements RowReader {
 
   private void checkMissing(PackedRow.Shape shape) {
     for (int column : stored) {
-      if (shape.place(column) == PackedRow.MISSING && placeInKey(column) < 0) {
+      if (shape.place(column) == PackedRow.MISSING) {
         requireMayMiss(column);
       }
     }
@@ -242,36 +239,10 @@ public final class TableRows implements RowReader {
         columns.setNumber(column, row, keys.handle(block, row));
       }
     } else {
-      int inKey = placeInKey(column);
       for (int row = 0; row < rows; row++) {
-        if (inKey >= 0 && shapes[row].place(column) == PackedRow.MISSING) {
-          locateKeyDatum(block, column, row, inKey);
-        } else {
-          locatePacked(block, column, row);
-        }
+        locatePacked(block, column, row);
       }
     }
-  }
-
-  /** Which datum of a clustered primary key the column is; -1 for none. */
-  private int placeInKey(int column) {
-    for (int i = 0; i < primary.length && handles.length == 0; i++) {
-      if (primary[i] == column) {
-        return i;
-      }
-    }
-    return -1;
-  }
-
-  private void locateKeyDatum(RowBlock block, int column, int row, int place) {
-    int first = block.keyStart(row) + keyPrefix + TableKeys.PREFIX_BYTES;
-    ByteReader in = new ByteReader(block.keys(), first, block.keyEnd(row));
-    int start = first;
-    for (int i = 0; i <= place; i++) {
-      start = in.position();
-      Datums.skip(in);
-    }
-    columns.setKeyDatum(column, row, start, in.position());
   }
 
   private void locatePacked(RowBlock block, int column, int row) {
