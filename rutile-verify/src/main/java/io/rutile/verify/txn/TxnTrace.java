@@ -299,8 +299,7 @@ final class TxnTrace {
       step("acquire", "key", key, "txn", txn, "ts", new Time(now.forUpdateTs()));
     } else if (isNew(key, now)) {
       step(now.useAsyncCommit() ? "apply" : "prewrite", "key", key, "txn", txn, "min", min);
-    } else if (before != null && now.minCommitTs() > before.minCommitTs() && isPrimary(key)) {
-      // A repeated flush may raise that of a secondary too, which decides nothing.
+    } else if (before != null && now.minCommitTs() > before.minCommitTs()) {
       step("push", "txn", txn, "min", min);
     }
   }

@@ -77,7 +77,7 @@ class TraceTest {
   }
 
   /**
-   * In 167 a lost exclusive lock is taken again as a shared one; 294 raises a secondary's bound.
+   * In 167 a lost exclusive lock is taken again as a shared one; 294 flushes a pushed lock again.
    */
   @Test
   @Tag("night")

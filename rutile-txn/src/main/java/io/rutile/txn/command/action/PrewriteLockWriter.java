@@ -105,6 +105,9 @@ public final class PrewriteLockWriter {
       ttl = unsignedMax(ttl, held.ttl());
       minCommitTs = unsignedMax(minCommitTs, held.minCommitTs());
       forUpdateTs = unsignedMax(forUpdateTs, held.forUpdateTs());
+    } else if (status instanceof LockStatus.Flushed(Lock held)) {
+      // Readers that pushed it have already read past this lock.
+      minCommitTs = unsignedMax(minCommitTs, held.minCommitTs());
     }
     Lock.Builder lock =
         Lock.builder(lockType, txn.primary(), txn.startTs())
