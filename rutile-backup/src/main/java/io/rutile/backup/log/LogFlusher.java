@@ -3,6 +3,7 @@ package io.rutile.backup.log;
 import io.rutile.backup.log.RegionLog.Taken;
 import io.rutile.backup.log.TaskHealth.Job;
 import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.base.codec.TimeStamp;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -14,6 +15,9 @@ import java.util.concurrent.CompletableFuture;
  * thread.
  */
 final class LogFlusher {
+  /** Per flush interval, for overdue regions. */
+  private static final int MAX_EARLY_FLUSHES = 10;
+
   private final TaskContext context;
   private final FlushSignals signals;
   private List<Taken> pending = List.of();
@@ -51,11 +55,27 @@ final class LogFlusher {
   }
 
   private boolean isDue() {
+    long intervalNanos = context.settings().flushInterval().toNanos();
+    long waitedNanos = context.clock.monotonicNanos() - flushedNanos;
     return !pending.isEmpty()
         || context.memory.needsFlush()
         || context.health.isFailing(Job.FLUSH)
-        || context.clock.monotonicNanos() - flushedNanos
-            >= context.settings().flushInterval().toNanos();
+        || waitedNanos >= intervalNanos
+        || (waitedNanos >= intervalNanos / MAX_EARLY_FLUSHES && hasOverdueRegion());
+  }
+
+  /**
+   * Whether a region has missed a flush. If its leader keeps moving, it could miss the flushes of
+   * every store, and hold back the global checkpoint without limit.
+   */
+  private boolean hasOverdueRegion() {
+    long overdueMillis = context.settings().flushInterval().toMillis() * 3 / 2;
+    return context.regions.all().stream()
+        .anyMatch(log ->
+            log.isScanned()
+                && TimeStamp.physicalMillis(log.resolvedTs())
+                        - TimeStamp.physicalMillis(log.checkpoint())
+                    > overdueMillis);
   }
 
   private void flushPending() {

@@ -137,8 +137,18 @@ final class LogFixture implements Clock, RegionGate, LogCluster {
     step(1);
   }
 
+  /** Runs the scan and flush jobs within a fraction of the flush interval. */
+  void scanAndFlushSoon() {
+    step(3, SHORTEST_TICK);
+    step(4, SHORTEST_TICK);
+  }
+
   private void step(int fromLast) {
-    pass(Duration.ofSeconds(1));
+    step(fromLast, Duration.ofSeconds(1));
+  }
+
+  private void step(int fromLast, Duration after) {
+    pass(after);
     jobs.get(jobs.size() - fromLast).run();
   }
 

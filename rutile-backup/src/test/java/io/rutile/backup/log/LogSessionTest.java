@@ -119,6 +119,19 @@ class LogSessionTest {
   }
 
   @Test
+  void regionThatMissedAFlushDoesNotWaitForTheNext() {
+    store.round();
+    store.reelect();
+    store.flush();
+    long resolved = store.resolve();
+
+    store.scanAndFlushSoon();
+    store.advance();
+
+    assertThat(store.task().globalCheckpoint()).isEqualTo(resolved);
+  }
+
+  @Test
   void splitDuringAnUploadLosesNothing() {
     store.round();
     write(3);
