@@ -17,6 +17,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -122,6 +123,22 @@ final class LocalCollection {
     }
   }
 
+  /** Runs {@code step}, and {@code giveUp} if it fails or GC has stopped by then. */
+  private Runnable guarded(Runnable step, Consumer<RuntimeException> log, Runnable giveUp) {
+    return () -> {
+      try {
+        if (!stopped.getAsBoolean()) {
+          step.run();
+          return;
+        }
+      } catch (RuntimeException e) {
+        metrics.failures.increment();
+        log.accept(e);
+      }
+      giveUp.run();
+    };
+  }
+
   private void onRemoved(GarbageSweep.Batch batch) {
     metrics.scannedRecords.add(batch.scanned());
     metrics.removedRecords.add(batch.removed());
@@ -179,19 +196,7 @@ final class LocalCollection {
     /** If a step fails or GC stops, the regions of this batch are due again in the next round. */
     private void step(Runnable step) {
       remover.after(
-          0,
-          () -> {
-            try {
-              if (!stopped.getAsBoolean()) {
-                step.run();
-                return;
-              }
-            } catch (RuntimeException e) {
-              metrics.failures.increment();
-              LOG.warn("GC compaction failed, will retry", e);
-            }
-            nextBatch();
-          });
+          0, guarded(step, e -> LOG.warn("GC compaction failed, will retry", e), this::nextBatch));
     }
 
     private void nextBatch() {
@@ -231,20 +236,11 @@ final class LocalCollection {
 
     /** Queues the next step, behind the write limit for the bytes just written. */
     private void then(long writtenBytes, Runnable step) {
-      remover.afterWriting(writtenBytes, () -> run(step));
+      remover.afterWriting(writtenBytes, guarded(step, this::logFailure, batch::scanNext));
     }
 
-    private void run(Runnable step) {
-      try {
-        if (!stopped.getAsBoolean()) {
-          step.run();
-          return;
-        }
-      } catch (RuntimeException e) {
-        metrics.failures.increment();
-        LOG.atWarn().addKeyValue("region_id", region.id()).setCause(e).log("GC failed, will retry");
-      }
-      batch.scanNext();
+    private void logFailure(RuntimeException e) {
+      LOG.atWarn().addKeyValue("region_id", region.id()).setCause(e).log("GC failed, will retry");
     }
 
     private void survey(VersionSurvey counts, byte[] from) {
