@@ -40,6 +40,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongUnaryOperator;
 
 /**
@@ -62,9 +63,22 @@ final class PdSim {
   /** What a region's clients do in a second. */
   record Traffic(long bytesRead, long keysRead, long gets, long bytesWritten, long keysWritten) {
     static final Traffic NONE = new Traffic(0, 0, 0, 0, 0);
+
+    Traffic times(double factor) {
+      return new Traffic(
+          Math.round(bytesRead * factor),
+          Math.round(keysRead * factor),
+          Math.round(gets * factor),
+          Math.round(bytesWritten * factor),
+          Math.round(keysWritten * factor));
+    }
   }
 
   final Map<Long, Traffic> traffic = new TreeMap<>();
+
+  /** Scales each traffic report; a real load varies from one report to the next. */
+  DoubleSupplier trafficNoise = () -> 1;
+
   final Map<Long, Long> slowScores = new TreeMap<>();
   final Set<Long> busy = new HashSet<>();
   final Set<Long> stopping = new HashSet<>();
@@ -245,7 +259,8 @@ final class PdSim {
         stats.addDamagedRegionsId(regionId);
       }
     });
-    traffic.forEach((regionId, load) -> {
+    traffic.forEach((regionId, mean) -> {
+      Traffic load = mean.times(trafficNoise.getAsDouble());
       Region region = regions.get(regionId);
       if (region != null && leaders.get(regionId) == id) {
         stats.setBytesRead(stats.getBytesRead() + load.bytesRead * REPORT_SECONDS);
@@ -300,7 +315,7 @@ final class PdSim {
       return;
     }
     reportedNanos.put(regionId, now);
-    Traffic load = traffic.getOrDefault(regionId, Traffic.NONE);
+    Traffic load = traffic.getOrDefault(regionId, Traffic.NONE).times(trafficNoise.getAsDouble());
     report
         .setInterval(
             TimeInterval.newBuilder()

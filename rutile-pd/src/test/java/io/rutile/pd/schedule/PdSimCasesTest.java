@@ -125,6 +125,41 @@ class PdSimCasesTest {
     result(sim, "scale-out", sim.regionSpread());
   }
 
+  /** Every region is above the thresholds for hot regions, and none is hotter than another. */
+  private static PdSim underEvenLoad(int stores, int regions) {
+    PdSim sim = sim(stores, Map.of(), Map.of());
+    SplittableRandom noise = new SplittableRandom(SEED);
+    sim.trafficNoise = () -> noise.nextExponential();
+    sim.spreadRegions(regions, 3, stores(1, stores));
+    sim.regions
+        .keySet()
+        .forEach(id -> sim.traffic.put(id, new PdSim.Traffic(16 << 10, 4, 4, 16 << 10, 4)));
+    return sim;
+  }
+
+  @Test
+  void noiseInAnEvenLoadMovesAlmostNothing() {
+    PdSim sim = underEvenLoad(4, 120);
+
+    sim.runSeconds(1800);
+
+    assertThat(sim.orders).as("steps in 30 minutes, seed %d", SEED).isLessThan(20);
+  }
+
+  @Test
+  void scaleOutUnderAnEvenLoadBalancesSizeToo() {
+    PdSim sim = underEvenLoad(3, 120);
+    sim.runSeconds(120);
+    sim.addStore(4, "zone", "e", "host", "h4");
+
+    sim.runSeconds(240);
+    assertThat(sim.regionSpread().least()).as("before hot regions would move").isGreaterThan(30);
+    runUntil(sim, 1800, () -> sim.regionSpread().width() <= 9);
+
+    assertThat(sim.pingPongs).isZero();
+    result(sim, "scale-out-under-load", sim.regionSpread());
+  }
+
   @Test
   void scaleOutOnOneNearlyFullDisk() {
     PdSim sim = sim(3, Map.of(), Map.of());

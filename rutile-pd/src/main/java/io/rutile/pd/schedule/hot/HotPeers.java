@@ -298,6 +298,32 @@ public final class HotPeers {
     return false;
   }
 
+  /**
+   * Whether the target would still carry no more traffic than the source if the region's peer moved
+   * there. The hot region scheduler does not undo such a move.
+   */
+  public boolean moveKeepsBalance(long regionId, long source, long target) {
+    for (HotKind kind : HotKind.values()) {
+      HotPeer peer = peer(kind, source, regionId);
+      if (peer == null) {
+        continue;
+      }
+      Load left = storeLoad(kind, source).plus(peer.load().times(-1));
+      Load gained = storeLoad(kind, target).plus(peer.load());
+      for (Dimension dimension : Dimension.values()) {
+        boolean hot = peer.load().of(dimension) >= kind.threshold().of(dimension);
+        if (hot && gained.of(dimension) > left.of(dimension)) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  private Load storeLoad(HotKind kind, long storeId) {
+    return carried(kind, storeId, false).atLeast(reported(kind, storeId));
+  }
+
   /** What the store reports of all its traffic. */
   public Load reported(HotKind kind, long storeId) {
     RollingLoad total = table(kind).stores.get(storeId);

@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  * helps the first may not overload the target in the second, and when no store stands out in the
  * first the second decides.
  *
- * <p>Leaders move at once. A replica costs a snapshot, so it moves only off a store that has stood
- * out for five minutes, as in PD; otherwise the noise of an even load would move replicas forever.
+ * <p>The noise of an even load would keep regions moving forever, so a store must stand out for
+ * five minutes, as in PD. Only leaders, which cost no snapshot, move at once off a store that is
+ * far above the mean.
  *
  * <p>A move shows in the stores' reports only some reports later. Until then it is added to them
  * here, and the region is left alone.
@@ -51,6 +52,9 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   private static final long MIN_ECHO_NANOS = 60 * NANOS;
 
   private static final long OVERLOAD_NANOS = 300 * NANOS;
+
+  /** A store with this multiple of the mean load sheds leaders without waiting. */
+  private static final double URGENT_RATIO = 1.5;
 
   /** What is evened out. */
   private enum Burden {
@@ -271,6 +275,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     long now = planning.image().nowNanos();
     Overload source = new Overload(burden, dimension, peer.storeId());
     if (now - overloadedSince.getOrDefault(source, now) < OVERLOAD_NANOS) {
+      Dimension first = dimensions(burden).get(dimension);
+      if (loadOf(loads, peer.storeId()).of(first) < mean(loads, first) * URGENT_RATIO) {
+        return null;
+      }
       targets.removeIf(store -> region.peerOnStore(store) == null);
     }
     targets.sort(

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Evens out data: moves a peer from the fullest store to the emptiest one that keeps the region's
  * peers as far apart as they are. Sizes are estimates, which come late: so what was moved lately is
- * moved again only for a clear difference.
+ * moved again only for a clear difference. Under an even load every region counts as hot, so a hot
+ * region moves too, but only where that does not unbalance the traffic.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -117,7 +118,6 @@ public final class BalanceRegionScheduler implements Scheduler {
         && !region.inJointState()
         && planning.operators().operator(region.id()) == null
         && !planning.labels().denies(region, RegionLabels.SCHEDULE)
-        && !planning.isHot(region)
         && Safeguard.of(planning, region).isReplicated();
   }
 
@@ -133,7 +133,9 @@ public final class BalanceRegionScheduler implements Scheduler {
     for (StoreInfo target : emptiestFirst) {
       boolean possible =
           StoreFilters.peerTarget(planning, target) == null
-              && safeguard.admits(source.id(), target);
+              && safeguard.admits(source.id(), target)
+              && (!planning.isHot(region)
+                  || planning.hot().moveKeepsBalance(region.id(), source.id(), target.id()));
       if (!possible || peer == null) {
         continue;
       }
