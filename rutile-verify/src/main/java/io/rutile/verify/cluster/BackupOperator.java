@@ -3,6 +3,7 @@ package io.rutile.verify.cluster;
 import static io.rutile.verify.cluster.ClusterViolation.require;
 import static io.rutile.verify.cluster.SimClusterClient.persistently;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.backup.coordinator.BackupCoordinator;
 import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.BackupSpec;
@@ -10,6 +11,7 @@ import io.rutile.backup.log.LogAdmin;
 import io.rutile.backup.log.LogTask;
 import io.rutile.backup.log.LogTruncation;
 import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.StorageBackend;
 import java.util.ArrayList;
@@ -96,10 +98,24 @@ final class BackupOperator {
         });
   }
 
+  /** A run that failed on its last write may have completed the backup all the same. */
+  private long runOrFind(BackupCoordinator coordinator, BackupSpec spec, String folder) {
+    byte[] meta = source.bucket.peek(folder + "/backupmeta");
+    if (meta == null) {
+      return coordinator.run(spec).backupTs();
+    }
+    try {
+      return BackupMeta.parseFrom(meta).getEndVersion();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("corrupt backupmeta in " + folder, e);
+    }
+  }
+
   private void backUp(boolean incremental) {
     List<StorageBackend> backups =
         new ArrayList<>(incremental ? chains.getLast().backups() : List.of());
-    StorageBackend location = SimBucket.backend("backup-" + locations++);
+    String folder = "backup-" + locations++;
+    StorageBackend location = SimBucket.backend(folder);
     BackupSpec full = BackupSpec.full(location);
     BackupSpec spec = incremental ? full.since(backups.getLast()) : full;
     backups.add(location);
@@ -107,7 +123,7 @@ final class BackupOperator {
     BackupCoordinator coordinator =
         new BackupCoordinator(client, client.context(random.nextLong()));
     try {
-      long backupTs = persistently(() -> coordinator.run(spec)).backupTs();
+      long backupTs = persistently(() -> runOrFind(coordinator, spec, folder));
       if (!imports.ranBetween(backupTs, backupTs)) {
         chains.add(new Chain(backups, backupTs));
         world.probes.hit(incremental ? "incremental backup" : "full backup");

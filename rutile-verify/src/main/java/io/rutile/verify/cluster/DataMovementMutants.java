@@ -45,7 +45,7 @@ public final class DataMovementMutants {
         new Fault(cancelledScanIsDone(), "passed a change", 38),
         new Fault(overflowIsDropped(), "passed a change", 6),
         new Fault(gcIsNotHeld(), "stopped without a reason", 3),
-        new Fault(scanIgnoresGc(), "passed a change", 5),
+        new Fault(scanIgnoresGc(), "passed a change", 4),
         new Fault(storeCheckpointIsGlobal(), "passed a change", 1),
         new Fault(abandonedLockStays(), "does not catch up", 3),
         new Fault(ingestIsNotRecorded(), "the restored cluster has", 1),
