@@ -1,5 +1,6 @@
 package io.rutile.engine.api;
 
+import io.rutile.base.file.IncrementalSync;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -21,7 +22,7 @@ public interface DataFiles {
 
         @Override
         public OutputStream write(Path file) throws IOException {
-          return Files.newOutputStream(file);
+          return IncrementalSync.newOutputStream(file);
         }
 
         @Override

@@ -66,9 +66,9 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   /** Adds the files atomically; they are moved, not copied, when {@code move}. */
   void ingest(Cf cf, List<Path> files, boolean move);
 
-  /** Ingests copies of files into a range that is empty, and that nothing else reads or writes. */
-  default void fillEmptyRange(Cf cf, List<Path> files) {
-    ingest(cf, files, false);
+  /** Ingests files into a range that is empty, and that nothing else reads or writes. */
+  default void fillEmptyRange(Cf cf, List<Path> files, boolean move) {
+    ingest(cf, files, move);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.rutile.engine.crypt;
 
+import io.rutile.base.file.IncrementalSync;
 import io.rutile.engine.api.DataFiles;
 import java.io.EOFException;
 import java.io.FilterInputStream;
@@ -33,7 +34,7 @@ public final class EncryptedFiles implements DataFiles {
   @Override
   public OutputStream write(Path file) throws IOException {
     byte[] prefix = keys.newPrefix();
-    OutputStream out = Files.newOutputStream(file);
+    OutputStream out = IncrementalSync.newOutputStream(file);
     try {
       out.write(prefix);
       return new Encrypting(out, keys.cipher(prefix));

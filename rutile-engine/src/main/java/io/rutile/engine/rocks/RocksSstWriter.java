@@ -40,6 +40,8 @@ final class RocksSstWriter extends NativeChild implements SstWriter {
     this.file = file;
     this.options = new Options(database, family);
     compress(compression);
+    // Otherwise finish() syncs the whole file at once, and the Raft log's syncs wait behind it.
+    environment.setBytesPerSync(database.bytesPerSync());
     this.writer = new SstFileWriter(environment, options);
     try {
       writer.open(file.toString());

@@ -50,7 +50,7 @@ public final class PatientEngine extends ForwardingEngine {
   }
 
   @Override
-  public void fillEmptyRange(Cf cf, List<Path> files) {
-    disk.persist(() -> engine.fillEmptyRange(cf, files));
+  public void fillEmptyRange(Cf cf, List<Path> files, boolean move) {
+    disk.persist(() -> engine.fillEmptyRange(cf, files, move));
   }
 }

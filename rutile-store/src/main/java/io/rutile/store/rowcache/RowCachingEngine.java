@@ -76,8 +76,8 @@ public final class RowCachingEngine extends ForwardingEngine {
 
   /** Only rows that exist are cached, so filling an empty range outdates none. */
   @Override
-  public void fillEmptyRange(Cf cf, List<Path> files) {
-    engine.ingest(cf, files, false);
+  public void fillEmptyRange(Cf cf, List<Path> files, boolean move) {
+    engine.ingest(cf, files, move);
   }
 
   private void touchingAll(Runnable change) {

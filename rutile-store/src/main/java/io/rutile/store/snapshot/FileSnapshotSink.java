@@ -5,6 +5,7 @@ import io.rutile.proto.raftserverpb.SnapshotCFFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
@@ -67,6 +68,8 @@ public final class FileSnapshotSink implements SnapshotSink {
             "snapshot " + key + " is larger than its declared size");
       }
       left = files.get(at).described().getSize();
+      // A leftover file may be a hard link to a live SST, which must not be truncated.
+      Files.deleteIfExists(files.get(at).path());
       open = storage.write(files.get(at).path());
       out = open;
     }

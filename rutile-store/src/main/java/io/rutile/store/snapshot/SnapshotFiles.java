@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -231,6 +232,25 @@ public final class SnapshotFiles {
           e);
     }
     return files;
+  }
+
+  /**
+   * Hard links to received files, for the engine to move in without copying. The files themselves
+   * stay, so that an interrupted install can be repeated. Null if the file system has no links.
+   */
+  static @Nullable List<Path> links(Path directory, String key, List<Path> files) {
+    List<Path> links = new ArrayList<>();
+    try {
+      for (Path file : files) {
+        Path link =
+            directory.resolve(Kind.INCOMING.prefix + "_" + key + "_link" + links.size() + ".sst");
+        Files.deleteIfExists(link);
+        links.add(Files.createLink(link, file));
+      }
+      return links;
+    } catch (UnsupportedOperationException | IOException e) {
+      return null;
+    }
   }
 
   /** In how many files a family came; 0 when its file has the plain name. */

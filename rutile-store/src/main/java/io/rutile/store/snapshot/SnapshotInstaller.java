@@ -76,7 +76,8 @@ public final class SnapshotInstaller {
       if (parts.stream().allMatch(part -> PlainFile.is(engine.files(), part))) {
         parts.forEach(part -> copy(engine, cf, part));
       } else {
-        engine.fillEmptyRange(cf, parts);
+        List<Path> links = SnapshotFiles.links(directory, key, parts);
+        engine.fillEmptyRange(cf, links == null ? parts : links, links != null);
       }
     });
     try (WriteBatch batch = engine.newWriteBatch()) {

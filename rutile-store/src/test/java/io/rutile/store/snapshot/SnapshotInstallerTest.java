@@ -69,6 +69,28 @@ class SnapshotInstallerTest {
   }
 
   @Test
+  void receivingAgainLeavesALinkedFileIntact() throws Exception {
+    receive();
+    Path received = SnapshotFiles.file(directory, SnapshotFiles.Kind.INCOMING, KEY, Cf.WRITE);
+    Path live = Files.createLink(directory.resolve("live"), received);
+
+    receive();
+
+    assertThat(Files.isSameFile(live, received)).isFalse();
+  }
+
+  @Test
+  void aLinkLeftByACrashIsReplacedAndRemoved() throws Exception {
+    Snapshot snapshot = receive();
+    Files.writeString(directory.resolve("rev_" + KEY + "_link0.sst"), "another column family");
+
+    SnapshotInstaller.install(engine, directory, snapshot, List.of());
+
+    assertThat(engine.get(Cf.WRITE, new byte[] {'z', 'b'})).containsExactly(2);
+    assertThat(directory).isDirectoryNotContaining("glob:**/rev_*");
+  }
+
+  @Test
   void familiesWithoutKeysAreEmptyAfterwards() throws Exception {
     putOldData();
     SnapshotInstaller.install(engine, directory, receive(), List.of());
