@@ -10,6 +10,7 @@ import io.rutile.base.clock.ManualClock;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.crypt.Conversion;
 import io.rutile.engine.crypt.DataCipher;
@@ -60,6 +61,29 @@ class EncryptedEngineTest {
     assertThat(readableFiles(db)).isEmpty();
     try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
       assertThat(engine.get(Cf.DEFAULT, bytes(SECRET + " 1999"))).isEqualTo(bytes(SECRET + 2));
+    }
+  }
+
+  /** Snapshots and imports are ingested by link, and once more from the same file after a crash. */
+  @Test
+  void ingestingALinkLeavesTheFileUnchanged() throws IOException {
+    Path db = directory.resolve("db");
+    Path file = directory.resolve("received.sst");
+    try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
+      try (SstWriter writer = engine.newSstWriter(Cf.DEFAULT, file)) {
+        writer.put(bytes("key"), bytes(SECRET));
+        writer.finish();
+      }
+      byte[] written = Files.readAllBytes(file);
+      for (int attempt = 0; attempt < 2; attempt++) {
+        Path link = Files.createLink(directory.resolve("link.sst"), file);
+        engine.fillEmptyRange(Cf.DEFAULT, List.of(link), true);
+        assertThat(file).hasBinaryContent(written);
+      }
+    }
+    Files.delete(file);
+    try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
+      assertThat(engine.get(Cf.DEFAULT, bytes("key"))).isEqualTo(bytes(SECRET));
     }
   }
 
