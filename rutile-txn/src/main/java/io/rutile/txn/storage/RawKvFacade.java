@@ -41,15 +41,16 @@ import java.util.concurrent.CompletionStage;
 /** {@link RawKv}: reads go to the read pool, writes to {@link RawService}. */
 final class RawKvFacade implements RawKv {
   private final RegionGate gate;
+  private final ReadPools pools;
   private final ReadExecutor executor;
   private final RawReads reads;
   private final RawService writes;
   private final SchedulerMetrics metrics;
 
-  RawKvFacade(
-      RegionGate gate, ReadExecutor executor, RawService service, SchedulerMetrics metrics) {
+  RawKvFacade(RegionGate gate, ReadPools pools, RawService service, SchedulerMetrics metrics) {
     this.gate = gate;
-    this.executor = executor;
+    this.pools = pools;
+    this.executor = pools.shortReads();
     this.reads = service.reads();
     this.writes = service;
     this.metrics = metrics;
@@ -129,13 +130,14 @@ final class RawKvFacade implements RawKv {
 
   @Override
   public CompletionStage<Encoded<RawScanResponse>> encodedScan(RawScanRequest request) {
-    return read("raw_scan", reads.scan(request));
+    return scan("raw_scan", Integer.toUnsignedLong(request.getLimit()), reads.scan(request));
   }
 
   @Override
   public CompletionStage<Encoded<RawBatchScanResponse>> encodedBatchScan(
       RawBatchScanRequest request) {
-    return read("raw_batch_scan", reads.batchScan(request));
+    long maxRows = Integer.toUnsignedLong(request.getEachLimit()) * request.getRangesCount();
+    return scan("raw_batch_scan", maxRows, reads.batchScan(request));
   }
 
   @Override
@@ -157,5 +159,10 @@ final class RawKvFacade implements RawKv {
   private <R> CompletionStage<R> read(String tag, Read<R> read) {
     metrics.request(tag);
     return executor.execute(read);
+  }
+
+  private <R> CompletionStage<R> scan(String tag, long maxRows, Read<R> read) {
+    metrics.request(tag);
+    return pools.forScan(maxRows).execute(read);
   }
 }

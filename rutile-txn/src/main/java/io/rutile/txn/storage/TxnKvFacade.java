@@ -85,7 +85,6 @@ import io.rutile.txn.lockwait.LockManager;
 import io.rutile.txn.lockwait.PessimisticWaits;
 import io.rutile.txn.read.Encoded;
 import io.rutile.txn.read.Read;
-import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.resolvedts.PipelinedTxns;
 import io.rutile.txn.scheduler.CommandWork;
 import io.rutile.txn.scheduler.CommandWork.LockWaits;
@@ -112,7 +111,7 @@ final class TxnKvFacade implements TxnKv {
    */
   record Parts(
       RegionGate gate,
-      ReadExecutor reads,
+      ReadPools pools,
       TxnScheduler scheduler,
       TxnRead.Services services,
       TxnStatusCache statuses,
@@ -142,7 +141,7 @@ final class TxnKvFacade implements TxnKv {
     GetResponse hot = HotGets.one(parts.gate(), request, request.getContext(), this::hotGet);
     return hot != null
         ? CompletableFuture.completedFuture(hot)
-        : parts.reads().execute(getRead(request));
+        : parts.pools().shortReads().execute(getRead(request));
   }
 
   private TxnRead<GetResponse> getRead(GetRequest request) {
@@ -188,7 +187,7 @@ final class TxnKvFacade implements TxnKv {
       reads.add(getRead(requests.get(index)));
     }
     GetGroups.run(
-        parts.reads(),
+        parts.pools().shortReads(),
         reads,
         left,
         sink,
@@ -209,15 +208,16 @@ final class TxnKvFacade implements TxnKv {
   public CompletionStage<Encoded<ScanResponse>> encodedScan(ScanRequest request) {
     KvScan command = new KvScan(request);
     boolean reverse = request.getReverse();
-    return run(
-        command,
+    TxnError refusal =
         parts
             .checks()
             .range(
                 command.tag(),
                 command.context(),
                 reverse ? request.getEndKey() : request.getStartKey(),
-                reverse ? request.getStartKey() : request.getEndKey()));
+                reverse ? request.getStartKey() : request.getEndKey());
+    long maxRows = Integer.toUnsignedLong(request.getLimit());
+    return parts.pools().forScan(maxRows).execute(read(command, refusal));
   }
 
   @Override
@@ -391,7 +391,7 @@ final class TxnKvFacade implements TxnKv {
   }
 
   private <R> CompletionStage<R> run(ReadCommand<R> command, @Nullable TxnError refusal) {
-    return parts.reads().execute(read(command, refusal));
+    return parts.pools().shortReads().execute(read(command, refusal));
   }
 
   private <R extends Message> CompletionStage<R> run(Command<R> command) {

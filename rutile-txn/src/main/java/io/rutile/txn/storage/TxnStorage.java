@@ -164,6 +164,7 @@ public final class TxnStorage implements AutoCloseable {
         new ReadExecutor(options.gate(), readPool, groups, options.clock(), options.memory());
     queries =
         new ReadExecutor(options.gate(), queryPool, groups, options.clock(), options.memory());
+    ReadPools readPools = new ReadPools(reads, queries);
     room = new AnswerRoom(options.memory(), options.clock());
     ApiVersionGate apiVersion = new ApiVersionGate(settings.apiVersion());
     rawService =
@@ -174,7 +175,7 @@ public final class TxnStorage implements AutoCloseable {
             settings.writes().maxKeySize(),
             options.clock(),
             new BatchedCausalTimestamps(options.oracle()::allocate, options.clock()));
-    raw = new RawKvFacade(options.gate(), reads, rawService, metrics);
+    raw = new RawKvFacade(options.gate(), readPools, rawService, metrics);
     gcWorker = options.pools().create("gc-worker", 1, RangeDestroyer.MAX_QUEUED);
     destroyer = new RangeDestroyer(options.engine(), gcWorker);
     retention = new RetentionGuard(options.engine(), options.clock());
@@ -184,7 +185,7 @@ public final class TxnStorage implements AutoCloseable {
         new TxnKvFacade(
             new TxnKvFacade.Parts(
                 options.gate(),
-                reads,
+                readPools,
                 scheduler,
                 readServices,
                 statuses,

@@ -9,6 +9,10 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.GetResponse;
+import io.rutile.proto.kvrpcpb.KeyRange;
+import io.rutile.proto.kvrpcpb.RawBatchScanRequest;
+import io.rutile.proto.kvrpcpb.RawScanRequest;
+import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.region.ReadGuard;
 import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.command.ReadEnv;
@@ -85,5 +89,36 @@ class GetsBesideQueriesTest {
     assertThat(queries).noneMatch(query -> query.toCompletableFuture().isDone());
     end.complete(GetResponse.getDefaultInstance());
     queries.forEach(query -> assertThat(await(query).hasRegionError()).isFalse());
+  }
+
+  @Test
+  void largeScansQueueWithQueriesAndSmallOnesDoNot() {
+    CompletableFuture<GetResponse> end = new CompletableFuture<>();
+    for (int i = 0; i < QUERIES; i++) {
+      store.storage().query(new LongQuery(end));
+    }
+    List<CompletionStage<?>> large = scans(10_000);
+
+    scans(256).forEach(scan -> await(scan));
+
+    assertThat(large).noneMatch(scan -> scan.toCompletableFuture().isDone());
+    end.complete(GetResponse.getDefaultInstance());
+    large.forEach(scan -> await(scan));
+  }
+
+  private List<CompletionStage<?>> scans(int limit) {
+    TxnStorage storage = store.storage();
+    return List.of(
+        storage
+            .txn()
+            .encodedScan(ScanRequest.newBuilder().setVersion(store.tso()).setLimit(limit).build()),
+        storage.raw().encodedScan(RawScanRequest.newBuilder().setLimit(limit).build()),
+        storage
+            .raw()
+            .encodedBatchScan(
+                RawBatchScanRequest.newBuilder()
+                    .addRanges(KeyRange.getDefaultInstance())
+                    .setEachLimit(limit)
+                    .build()));
   }
 }
