@@ -9,10 +9,8 @@ import io.grpc.Status;
 import io.grpc.protobuf.ProtoUtils;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.metapb.Peer;
-import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftserverpb.Done;
-import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.tikvpb.BatchRaftMessage;
 import io.rutile.proto.tikvpb.TikvGrpc;
@@ -112,16 +110,27 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
         switch (tag) {
           case RaftMessage.REGION_ID_FIELD_NUMBER << 3 | VARINT ->
               envelope.setRegionId(in.readUInt64());
-          case RaftMessage.FROM_PEER_FIELD_NUMBER << 3 | BYTES ->
-              envelope.mergeFromPeer(readPeer(in));
-          case RaftMessage.TO_PEER_FIELD_NUMBER << 3 | BYTES -> envelope.mergeToPeer(readPeer(in));
+          case RaftMessage.FROM_PEER_FIELD_NUMBER << 3 | BYTES -> {
+            if (envelope.hasFromPeer()) {
+              in.readMessage(envelope.getFromPeerBuilder(), NO_EXTENSIONS);
+            } else {
+              envelope.setFromPeer(readPeer(in));
+            }
+          }
+          case RaftMessage.TO_PEER_FIELD_NUMBER << 3 | BYTES -> {
+            if (envelope.hasToPeer()) {
+              in.readMessage(envelope.getToPeerBuilder(), NO_EXTENSIONS);
+            } else {
+              envelope.setToPeer(readPeer(in));
+            }
+          }
           case RaftMessage.MESSAGE_FIELD_NUMBER << 3 | BYTES -> {
-            in.readMessage(message.clear(), NO_EXTENSIONS);
-            envelope.mergeMessage(message.build());
+            in.readMessage(message.clear().mergeFrom(envelope.getMessage()), NO_EXTENSIONS);
+            envelope.setMessage(message.build());
           }
           case RaftMessage.REGION_EPOCH_FIELD_NUMBER << 3 | BYTES -> {
-            in.readMessage(epoch.clear(), NO_EXTENSIONS);
-            envelope.mergeRegionEpoch(epoch.build());
+            in.readMessage(epoch.clear().mergeFrom(envelope.getRegionEpoch()), NO_EXTENSIONS);
+            envelope.setRegionEpoch(epoch.build());
           }
           case RaftMessage.SUPPORT_EPOCH_FIELD_NUMBER << 3 | FIXED64 ->
               envelope.setSupportEpoch(in.readFixed64());
@@ -156,9 +165,9 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
             envelope.setStartKey(in.readBytes());
         case RaftMessage.END_KEY_FIELD_NUMBER << 3 | BYTES -> envelope.setEndKey(in.readBytes());
         case RaftMessage.MERGE_TARGET_FIELD_NUMBER << 3 | BYTES ->
-            envelope.mergeMergeTarget(in.readMessage(Region.parser(), NO_EXTENSIONS));
+            in.readMessage(envelope.getMergeTargetBuilder(), NO_EXTENSIONS);
         case RaftMessage.EXTRA_MSG_FIELD_NUMBER << 3 | BYTES ->
-            envelope.mergeExtraMsg(in.readMessage(ExtraMessage.parser(), NO_EXTENSIONS));
+            in.readMessage(envelope.getExtraMsgBuilder(), NO_EXTENSIONS);
         case RaftMessage.EXTRA_CTX_FIELD_NUMBER << 3 | BYTES ->
             envelope.setExtraCtx(in.readBytes());
         case RaftMessage.DISK_USAGE_FIELD_NUMBER << 3 | VARINT ->

@@ -109,4 +109,16 @@ class RaftFramesTest {
       case MESSAGE -> filled(builder.newBuilderForField(field), depth + 1);
     };
   }
+
+  /** Found by fuzzing: a field that occurs again may set a value back to zero. */
+  @Test
+  void aRepeatedFieldResetsValuesAsInProtobuf() throws Exception {
+    for (int field : new int[] {2, 3, 4, 5, 9, 10}) {
+      byte tag = (byte) (field << 3 | 2);
+      byte[] frame = {0x0a, 8, tag, 2, 8, 1, tag, 2, 8, 0};
+      assertThat(RaftFrames.MARSHALLER.parse(new ByteArrayInputStream(frame)))
+          .as("field %d", field)
+          .isEqualTo(BatchRaftMessage.parseFrom(frame));
+    }
+  }
 }
