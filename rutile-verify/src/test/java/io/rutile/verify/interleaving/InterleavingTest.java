@@ -8,9 +8,9 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,12 +18,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** Latches and memory locks under chosen interleavings, and faults that these bring to light. */
 class InterleavingTest {
   private static final int FAST = 500;
-  private static final int NIGHT = 20_000;
+
+  /** Scales with the time that the open-ended simulations get. */
+  private static final int NIGHT = 20_000 * Integer.getInteger("rutile.night.seconds", 600) / 600;
 
   /** Enough for each fault; a run ends with the first interleaving that shows it. */
   private static final int PLANTED = 5_000;
 
-  private static final int PATIENCE_SECONDS = 240;
+  // Lincheck finds hangs itself. These only end a stuck JVM, and must allow for a busy machine,
+  // where its spinning threads are many times slower.
+  private static final Duration BASE_TIMEOUT = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT_PER_INTERLEAVING = Duration.ofMillis(100);
 
   @TempDir private Path directory;
 
@@ -114,8 +119,13 @@ class InterleavingTest {
             .redirectOutput(output.toFile())
             .start();
     try {
-      int exitCode = process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS) ? process.exitValue() : -1;
-      return new Outcome(exitCode, Files.readString(output));
+      Duration timeout = BASE_TIMEOUT.plus(TIMEOUT_PER_INTERLEAVING.multipliedBy(interleavings));
+      assertThat(process.waitFor(timeout))
+          .as(
+              "%d interleavings of %s end within %s",
+              interleavings, scenario.getSimpleName(), timeout)
+          .isTrue();
+      return new Outcome(process.exitValue(), Files.readString(output));
     } finally {
       process.destroyForcibly();
     }
