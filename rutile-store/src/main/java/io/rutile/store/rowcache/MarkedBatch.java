@@ -1,5 +1,6 @@
 package io.rutile.store.rowcache;
 
+import io.rutile.base.codec.BytesHash;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.ForwardingBatch;
 import io.rutile.engine.api.WriteBatch;
@@ -59,7 +60,7 @@ final class MarkedBatch extends ForwardingBatch {
     }
     // All versions of a key are one row.
     int end = cf == Cf.WRITE ? Math.max(1, key.length - TIMESTAMP_BYTES) : key.length;
-    touched[count++] = RowHash.of(key, 1, end);
+    touched[count++] = BytesHash.of(key, 1, end);
   }
 
   @Override

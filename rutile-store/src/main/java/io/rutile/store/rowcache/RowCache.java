@@ -1,5 +1,6 @@
 package io.rutile.store.rowcache;
 
+import io.rutile.base.codec.BytesHash;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.HotRow;
 import java.util.Arrays;
@@ -59,7 +60,7 @@ public final class RowCache {
 
   /** The row as it is now, or null when it is not at hand. */
   public @Nullable HotRow find(Cf cf, byte[] key) {
-    long hash = RowHash.of(key, 0, key.length);
+    long hash = BytesHash.of(key);
     return shardOf(hash).find(hash, cf, key);
   }
 
@@ -69,7 +70,7 @@ public final class RowCache {
    * @param time what {@link WriteMarks#now} said before the snapshot was taken
    */
   void offer(long time, Cf cf, byte[] key, HotRow row) {
-    long hash = RowHash.of(key, 0, key.length);
+    long hash = BytesHash.of(key);
     if (key.length + row.value().length <= ROW_BYTES_MAX && offeredBefore(hash)) {
       shardOf(hash).offer(time, hash, cf, key, row);
     }

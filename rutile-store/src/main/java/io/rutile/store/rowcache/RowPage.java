@@ -1,5 +1,6 @@
 package io.rutile.store.rowcache;
 
+import io.rutile.base.codec.BytesHash;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.HotRow;
 import java.nio.ByteBuffer;
@@ -72,7 +73,7 @@ final class RowPage {
 
   long hash(int at) {
     byte[] key = key(at);
-    return RowHash.of(key, 0, key.length);
+    return BytesHash.of(key, 0, key.length);
   }
 
   int size(int at) {

@@ -2,6 +2,7 @@ package io.rutile.store.rowcache;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.codec.BytesHash;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
@@ -148,7 +149,7 @@ class RowCacheTest {
     keepNow(Cf.DEFAULT, "k", "1");
     WriteMarks marks = rows.marks();
     byte[] key = bytes("k");
-    long hash = RowHash.of(key, 0, key.length);
+    long hash = BytesHash.of(key, 0, key.length);
     rows.beginWrite(hash);
     assertThat(found(Cf.DEFAULT, "k")).isNull();
     keepNow(Cf.DEFAULT, "k", "1");

@@ -1,89 +1,76 @@
 package io.rutile.txn.latch;
 
+import io.rutile.base.codec.BytesHash;
 import java.util.Arrays;
 import java.util.List;
 
 /**
- * The slots that one command needs, and how many of them it has. Made once for each run of a
- * command.
+ * The latches that one command needs, and how many of them it has. Made once for each run of a
+ * command. A latch is a {@code long}: its slot in the high half and its tag in the low half.
  *
- * <p>Threads: while the command waits, the thread that releases the slot it waits for goes on
- * acquiring in its name; the hold passes between threads through the slot's queue, so its fields
+ * <p>Threads: while the command waits, the thread that releases the latch it waits for continues
+ * acquiring on its behalf. The hold passes between threads through the latch's queue, so its fields
  * need no protection of their own.
  */
 public final class LatchHold {
-  /** Up to which number of keys insertion sorts faster than a general algorithm. */
-  private static final int FEW_KEYS = 8;
-
-  private final int[] slots;
+  private final long[] latches;
   private final Runnable onAcquired;
   private int owned;
 
-  private LatchHold(int[] slots, Runnable onAcquired) {
-    this.slots = slots;
+  private LatchHold(long[] latches, Runnable onAcquired) {
+    this.latches = latches;
     this.onAcquired = onAcquired;
   }
 
+  /**
+   * @param mask the number of slots minus one
+   */
   static LatchHold of(List<byte[]> keys, int mask, Runnable onAcquired) {
-    int count = keys.size();
-    int[] slots = new int[count];
-    if (count <= FEW_KEYS) {
-      int kept = 0;
-      for (int i = 0; i < count; i++) {
-        kept = insert(slots, kept, slotOf(keys.get(i), mask));
-      }
-      return new LatchHold(kept == count ? slots : Arrays.copyOf(slots, kept), onAcquired);
+    long[] latches = new long[keys.size()];
+    for (int i = 0; i < latches.length; i++) {
+      latches[i] = latchOf(keys.get(i), mask);
     }
-    for (int i = 0; i < count; i++) {
-      slots[i] = slotOf(keys.get(i), mask);
-    }
-    return new LatchHold(sortedDistinct(slots), onAcquired);
+    return new LatchHold(latches.length < 2 ? latches : sortedDistinct(latches), onAcquired);
   }
 
-  /** Puts a slot in its place among the first {@code kept}, unless it is there. */
-  private static int insert(int[] slots, int kept, int slot) {
-    int at = kept;
-    while (at > 0 && slots[at - 1] > slot) {
-      at--;
-    }
-    if (at > 0 && slots[at - 1] == slot) {
-      return kept;
-    }
-    System.arraycopy(slots, at, slots, at + 1, kept - at);
-    slots[at] = slot;
-    return kept + 1;
+  private static long latchOf(byte[] key, int mask) {
+    long hash = BytesHash.of(key);
+    return (hash & mask) << Integer.SIZE | hash >>> Integer.SIZE | 1;
   }
 
-  /** Index of the slot of a key; {@code mask} is the number of slots minus one. */
-  static int slotOf(byte[] key, int mask) {
-    int hash = Arrays.hashCode(key) * 0x9E3779B9;
-    return (hash ^ (hash >>> 16)) & mask;
+  static int slotOf(long latch) {
+    return (int) (latch >>> Integer.SIZE);
   }
 
-  private static int[] sortedDistinct(int[] slots) {
-    Arrays.sort(slots);
+  /** Tells the keys of one slot apart. Always odd. */
+  static int tagOf(long latch) {
+    return (int) latch;
+  }
+
+  private static long[] sortedDistinct(long[] latches) {
+    Arrays.sort(latches);
     int kept = 1;
-    for (int i = 1; i < slots.length; i++) {
-      if (slots[i] != slots[kept - 1]) {
-        slots[kept++] = slots[i];
+    for (int i = 1; i < latches.length; i++) {
+      if (latches[i] != latches[kept - 1]) {
+        latches[kept++] = latches[i];
       }
     }
-    return kept == slots.length ? slots : Arrays.copyOf(slots, kept);
+    return kept == latches.length ? latches : Arrays.copyOf(latches, kept);
   }
 
-  int[] slots() {
-    return slots;
+  long[] latches() {
+    return latches;
   }
 
   boolean complete() {
-    return owned == slots.length;
+    return owned == latches.length;
   }
 
-  int nextSlot() {
-    return slots[owned];
+  long nextLatch() {
+    return latches[owned];
   }
 
-  void gotSlot() {
+  void gotLatch() {
     owned++;
   }
 

@@ -1,41 +1,49 @@
 package io.rutile.txn.latch;
 
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serialises commands that touch the same keys. A key hashes to one of a fixed number of slots; a
- * command owns all slots of its keys while it runs, so two commands on one key run one after the
- * other, in the order in which they asked.
+ * Serializes commands that touch the same keys. A command holds the latches of all its keys while
+ * it runs, so two commands on one key run one after the other, in the order in which they asked.
  *
- * <p>A slot is a number: free, owned, or owned and wanted by others, who then stand in the slot's
- * queue. Taking and giving back a slot that nobody else wants is one compare-and-set each; no
- * reference is stored, so the collector's barriers stay out of it. A slot becomes wanted, and its
- * queue shorter, only under the queue's lock, and never while the slot is free.
+ * <p>A key hashes to one of a fixed number of slots, and to a tag. Keys that only share a slot do
+ * not wait for each other: two batches of a large transaction nearly always share one.
  *
- * <p>Slots are acquired in ascending order, so there is no deadlock. A command that finds a slot
- * taken queues there and stops; the thread that releases that slot hands it over and goes on
- * acquiring the rest in the waiter's name. The waiter is therefore woken once, by whoever gives it
- * its last slot, and never for nothing.
+ * <p>A slot is a number: free, the tag of its only holder, or contended. Taking and releasing an
+ * uncontended slot is one compare-and-set each. The holders and waiters of a contended slot are in
+ * a map. A slot becomes contended, and free again, only under the lock of its map entry.
  *
- * <p>Threads: any; nothing blocks. Invariants: each slot has at most one owner; every hold that
- * {@link #acquire} answered false for is woken exactly once, provided that owners release.
+ * <p>Latches are acquired in ascending order, so there is no deadlock. A command that finds one
+ * taken queues there and stops; the thread that releases it hands it over and acquires the rest on
+ * the waiter's behalf. The waiter is therefore woken once, when it has all of its latches.
+ *
+ * <p>Threads: any; nothing blocks. Invariants: each latch has at most one holder; every hold that
+ * {@link #acquire} answered false for is woken exactly once, provided that holders release.
  */
 public final class Latches {
   /** Bound on the number of slots. */
   public static final int MAX_SLOTS = 1 << 24;
 
+  // Even, so they differ from every tag.
   private static final int FREE = 0;
-  private static final int OWNED = 1;
-  private static final int WANTED = 2;
+  private static final int CONTENDED = 2;
+
+  private enum Attempt {
+    ACQUIRED,
+    QUEUED,
+    SLOT_CHANGED
+  }
 
   private final AtomicIntegerArray slots;
 
-  /** Who waits for a slot, in order; an entry exists exactly for the slots that are wanted. */
-  private final ConcurrentHashMap<Integer, ArrayDeque<LatchHold>> queues =
+  /** For each contended slot, the tags that are held, each with its waiters in order. */
+  private final ConcurrentHashMap<Integer, Map<Integer, ArrayDeque<LatchHold>>> contended =
       new ConcurrentHashMap<>();
 
   private final int mask;
@@ -65,10 +73,10 @@ public final class Latches {
   /** Whether all latches are held now; if not, the hold's callback says when they are. */
   public boolean acquire(LatchHold hold) {
     while (!hold.complete()) {
-      if (!acquireSlot(hold.nextSlot(), hold)) {
+      if (!acquireLatch(hold.nextLatch(), hold)) {
         return false;
       }
-      hold.gotSlot();
+      hold.gotLatch();
     }
     return true;
   }
@@ -76,12 +84,12 @@ public final class Latches {
   /** Gives back all latches of a hold that is complete, and wakes who has got all of theirs. */
   public void release(LatchHold hold) {
     ArrayDeque<LatchHold> ready = null;
-    for (int slot : hold.slots()) {
-      LatchHold next = releaseSlot(slot);
+    for (long latch : hold.latches()) {
+      LatchHold next = releaseLatch(latch);
       if (next == null) {
         continue;
       }
-      next.gotSlot();
+      next.gotLatch();
       if (acquire(next)) {
         if (ready == null) {
           ready = new ArrayDeque<>(2);
@@ -94,57 +102,80 @@ public final class Latches {
     }
   }
 
-  private boolean acquireSlot(int slot, LatchHold hold) {
-    while (!slots.compareAndSet(slot, FREE, OWNED)) {
-      if (enqueue(slot, hold)) {
-        return false;
+  private boolean acquireLatch(long latch, LatchHold hold) {
+    int slot = LatchHold.slotOf(latch);
+    int tag = LatchHold.tagOf(latch);
+    while (!slots.compareAndSet(slot, FREE, tag)) {
+      Attempt attempt = contend(slot, tag, hold);
+      if (attempt != Attempt.SLOT_CHANGED) {
+        return attempt == Attempt.ACQUIRED;
       }
-      Thread.onSpinWait();
     }
     return true;
   }
 
-  /** False when the slot has become free meanwhile. */
-  private boolean enqueue(int slot, LatchHold hold) {
-    return queues.compute(
-            slot,
-            (wanted, queue) -> {
-              if (queue == null) {
-                if (!markWanted(slot)) {
-                  return null;
-                }
-                queue = new ArrayDeque<>(4);
-              }
-              queue.add(hold);
-              return queue;
-            })
-        != null;
+  private Attempt contend(int slot, int tag, LatchHold hold) {
+    Attempt[] attempt = {Attempt.SLOT_CHANGED};
+    contended.compute(
+        slot,
+        (_, known) -> {
+          Map<Integer, ArrayDeque<LatchHold>> held = known == null ? markContended(slot) : known;
+          if (held != null) {
+            attempt[0] = takeOrQueue(held, tag, hold);
+          }
+          return held;
+        });
+    return attempt[0];
   }
 
-  private boolean markWanted(int slot) {
-    return slots.compareAndSet(slot, OWNED, WANTED);
+  /** The map entry for the slot's only holder; null if that has released it meanwhile. */
+  private @Nullable Map<Integer, ArrayDeque<LatchHold>> markContended(int slot) {
+    int holder = slots.get(slot);
+    if (holder == FREE || !slots.compareAndSet(slot, holder, CONTENDED)) {
+      return null;
+    }
+    Map<Integer, ArrayDeque<LatchHold>> held = HashMap.newHashMap(2);
+    held.put(holder, new ArrayDeque<>(1));
+    return held;
   }
 
-  /** The slot's next owner, null when nobody wants it. */
-  private @Nullable LatchHold releaseSlot(int slot) {
-    if (slots.compareAndSet(slot, OWNED, FREE)) {
+  private static Attempt takeOrQueue(
+      Map<Integer, ArrayDeque<LatchHold>> held, int tag, LatchHold hold) {
+    ArrayDeque<LatchHold> waiters = held.get(tag);
+    if (waiters == null) {
+      held.put(tag, new ArrayDeque<>(1));
+      return Attempt.ACQUIRED;
+    }
+    waiters.add(hold);
+    return Attempt.QUEUED;
+  }
+
+  /** Returns the latch's next holder, or null if it has no waiter. */
+  private @Nullable LatchHold releaseLatch(long latch) {
+    int slot = LatchHold.slotOf(latch);
+    int tag = LatchHold.tagOf(latch);
+    if (slots.compareAndSet(slot, tag, FREE)) {
       return null;
     }
     LatchHold[] next = new LatchHold[1];
-    queues.computeIfPresent(
+    contended.compute(
         slot,
-        (wanted, queue) -> {
-          next[0] = queue.poll();
-          if (!queue.isEmpty()) {
-            return queue;
+        (_, held) -> {
+          ArrayDeque<LatchHold> waiters = held == null ? null : held.get(tag);
+          if (held == null || waiters == null) {
+            throw new IllegalStateException(
+                "latch slot " + slot + " released by a command that does not hold it");
           }
-          slots.set(slot, OWNED);
+          next[0] = waiters.poll();
+          if (next[0] == null) {
+            held.remove(tag);
+          }
+          if (!held.isEmpty()) {
+            return held;
+          }
+          slots.set(slot, FREE);
           return null;
         });
-    if (next[0] == null) {
-      throw new IllegalStateException(
-          "latch slot " + slot + " released by a command that does not hold it");
-    }
     return next[0];
   }
 }

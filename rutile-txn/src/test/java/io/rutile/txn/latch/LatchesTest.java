@@ -3,6 +3,7 @@ package io.rutile.txn.latch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.codec.Numbers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -33,6 +34,18 @@ class LatchesTest {
     latches.release(a);
     latches.release(b);
     assertThat(woken).isEmpty();
+  }
+
+  @Test
+  void batchesOfConsecutiveKeysDoNotWaitThoughTheyShareSlots() {
+    for (int batch = 0; batch < 50; batch++) {
+      List<byte[]> keys = new ArrayList<>();
+      for (int row = 0; row < 1_000; row++) {
+        keys.add(Numbers.longBytes(batch * 1_000L + row));
+      }
+      assertThat(latches.acquire(latches.prepare(keys, () -> {}))).as("batch %d", batch).isTrue();
+    }
+    assertThat(latches.acquire(latches.prepare(List.of(Numbers.longBytes(7)), () -> {}))).isFalse();
   }
 
   @Test
@@ -80,7 +93,7 @@ class LatchesTest {
   }
 
   /**
-   * Commands of random keys on few slots: never two at a time on one slot, every command runs
+   * Commands of random keys on few slots: never two at a time on one key, every command runs
    * exactly once, and all slots are free at the end.
    */
   @Test
@@ -88,8 +101,8 @@ class LatchesTest {
     int threads = 4;
     int commandsPerThread = 20_000;
     int keys = 24;
-    Latches small = new Latches(16);
-    AtomicInteger[] inside = new AtomicInteger[16];
+    Latches small = new Latches(4);
+    AtomicInteger[] inside = new AtomicInteger[keys];
     for (int i = 0; i < inside.length; i++) {
       inside[i] = new AtomicInteger();
     }
@@ -143,6 +156,7 @@ class LatchesTest {
   private static final class Command {
     private final Latches latches;
     private final LatchHold hold;
+    private final int[] keys;
     private final AtomicInteger[] inside;
     private final AtomicInteger violations;
     private final ConcurrentLinkedQueue<Runnable> ready;
@@ -160,6 +174,7 @@ class LatchesTest {
       this.violations = violations;
       this.ready = ready;
       this.done = done;
+      this.keys = keys.stream().mapToInt(key -> key[0]).distinct().toArray();
       this.hold = latches.prepare(keys, () -> this.ready.add(this::run));
     }
 
@@ -170,13 +185,13 @@ class LatchesTest {
     }
 
     private void run() {
-      for (int slot : hold.slots()) {
-        if (inside[slot].incrementAndGet() != 1) {
+      for (int key : keys) {
+        if (inside[key].incrementAndGet() != 1) {
           violations.incrementAndGet();
         }
       }
-      for (int slot : hold.slots()) {
-        inside[slot].decrementAndGet();
+      for (int key : keys) {
+        inside[key].decrementAndGet();
       }
       latches.release(hold);
       done.countDown();

@@ -203,12 +203,12 @@ public final class TxnMutants {
                 code.new_(LATCH_HOLD)
                     .dup()
                     .iconst_0()
-                    .newarray(TypeKind.INT)
+                    .newarray(TypeKind.LONG)
                     .aload(2)
                     .invokespecial(
                         LATCH_HOLD,
                         "<init>",
-                        MethodTypeDesc.ofDescriptor("([ILjava/lang/Runnable;)V"))
+                        MethodTypeDesc.ofDescriptor("([JLjava/lang/Runnable;)V"))
                     .areturn())),
         mutant(
             "latches given back before the write is applied",

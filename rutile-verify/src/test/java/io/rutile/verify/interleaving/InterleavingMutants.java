@@ -30,17 +30,17 @@ final class InterleavingMutants {
         new Mutant(
             "wake-up lost: a command queues for a latch that became free",
             LATCHES,
-            "markWanted",
+            "markContended",
             insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::setSlot)),
         new Mutant(
             "wake-up lost: a latch is freed over the head of who has begun to wait",
             LATCHES,
-            "releaseSlot",
+            "releaseLatch",
             insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::setSlot)),
         new Mutant(
             "a latch is looked at and taken in two steps",
             LATCHES,
-            "acquireSlot",
+            "acquireLatch",
             insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::takeFree)));
   }
 
@@ -67,20 +67,25 @@ final class InterleavingMutants {
         .iconst_1();
   }
 
-  /** In place of compare-and-set from free (0) to owned (1): a look, then a write. */
+  /** In place of compare-and-set from free (0) to a tag: a look, then a write. */
   private static void takeFree(CodeBuilder code) {
     Label busy = code.newLabel();
     Label end = code.newLabel();
-    code.pop2()
+    code.swap()
+        .pop()
+        .dup_x2()
+        .pop()
         .dup2()
         .invokevirtual(ARRAY, "get", MethodTypeDesc.of(CD_int, CD_int))
         .ifne(busy)
-        .iconst_1()
+        .dup2_x1()
+        .pop2()
         .invokevirtual(ARRAY, "set", MethodTypeDesc.of(CD_void, CD_int, CD_int))
         .iconst_1()
         .goto_(end)
         .labelBinding(busy)
         .pop2()
+        .pop()
         .iconst_0()
         .labelBinding(end);
   }

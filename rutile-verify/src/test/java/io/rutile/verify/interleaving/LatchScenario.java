@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Two threads begin three commands on two slots. A command that does not get its latches at once is
- * run by whoever hands it the last one. Kept small: the fewer steps, the more of their orders are
- * tried.
+ * Two threads begin three commands on two keys of one slot. A command that does not get its latches
+ * at once is run by whoever hands it the last one. Kept small: the fewer steps, the more of their
+ * orders are tried.
  *
- * <p>Fails when two commands are on one slot at the same time, when a command runs not exactly once
- * (a lost or a doubled wake-up), or when a slot is not free at the end.
+ * <p>Fails when two commands are on one key at the same time, when a command runs not exactly once
+ * (a lost or a doubled wake-up), or when a latch is not free at the end.
  */
 public final class LatchScenario implements Runnable {
-  private static final int SLOTS = 2;
-  private static final byte[] LEFT = keyOfSlot(0);
-  private static final byte[] RIGHT = keyOfSlot(1);
+  private static final int KEYS = 2;
+  private static final byte[] LEFT = {0};
+  private static final byte[] RIGHT = {1};
   private static final List<List<byte[]>> COMMANDS =
       List.of(List.of(LEFT), List.of(LEFT), List.of(RIGHT, LEFT));
 
@@ -36,23 +36,9 @@ public final class LatchScenario implements Runnable {
     run.check();
   }
 
-  /** A key that {@link Latches} puts there; found by asking, since the hash is its own affair. */
-  private static byte[] keyOfSlot(int slot) {
-    for (byte candidate = 0; ; candidate++) {
-      byte[] key = {candidate};
-      Latches latches = new Latches(SLOTS);
-      LatchHold first = latches.prepare(List.of(new byte[] {0}), () -> {});
-      latches.acquire(first);
-      boolean sameAsFirst = !latches.acquire(latches.prepare(List.of(key), () -> {}));
-      if (sameAsFirst == (slot == 0)) {
-        return key;
-      }
-    }
-  }
-
   private static final class Run {
-    private final Latches latches = new Latches(SLOTS);
-    private final AtomicIntegerArray inside = new AtomicIntegerArray(SLOTS);
+    private final Latches latches = new Latches(1);
+    private final AtomicIntegerArray inside = new AtomicIntegerArray(KEYS);
     private final AtomicIntegerArray runs = new AtomicIntegerArray(COMMANDS.size());
     private final LatchHold[] holds = new LatchHold[COMMANDS.size()];
 
@@ -72,7 +58,7 @@ public final class LatchScenario implements Runnable {
     private void process(int command) {
       List<byte[]> keys = COMMANDS.get(command);
       for (byte[] key : keys) {
-        require(inside.incrementAndGet(key == LEFT ? 0 : 1) == 1, "two commands on one slot");
+        require(inside.incrementAndGet(key == LEFT ? 0 : 1) == 1, "two commands on one key");
       }
       runs.incrementAndGet(command);
       for (byte[] key : keys) {
@@ -85,7 +71,7 @@ public final class LatchScenario implements Runnable {
       for (int i = 0; i < COMMANDS.size(); i++) {
         require(runs.get(i) == 1, "command " + i + " ran " + runs.get(i) + " times");
       }
-      require(latches.acquire(latches.prepare(List.of(LEFT, RIGHT), () -> {})), "slot not free");
+      require(latches.acquire(latches.prepare(List.of(LEFT, RIGHT), () -> {})), "latch not free");
     }
 
     private static void require(boolean held, String otherwise) {

@@ -1,19 +1,26 @@
-package io.rutile.store.rowcache;
+package io.rutile.base.codec;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** The hash by which rows are found and marked. Stateless. */
-final class RowHash {
+/**
+ * A fast 64-bit hash for in-memory tables; never stored. Unlike {@code Arrays.hashCode}, it does
+ * not collide on keys that end in consecutive integers, as TiDB's do. Stateless.
+ */
+public final class BytesHash {
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
   private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
-  private RowHash() {}
+  private BytesHash() {}
+
+  public static long of(byte[] bytes) {
+    return of(bytes, 0, bytes.length);
+  }
 
   /** The hash of bytes [from, to). */
-  static long of(byte[] bytes, int from, int to) {
+  public static long of(byte[] bytes, int from, int to) {
     long hash = MULTIPLIER * (to - from + 1L);
     int at = from;
     for (; at + Long.BYTES <= to; at += Long.BYTES) {
