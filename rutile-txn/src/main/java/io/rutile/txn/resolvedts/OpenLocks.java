@@ -1,9 +1,8 @@
 package io.rutile.txn.resolvedts;
 
-import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -11,43 +10,31 @@ import java.util.TreeMap;
 
 /** Which keys are locked by whom, with the oldest owner at hand. Not safe for several threads. */
 final class OpenLocks {
-  /** Rough memory of an entry beside its key. */
-  private static final long ENTRY_BYTES = 120;
+  /** Rough memory of an entry of {@link #keysOfOwner}. */
+  private static final long OWNER_BYTES = 64;
 
-  private final Map<ByteString, Long> owners = new HashMap<>();
+  private final KeyTimestamps owners = new KeyTimestamps();
   private final TreeMap<Long, Integer> keysOfOwner =
       new TreeMap<>((Comparator<Long>) Long::compareUnsigned);
-  private long bytes;
 
   void put(byte[] encodedKey, long startTs) {
-    ByteString key = ByteString.copyFrom(encodedKey);
-    Long before = owners.put(key, startTs);
-    if (before == null) {
-      bytes += ENTRY_BYTES + encodedKey.length;
-    } else {
-      forget(before);
-    }
+    owners.put(encodedKey, startTs).ifPresent(this::forget);
     keysOfOwner.merge(startTs, 1, Integer::sum);
   }
 
   void remove(byte[] encodedKey) {
-    if (owners.isEmpty()) {
-      return;
-    }
-    Long before = owners.remove(ByteString.copyFrom(encodedKey));
-    if (before != null) {
-      bytes -= ENTRY_BYTES + encodedKey.length;
-      forget(before);
-    }
+    owners.remove(encodedKey).ifPresent(this::forget);
   }
 
   /** Removes [start, end); an empty end means no bound. */
   void removeRange(byte[] start, byte[] end) {
-    owners.keySet().stream()
-        .map(ByteString::toByteArray)
-        .filter(key -> Bytes.inRange(key, start, end))
-        .toList()
-        .forEach(this::remove);
+    List<byte[]> keys = new ArrayList<>();
+    owners.forEach((key, _) -> {
+      if (Bytes.inRange(key, start, end)) {
+        keys.add(key);
+      }
+    });
+    keys.forEach(this::remove);
   }
 
   private void forget(long startTs) {
@@ -61,9 +48,9 @@ final class OpenLocks {
 
   /** A copy of the locks: the start_ts by encoded key. */
   List<Map.Entry<byte[], Long>> list() {
-    return owners.entrySet().stream()
-        .map(lock -> Map.entry(lock.getKey().toByteArray(), lock.getValue()))
-        .toList();
+    List<Map.Entry<byte[], Long>> locks = new ArrayList<>(owners.size());
+    owners.forEach((key, startTs) -> locks.add(Map.entry(key, startTs)));
+    return locks;
   }
 
   /** The start_ts of every owner, the least first. */
@@ -77,6 +64,6 @@ final class OpenLocks {
 
   /** Approximate memory. */
   long bytes() {
-    return bytes;
+    return owners.bytes() + OWNER_BYTES * keysOfOwner.size();
   }
 }
