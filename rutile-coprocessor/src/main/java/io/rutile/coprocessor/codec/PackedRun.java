@@ -1,7 +1,9 @@
 package io.rutile.coprocessor.codec;
 
+import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.OffHeap;
+import io.rutile.coprocessor.type.DecimalCodec;
 import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 import java.util.Objects;
@@ -13,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * all. Both are loops without calls. Owned by the thread that runs the request.
  */
 public final class PackedRun {
+  /** Holds any packed decimal, which is shorter than its chunk form. */
+  private final byte[] decimal = new byte[DecimalCodec.CHUNK_SIZE];
+
   private PackedRow.@Nullable Shape shape;
   private long[] rows = {};
   private int[] rowLengths = {};
@@ -104,6 +109,16 @@ public final class PackedRun {
       double value = Numbers.comparableToDouble(OffHeap.getBigEndianLong(starts[i]));
       doubles[first + i] = value;
       nulls[first + i] = Double.isNaN(value);
+    }
+  }
+
+  /** Appends the decimals at this place of the rows. */
+  public void appendDecimals(int place, Column into) {
+    locate(place);
+    for (int i = 0; i < count; i++) {
+      int length = Math.min(lengths[i], decimal.length);
+      OffHeap.copyTo(starts[i], length, decimal, 0);
+      into.appendDecimal(DecimalCodec.read(new ByteReader(decimal, 0, length)));
     }
   }
 

@@ -3,6 +3,7 @@ package io.rutile.coprocessor.scan;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.coprocessor.codec.ClusteredKeys;
 import io.rutile.coprocessor.codec.PackedRow;
 import io.rutile.coprocessor.codec.PackedRun;
 import io.rutile.coprocessor.eval.EvalContext;
@@ -35,6 +36,7 @@ public final class DirectColumns implements RowSink {
     SIGNED,
     UNSIGNED,
     DOUBLE,
+    DECIMAL,
     BYTES
   }
 
@@ -43,6 +45,7 @@ public final class DirectColumns implements RowSink {
   private final Kind[] kinds;
   private final Column[] columns;
   private final @Nullable Column[] missing;
+  private final @Nullable ClusteredKeys[] clustered;
   private final PackedRow packed;
   private final HandleKeys keys;
   private final boolean keyOnly;
@@ -76,7 +79,9 @@ public final class DirectColumns implements RowSink {
     this.shape = packed.shape();
     this.missing = new Column[kinds.length];
     this.columns = new Column[kinds.length];
+    this.clustered = new ClusteredKeys[kinds.length];
     for (int i = 0; i < columns.length; i++) {
+      clustered[i] = reader.clustered(i);
       columns[i] = Column.of(reader.schema().get(i).evalType());
     }
   }
@@ -131,8 +136,8 @@ public final class DirectColumns implements RowSink {
     }
     keys.check(rows);
     if (keyOnly) {
-      for (Column column : columns) {
-        keys.append(rows, 0, count, column);
+      for (int column = 0; column < columns.length; column++) {
+        readFromKeys(rows, 0, count, column);
       }
       size += count;
     } else {
@@ -179,8 +184,9 @@ public final class DirectColumns implements RowSink {
     for (int column = 0; column < columns.length; column++) {
       Column into = columns[column];
       int place = shape.place(column);
-      if (kinds[column] == Kind.HANDLE) {
-        keys.append(rows, from, to, into);
+      if (kinds[column] == Kind.HANDLE
+          || (place == PackedRow.MISSING && clustered[column] != null)) {
+        readFromKeys(rows, from, to, column);
       } else if (place == PackedRow.NULL) {
         for (int row = from; row < to; row++) {
           into.appendNull();
@@ -195,11 +201,23 @@ public final class DirectColumns implements RowSink {
           case SIGNED -> run.appendIntegers(place, false, into);
           case UNSIGNED -> run.appendIntegers(place, true, into);
           case DOUBLE -> run.appendDoubles(place, into);
+          case DECIMAL -> run.appendDecimals(place, into);
           case BYTES -> run.appendBytes(place, into);
           case HANDLE ->
               throw new IllegalStateException("the handle is missing from the index value");
         }
       }
+    }
+  }
+
+  private void readFromKeys(RowsInPlace rows, int from, int to, int column) {
+    ClusteredKeys primaryKey = clustered[column];
+    if (primaryKey == null) {
+      keys.append(rows, from, to, columns[column]);
+      return;
+    }
+    for (int row = from; row < to; row++) {
+      primaryKey.append(context, rows.keys()[row], rows.keyLengths()[row], columns[column]);
     }
   }
 

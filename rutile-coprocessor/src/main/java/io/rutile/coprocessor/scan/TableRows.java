@@ -1,6 +1,7 @@
 package io.rutile.coprocessor.scan;
 
 import io.rutile.base.codec.ByteReader;
+import io.rutile.coprocessor.codec.ClusteredKeys;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.codec.PackedRow;
 import io.rutile.coprocessor.codec.PackedValues;
@@ -28,6 +29,9 @@ public final class TableRows implements RowReader {
 
   /** Columns up to which reading them all costs less than keeping the rows. */
   private static final int DIRECT_MAX = 8;
+
+  /** How many of those may be decimals, which cost an object each. */
+  private static final int DIRECT_DECIMALS_MAX = 2;
 
   private final TableScan scan;
   private final int keyPrefix;
@@ -116,18 +120,32 @@ public final class TableRows implements RowReader {
    * use then. Null when they are too many or not simple.
    */
   public @Nullable DirectColumns direct(EvalContext context) {
-    if (schema.isEmpty() || schema.size() > DIRECT_MAX || primary.length > 0) {
+    if (schema.isEmpty()
+        || schema.size() > DIRECT_MAX
+        || (primary.length > 0 && placeOfId.size() < schema.size())) {
       return null;
     }
+    int decimals = 0;
     DirectColumns.Kind[] kinds = new DirectColumns.Kind[schema.size()];
     for (int column = 0; column < kinds.length; column++) {
       DirectColumns.Kind kind = kind(column);
-      if (kind == null) {
+      if (kind == null
+          || (kind == DirectColumns.Kind.DECIMAL && ++decimals > DIRECT_DECIMALS_MAX)) {
         return null;
       }
       kinds[column] = kind;
     }
     return new DirectColumns(context, this, packed, kinds, new HandleKeys(keyPrefix));
+  }
+
+  /** Reads the column from row keys; null unless it belongs to a clustered primary key. */
+  @Nullable ClusteredKeys clustered(int column) {
+    for (int index = 0; index < primary.length; index++) {
+      if (primary[index] == column) {
+        return new ClusteredKeys(schema.get(column), index, keyPrefix);
+      }
+    }
+    return null;
   }
 
   private DirectColumns.@Nullable Kind kind(int column) {
@@ -142,6 +160,7 @@ public final class TableRows implements RowReader {
       case INT ->
           PackedValues.isUnsigned(type) ? DirectColumns.Kind.UNSIGNED : DirectColumns.Kind.SIGNED;
       case REAL -> type.tp() == MysqlType.DOUBLE ? DirectColumns.Kind.DOUBLE : null;
+      case DECIMAL -> DirectColumns.Kind.DECIMAL;
       case BYTES -> DirectColumns.Kind.BYTES;
       default -> null;
     };

@@ -16,6 +16,8 @@ import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.MysqlType;
+import io.rutile.coprocessor.type.Decimal;
+import io.rutile.coprocessor.type.DecimalCodec;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ColumnInfo;
 import io.rutile.proto.tipb.TableScan;
@@ -38,10 +40,15 @@ import org.junit.jupiter.api.Test;
 /** Columns that are read in place, against what the reader of copied rows says of the same rows. */
 class DirectColumnsTest {
   private static final int TABLE = 7;
+  private static final int BYTES = 1;
+  private static final int INT = 3;
+  private static final int UINT = 4;
   private static final int VAR_INT = 8;
   private static final EvalContext CONTEXT = new EvalContext(0, 0, ZoneOffset.UTC, 4, 1 << 26, 64);
 
-  /** The handle, numbers with and without sign, a double, a text, and one with a default. */
+  /**
+   * The handle, numbers with and without sign, a double, a text, a decimal, and one with a default.
+   */
   private static final List<ColumnInfo> COLUMNS =
       List.of(
           column(1, MysqlType.LONG_LONG).setPkHandle(true).build(),
@@ -49,6 +56,7 @@ class DirectColumnsTest {
           column(3, MysqlType.LONG).setFlag(MysqlType.UNSIGNED_FLAG).build(),
           column(4, MysqlType.DOUBLE).build(),
           column(5, MysqlType.VARCHAR).build(),
+          column(8, MysqlType.NEW_DECIMAL).build(),
           column(6, MysqlType.LONG_LONG)
               .setDefaultVal(
                   ByteString.copyFrom(
@@ -67,13 +75,48 @@ class DirectColumnsTest {
     List<ColumnInfo> columns = new ArrayList<>(COLUMNS);
     Collections.shuffle(columns, random);
     columns = columns.subList(0, 1 + random.nextInt(COLUMNS.size()));
+    compare(TableScan.newBuilder().setTableId(TABLE).addAllColumns(columns).build(), random);
+  }
+
+  @Seeds(40)
+  void readsColumnsOfClusteredKeys(long seed) {
+    Random random = new Random(seed);
+    List<ColumnInfo> columns = new ArrayList<>(COLUMNS.subList(1, COLUMNS.size()));
+    Collections.shuffle(columns, random);
+    List<Long> primary = new ArrayList<>(List.of(2L, 3L, 5L, 6L, 9L, 10L, 11L));
+    Collections.shuffle(primary, random);
+    compare(
+        TableScan.newBuilder()
+            .setTableId(TABLE)
+            .addAllColumns(columns.subList(0, random.nextInt(1, 5)))
+            .addAllPrimaryColumnIds(primary.subList(0, 1 + random.nextInt(primary.size())))
+            .build(),
+        random);
+  }
+
+  private static Row withClusteredKey(Row row, TableScan scan, Random random) {
+    ByteWriter key = new ByteWriter().write(row.key(), 0, row.key().length - Long.BYTES);
+    for (long id : scan.getPrimaryColumnIdsList()) {
+      if (id == 5) {
+        key.writeByte(BYTES).write(KeyCodec.encode(value(random, 5)));
+      } else {
+        key.writeByte(id == 3 ? UINT : INT).writeLong(random.nextLong());
+      }
+    }
+    return new Row(key.toByteArray(), row.value());
+  }
+
+  private static void compare(TableScan scan, Random random) {
+    List<ColumnInfo> columns = scan.getColumnsList();
     int keyspaceBytes = random.nextBoolean() ? 0 : 4;
-    TableScan scan = TableScan.newBuilder().setTableId(TABLE).addAllColumns(columns).build();
     TableRows reader = new TableRows(scan, keyspaceBytes);
     DirectColumns direct =
         Objects.requireNonNull(new TableRows(scan, keyspaceBytes).direct(CONTEXT));
     for (int round = 0; round < 20; round++) {
       List<Row> rows = rows(random, keyspaceBytes, reader.isKeyOnly());
+      if (scan.getPrimaryColumnIdsCount() > 0) {
+        rows.replaceAll(row -> withClusteredKey(row, scan, random));
+      }
       RowBlock block = new RowBlock();
       rows.forEach(row -> block.add(row.key(), row.value(), 5));
       reader.locate(block);
@@ -154,7 +197,7 @@ class DirectColumnsTest {
   /** A value for some columns, among them one that nobody asks for; no bytes are NULL. */
   private static Map<Integer, byte[]> values(Random random) {
     Map<Integer, byte[]> values = new TreeMap<>();
-    for (int id = 2; id <= 7; id++) {
+    for (int id = 2; id <= 8; id++) {
       if (random.nextInt(5) > 0) {
         values.put(id, random.nextInt(6) == 0 ? Bytes.EMPTY : value(random, id));
       }
@@ -165,6 +208,11 @@ class DirectColumnsTest {
   private static byte[] value(Random random, int id) {
     if (id == 4) {
       return Numbers.longBytes(Numbers.doubleToComparable(random.nextGaussian()));
+    }
+    if (id == 8) {
+      ByteWriter out = new ByteWriter();
+      DecimalCodec.write(Decimal.of(random.nextLong() >> random.nextInt(Long.SIZE)), out);
+      return out.toByteArray();
     }
     byte[] bytes = new byte[id == 5 ? random.nextInt(1, 40) : 1 << random.nextInt(4)];
     random.nextBytes(bytes);

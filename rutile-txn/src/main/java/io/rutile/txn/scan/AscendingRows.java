@@ -63,12 +63,13 @@ final class AscendingRows extends NewestRows {
   }
 
   /**
-   * Takes rows as long as the newest version of each is visible and plain, and there is no lock
-   * ahead. The write cursor moves to the last one, whose key counts as dealt with.
+   * Takes rows as long as the newest version of each is visible and plain, up to the next lock. The
+   * write cursor moves to the last one, whose key counts as dealt with.
    */
   @Override
   void addAhead(RowSink sink, int rows) {
-    if (!done || !locks.isEmpty() || sink.size() >= rows || sink.isFull()) {
+    // A long value is most likely followed by another, which ends the look-ahead at once.
+    if (!done || !(keyOnly || plain.isShort()) || sink.size() >= rows || sink.isFull()) {
       return;
     }
     EntriesAhead entries = writes.lookAhead(rows - sink.size());
@@ -95,6 +96,7 @@ final class AscendingRows extends NewestRows {
     int[] valueLengths = entries.valueLengths();
     int count = entries.size();
     long readTs = spec.readTs();
+    boolean lockAhead = !locks.isEmpty();
     for (int i = 0; i < count; i++) {
       int keyLength = keyLengths[i] - KeyCodec.TIMESTAMP_LENGTH;
       if (keyLength <= 0) {
@@ -105,7 +107,8 @@ final class AscendingRows extends NewestRows {
         continue;
       }
       long timestamp = ~OffHeap.getBigEndianLong(keys[i] + keyLength);
-      if (Long.compareUnsigned(timestamp, readTs) > 0) {
+      if (Long.compareUnsigned(timestamp, readTs) > 0
+          || (lockAhead && locks.compareTo(keys[i], keyLength) <= 0)) {
         return i;
       }
       if (valueLengths[i] > 0 && OffHeap.getByte(values[i]) == 'D') {

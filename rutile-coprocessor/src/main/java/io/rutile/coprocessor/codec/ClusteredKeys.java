@@ -1,0 +1,81 @@
+package io.rutile.coprocessor.codec;
+
+import io.rutile.base.codec.ByteReader;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.memory.OffHeap;
+import io.rutile.coprocessor.eval.EvalContext;
+import io.rutile.coprocessor.eval.EvalType;
+import io.rutile.coprocessor.eval.FieldType;
+import io.rutile.coprocessor.vector.Column;
+
+/**
+ * Reads one column of a clustered primary key from encoded row keys outside the heap. An integer
+ * that follows only integers is at a fixed offset and is read in place; for anything else the key
+ * is decoded. Immutable.
+ */
+public final class ClusteredKeys {
+  /** An encoded key has a marker after each group. */
+  private static final int GROUP_BYTES = Long.BYTES;
+
+  private static final int INTEGER_DATUM_BYTES = 1 + Long.BYTES;
+
+  private final FieldType type;
+  private final int index;
+
+  // Offsets in the decoded key: of the first datum, and of this one if it follows only integers.
+  private final int firstOffset;
+  private final int offset;
+
+  /**
+   * @param index the column's position in the primary key
+   * @param keyspaceBytes length of the keyspace prefix
+   */
+  public ClusteredKeys(FieldType type, int index, int keyspaceBytes) {
+    this.type = type;
+    this.index = index;
+    this.firstOffset = keyspaceBytes + TableKeys.PREFIX_BYTES;
+    this.offset = firstOffset + index * INTEGER_DATUM_BYTES;
+  }
+
+  /** Appends the column's value in the encoded key at an address. */
+  public void append(EvalContext context, long key, int length, Column into) {
+    if (into.type() == EvalType.INT && startsWithIntegers(key, length)) {
+      long bits = longAt(key, offset + 1);
+      into.appendLong(byteAt(key, offset) == Datums.INT ? bits ^ Long.MIN_VALUE : bits);
+      return;
+    }
+    byte[] decoded = KeyCodec.decode(key, length);
+    ByteReader in = new ByteReader(decoded, firstOffset, decoded.length);
+    for (int i = 0; i < index; i++) {
+      Datums.skip(in);
+    }
+    Datums.read(context, type, in, into);
+  }
+
+  private boolean startsWithIntegers(long key, int length) {
+    if (KeyCodec.decodedLength(key, length) < offset + INTEGER_DATUM_BYTES) {
+      return false;
+    }
+    for (int at = firstOffset; at <= offset; at += INTEGER_DATUM_BYTES) {
+      byte flag = byteAt(key, at);
+      if (flag != Datums.INT && flag != Datums.UINT) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static byte byteAt(long key, int decodedOffset) {
+    return OffHeap.getByte(key + decodedOffset + decodedOffset / GROUP_BYTES);
+  }
+
+  private static long longAt(long key, int decodedOffset) {
+    long group = key + decodedOffset / GROUP_BYTES * (GROUP_BYTES + 1L);
+    int skippedBits = decodedOffset % GROUP_BYTES * Byte.SIZE;
+    long high = OffHeap.getBigEndianLong(group);
+    return skippedBits == 0
+        ? high
+        : high << skippedBits
+            | OffHeap.getBigEndianLong(group + GROUP_BYTES + 1) >>> (Long.SIZE - skippedBits);
+  }
+}
