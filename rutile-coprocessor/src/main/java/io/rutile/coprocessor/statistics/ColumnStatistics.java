@@ -11,6 +11,7 @@ import io.rutile.proto.tipb.AnalyzeColumnsReq;
 import io.rutile.proto.tipb.AnalyzeColumnsResp;
 import io.rutile.proto.tipb.SampleCollector;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -109,33 +110,40 @@ final class ColumnStatistics {
     return response.build();
   }
 
-  private void add(ByteWriter[] datums) {
+  private void add(DatumColumn[] datums, int rows) {
+    for (int row = 0; row < rows; row++) {
+      addRow(datums, row);
+    }
+  }
+
+  private void addRow(DatumColumn[] datums, int row) {
     int first = hasHandle ? 1 : 0;
     if (hasHandle) {
-      handles.add(datums[0].toByteArray());
+      handles.add(Arrays.copyOfRange(datums[0].bytes(), datums[0].start(row), datums[0].end(row)));
     }
     if (primary != null) {
       joined.clear();
       for (int i = 0; i < primaryColumns; i++) {
-        joined.write(datums[first + i].array(), 0, datums[first + i].size());
+        DatumColumn values = datums[first + i];
+        joined.write(values.bytes(), values.start(row), values.length(row));
       }
       primary.add(new ByteReader(joined.toByteArray()), primaryColumns);
     }
     for (int i = first; i < datums.length; i++) {
-      add(samples.get(i - first), i, datums[i]);
+      addValue(samples.get(i - first), i, datums[i], row);
     }
   }
 
-  private void add(Samples column, int place, ByteWriter datum) {
-    if (TableColumns.isNull(datum)) {
+  private void addValue(Samples column, int place, DatumColumn values, int row) {
+    if (values.isNull(row)) {
       column.nulls++;
       return;
     }
     value.clear();
     if (table.isText(place)) {
-      Datums.writeString(table.sortKey(place, datum), value);
+      Datums.writeString(table.sortKey(place, row), value);
     } else {
-      Datums.writeShort(new ByteReader(datum.array(), 0, datum.size()), value);
+      Datums.writeShort(new ByteReader(values.bytes(), values.start(row), values.end(row)), value);
     }
     column.add(value.array(), value.size());
   }

@@ -17,6 +17,7 @@ final class DistinctSketch {
   private final int size;
   private LongHashSet hashes = new LongHashSet();
   private long mask;
+  private long lastHash;
   private int reservedHashes;
 
   DistinctSketch(long size) {
@@ -24,7 +25,15 @@ final class DistinctSketch {
   }
 
   void add(byte[] bytes, int from, int to) {
-    add(Murmur3.hash(bytes, from, to).first());
+    lastHash = Murmur3.hash(bytes, from, to).first();
+    add(lastHash);
+  }
+
+  /** Adds the last value once more. That only matters to a set that is still too large. */
+  void addAgain() {
+    if (hashes.size() > size) {
+      add(lastHash);
+    }
   }
 
   private void add(long hash) {

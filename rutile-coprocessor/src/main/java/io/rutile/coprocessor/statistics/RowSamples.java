@@ -48,7 +48,6 @@ final class RowSamples {
   private final long[] nulls;
   private final long[] sizes;
   private final ByteWriter joined = new ByteWriter(QueryMemory.current().fixed());
-  private final byte[][] sortKeys;
   private long count;
 
   RowSamples(AnalyzeColumnsReq request, TableColumns table, RandomGenerator random) {
@@ -64,7 +63,6 @@ final class RowSamples {
     }
     this.nulls = new long[all];
     this.sizes = new long[all];
-    this.sortKeys = new byte[table.count()][];
   }
 
   /** Reads all rows and returns the encoded {@link RowSampleCollector}. */
@@ -82,53 +80,60 @@ final class RowSamples {
     return encode();
   }
 
-  private void add(ByteWriter[] datums) {
-    count++;
-    for (int column = 0; column < datums.length; column++) {
-      ByteWriter datum = datums[column];
-      if (TableColumns.isNull(datum)) {
-        nulls[column]++;
-        continue;
-      }
-      if (table.isText(column)) {
-        byte[] key = table.sortKey(column, datum);
-        sortKeys[column] = key;
-        distinct[column].add(key, 0, key.length);
-      } else {
-        distinct[column].add(datum.array(), 0, datum.size());
-      }
-      sizes[column] += datum.size() - 1;
+  private void add(DatumColumn[] columns, int rows) {
+    count += rows;
+    for (int column = 0; column < columns.length; column++) {
+      addColumn(columns[column], rows, column);
     }
     for (int i = 0; i < groups.size(); i++) {
       if (groups.get(i).getColumnOffsetsCount() != 1) {
-        addGroup(datums, table.count() + i, groups.get(i));
+        addGroup(columns, rows, table.count() + i, groups.get(i));
       }
     }
-    sample(datums);
+    for (int row = 0; row < rows; row++) {
+      sample(columns, row);
+    }
+  }
+
+  private void addColumn(DatumColumn values, int rows, int column) {
+    sizes[column] += values.payloadBytes(rows);
+    boolean text = table.isText(column);
+    for (int row = 0; row < rows; row++) {
+      if (values.isNull(row)) {
+        nulls[column]++;
+      } else if (values.repeats(row)) {
+        distinct[column].addAgain();
+      } else if (text) {
+        byte[] key = table.sortKey(column, row);
+        distinct[column].add(key, 0, key.length);
+      } else {
+        distinct[column].add(values.bytes(), values.start(row), values.end(row));
+      }
+    }
   }
 
   /** The values of a group are distinct as one. Its NULLs are not counted. */
-  private void addGroup(ByteWriter[] datums, int place, AnalyzeColumnGroup group) {
-    joined.clear();
-    for (long offset : group.getColumnOffsetsList()) {
-      int column = (int) offset;
-      ByteWriter datum = datums[column];
-      if (!TableColumns.isNull(datum)) {
-        sizes[place] += datum.size() - 1;
+  private void addGroup(DatumColumn[] columns, int rows, int place, AnalyzeColumnGroup group) {
+    int[] members = group.getColumnOffsetsList().stream().mapToInt(Long::intValue).toArray();
+    for (int row = 0; row < rows; row++) {
+      joined.clear();
+      for (int column : members) {
+        DatumColumn values = columns[column];
+        sizes[place] += values.length(row) - 1;
+        if (table.isText(column) && !values.isNull(row)) {
+          joined.write(table.sortKey(column, row));
+        } else {
+          joined.write(values.bytes(), values.start(row), values.length(row));
+        }
       }
-      if (table.isText(column) && !TableColumns.isNull(datum)) {
-        joined.write(sortKeys[column]);
-      } else {
-        joined.write(datum.array(), 0, datum.size());
-      }
+      distinct[place].add(joined.array(), 0, joined.size());
     }
-    distinct[place].add(joined.array(), 0, joined.size());
   }
 
-  private void sample(ByteWriter[] datums) {
+  private void sample(DatumColumn[] columns, int row) {
     if (samplesMax <= 0) {
       if (random.nextDouble() < rate) {
-        chosen.add(keep(row(datums)));
+        chosen.add(keep(row(columns, row)));
       }
       return;
     }
@@ -140,7 +145,7 @@ final class RowSamples {
       }
       memory.release(SAMPLE_BYTES + (long) drawn.remove().encoded().size());
     }
-    drawn.add(new Sample(weight, keep(row(datums).setWeight(weight))));
+    drawn.add(new Sample(weight, keep(row(columns, row).setWeight(weight))));
   }
 
   private ByteString keep(RowSample.Builder row) {
@@ -149,12 +154,12 @@ final class RowSamples {
     return one.toByteString();
   }
 
-  private static RowSample.Builder row(ByteWriter[] datums) {
-    RowSample.Builder row = RowSample.newBuilder();
-    for (ByteWriter datum : datums) {
-      row.addRow(ByteString.copyFrom(datum.array(), 0, datum.size()));
+  private static RowSample.Builder row(DatumColumn[] columns, int row) {
+    RowSample.Builder sample = RowSample.newBuilder();
+    for (DatumColumn values : columns) {
+      sample.addRow(ByteString.copyFrom(values.bytes(), values.start(row), values.length(row)));
     }
-    return row;
+    return sample;
   }
 
   private ByteString encode() {

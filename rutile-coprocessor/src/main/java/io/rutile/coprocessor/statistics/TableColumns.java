@@ -2,7 +2,6 @@ package io.rutile.coprocessor.statistics;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteReader;
-import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.collation.Collation;
 import io.rutile.coprocessor.eval.EvalContext;
@@ -15,7 +14,6 @@ import io.rutile.coprocessor.exec.Batch;
 import io.rutile.coprocessor.exec.Execution;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.exec.Scan;
-import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
@@ -35,16 +33,16 @@ final class TableColumns {
   private final EvalContext context = new EvalContext(0, 0, Zone.UTC, 4, 64L << 20, 64);
   private final Scan scan;
   private final List<FieldType> types;
-  private final ByteWriter[] datums;
+  private final DatumColumn[] datums;
   private final Column text = Column.of(EvalType.BYTES);
 
-  /** Takes one row after the other. */
+  /** Takes one batch of rows after the other. */
   @FunctionalInterface
-  interface Rows {
+  interface Batches {
     /**
-     * @param datums of the columns; overwritten by the next row
+     * @param columns overwritten by the next batch
      */
-    void add(ByteWriter[] datums);
+    void add(DatumColumn[] columns, int rows);
   }
 
   TableColumns(AnalyzeColumnsReq request, List<KeyRange> ranges, RowStore store, Clock clock) {
@@ -70,9 +68,9 @@ final class TableColumns {
                 request.getPrimaryColumnIdsCount() == 0),
             rows);
     this.types = rows.schema();
-    this.datums = new ByteWriter[types.size()];
+    this.datums = new DatumColumn[types.size()];
     for (int i = 0; i < datums.length; i++) {
-      datums[i] = new ByteWriter(QueryMemory.current().fixed());
+      datums[i] = new DatumColumn();
     }
   }
 
@@ -80,24 +78,17 @@ final class TableColumns {
     return datums.length;
   }
 
-  void read(Rows rows, Checkpoint checkpoint) {
+  void read(Batches batches, Checkpoint checkpoint) {
     Batch batch;
     do {
       checkpoint.pass();
       batch = scan.next(BATCH_ROWS);
       batch.check();
-      for (int row = 0; row < batch.size(); row++) {
-        for (int column = 0; column < datums.length; column++) {
-          datums[column].clear();
-          batch.write(context, column, row, datums[column]);
-        }
-        rows.add(datums);
+      for (int column = 0; column < datums.length; column++) {
+        datums[column].load(context, batch, column);
       }
+      batches.add(datums, batch.size());
     } while (batch.end() == Batch.End.MORE);
-  }
-
-  static boolean isNull(ByteWriter datum) {
-    return datum.array()[0] == Datums.NIL;
   }
 
   boolean isText(int column) {
@@ -115,10 +106,11 @@ final class TableColumns {
     };
   }
 
-  /** The key that orders the text of a datum which is not NULL. */
-  byte[] sortKey(int column, ByteWriter datum) {
+  /** The key that orders the text in a row of the current batch, which is not NULL. */
+  byte[] sortKey(int column, int row) {
+    DatumColumn values = datums[column];
     text.clear();
-    Datums.readString(new ByteReader(datum.array(), 0, datum.size()), text);
+    Datums.readString(new ByteReader(values.bytes(), values.start(row), values.end(row)), text);
     return Collation.of(types.get(column).collate()).sortKey(text.bytes(), 0, text.endAt(0));
   }
 }
