@@ -57,11 +57,16 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
   }
 
   @Override
+  public long batchOf() {
+    return request.getStartVersion();
+  }
+
+  @Override
   public WriteResult<PessimisticLockResponse> process(CommandEnv env) {
     List<Key> keys = keys();
     TxnChanges changes = new TxnChanges(false, env.memory());
     List<Acquired> acquired = new ArrayList<>(keys.size());
-    try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
+    try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {
       PessimisticLockAction action = new PessimisticLockAction(spec(), reader, env.concurrency());
       for (Key key : keys) {
         switch (action.acquire(key)) {

@@ -26,11 +26,16 @@ public final class BatchRollback extends Command<BatchRollbackResponse> {
   }
 
   @Override
+  public long batchOf() {
+    return request.getStartVersion();
+  }
+
+  @Override
   public WriteResult<BatchRollbackResponse> process(CommandEnv env) {
     long startTs = request.getStartVersion();
     Requests.checkStartTs(startTs);
     TxnChanges changes = new TxnChanges();
-    try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
+    try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {
       for (byte[] key : latchKeys()) {
         CleanupAction.cleanUp(
             changes, reader, key, reader.loadLock(key), startTs, TimeStamp.ZERO, false);

@@ -76,6 +76,11 @@ public abstract sealed class Command<R extends Message>
     return writeBytes;
   }
 
+  /** The start_ts of the transaction that sends such commands in parallel batches; otherwise 0. */
+  public long batchOf() {
+    return 0;
+  }
+
   /** System commands finish other commands' work: they run with high priority whatever is asked. */
   public boolean isSystem() {
     return false;

@@ -37,6 +37,11 @@ public final class Commit extends Command<CommitResponse> {
   }
 
   @Override
+  public long batchOf() {
+    return request.getStartVersion();
+  }
+
+  @Override
   public WriteResult<CommitResponse> process(CommandEnv env) {
     long startTs = request.getStartVersion();
     long commitTs = request.getCommitVersion();

@@ -43,11 +43,16 @@ public final class Flush extends Command<FlushResponse> {
   }
 
   @Override
+  public long batchOf() {
+    return request.getStartTs();
+  }
+
+  @Override
   public WriteResult<FlushResponse> process(CommandEnv env) {
     List<PrewriteMutation> mutations = mutations();
     PrewriteTxn txn = txn();
     TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());
-    try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
+    try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {
       PrewriteLockWriter writer =
           new PrewriteLockWriter(txn, changes, env.concurrency(), CommitKind.TWO_PHASES);
       PrewriteAction action = new PrewriteAction(txn, reader, env.concurrency(), writer);

@@ -50,10 +50,15 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   @Override
+  public long batchOf() {
+    return request.getStartVersion();
+  }
+
+  @Override
   public WriteResult<PrewriteResponse> process(CommandEnv env) {
     List<PrewriteMutation> mutations = mutations();
     TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());
-    try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
+    try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {
       PrewriteTxn txn = txn(env, skipsConstraintCheck(reader, mutations));
       CommitKind kind = commitKind();
       if (kind != CommitKind.TWO_PHASES && !env.snapshot().maxTsSynced()) {

@@ -41,10 +41,18 @@ public final class MvccReader implements AutoCloseable {
   private long anchorTs;
 
   private int keysSought;
-  private int nextTry = FILTERED_KEYS;
+  private int nextTry;
   private int triesLeft;
 
   public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics) {
+    this(snapshot, statistics, 1);
+  }
+
+  /**
+   * @param keys how many keys the command has; a large one tries to step from the start
+   */
+  public MvccReader(RegionSnapshot snapshot, ReadStatistics statistics, int keys) {
+    this.nextTry = keys > FILTERED_KEYS ? 1 : FILTERED_KEYS;
     this.snapshot = snapshot;
     this.statistics = statistics;
     this.versions = new Versions(snapshot, statistics);
@@ -172,7 +180,7 @@ public final class MvccReader implements AutoCloseable {
         return writes;
       }
       if (--triesLeft == 0) {
-        nextTry *= 2;
+        nextTry = Math.max(FILTERED_KEYS, 2 * nextTry);
         writes = use(snapshot.versions());
       }
     }

@@ -18,6 +18,7 @@ import io.rutile.txn.locktable.LockTables;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.usage.Trackers;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,7 @@ public final class TxnScheduler {
   private final Parts parts;
   private final TaskPool metered;
   private final Latches latches;
+  private final BatchLanes lanes = new BatchLanes();
   private final AdmissionControl admission;
   private final EarlyAnswers early = new EarlyAnswers();
   private volatile boolean pipelined;
@@ -200,6 +202,10 @@ public final class TxnScheduler {
 
   Latches latches() {
     return latches;
+  }
+
+  List<byte[]> latchKeys(Work<?> work) {
+    return lanes.latchKeys(work, parts.pool().threads());
   }
 
   AdmissionControl admission() {

@@ -52,7 +52,7 @@ class ForwardPassTest {
       RegionSnapshot snapshot, int gapMax, SplittableRandom random) {
     ReadStatistics statistics = new ReadStatistics();
     try (RegionSnapshot stepping = new LockSteppingSnapshot(snapshot);
-        MvccReader pass = new MvccReader(stepping, statistics)) {
+        MvccReader pass = new MvccReader(stepping, statistics, random.nextBoolean() ? KEYS : 1)) {
       for (int key = 0; key < KEYS; key += 1 + random.nextInt(gapMax)) {
         // Now and then a command goes back to an earlier key.
         byte[] encoded = key(random.nextInt(100) == 0 ? random.nextInt(key + 1) : key);

@@ -1,0 +1,40 @@
+package io.rutile.txn.scheduler;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Limits how many large batches of one transaction are in flight. A client sends over a hundred at
+ * once, and small transactions would queue behind all of them in the scheduler, the log and apply.
+ *
+ * <p>A lane is one more latch, so waiting for it honors deadlines and cannot deadlock. Transactions
+ * do not share lanes. Thread-safe.
+ */
+final class BatchLanes {
+  /** Half of the size at which TiKV's clients cut a batch. */
+  static final long LARGE_BYTES = 8 << 10;
+
+  /** Enough to keep a scheduler thread busy while earlier batches are replicated. */
+  static final int LANES_PER_THREAD = 8;
+
+  private final AtomicInteger next = new AtomicInteger();
+
+  /** The work's own latch keys, and a lane if it is a large batch. */
+  List<byte[]> latchKeys(Work<?> work, int schedulerThreads) {
+    if (work.writeBytes() < LARGE_BYTES
+        || !(work instanceof CommandWork<?> batch)
+        || batch.command().batchOf() == 0) {
+      return work.latchKeys();
+    }
+    int lane = Math.floorMod(next.getAndIncrement(), LANES_PER_THREAD * schedulerThreads);
+    List<byte[]> keys = new ArrayList<>(work.latchKeys());
+    keys.add(
+        ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
+            .putLong(batch.command().batchOf())
+            .putInt(lane)
+            .array());
+    return keys;
+  }
+}
