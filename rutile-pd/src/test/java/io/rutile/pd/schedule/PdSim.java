@@ -83,7 +83,9 @@ final class PdSim {
   final Set<Long> busy = new HashSet<>();
   final Set<Long> stopping = new HashSet<>();
 
-  /** Free bytes by store ID, of 1000 GiB. */
+  long capacityBytes = 1000 * GIB;
+
+  /** Free bytes by store ID. */
   LongUnaryOperator freeBytes = id -> 900 * GIB;
 
   /** Whether leaders say that they miss the peers of dead stores, as they do after a while. */
@@ -244,7 +246,7 @@ final class PdSim {
     StoreStats.Builder stats =
         StoreStats.newBuilder()
             .setStoreId(id)
-            .setCapacity(1000 * GIB)
+            .setCapacity(capacityBytes)
             .setAvailable(freeBytes.applyAsLong(id))
             .setSlowScore(slowScores.getOrDefault(id, 1L))
             .setIsBusy(busy.contains(id))

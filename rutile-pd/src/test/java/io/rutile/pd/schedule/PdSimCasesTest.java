@@ -13,6 +13,10 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -188,6 +192,46 @@ class PdSimCasesTest {
 
     // Mean free space lags behind the moves, so a few regions may come back.
     assertSettles(sim);
+  }
+
+  @Test
+  void scaleOutOnSmallDisksDoesNotOvershoot() {
+    PdSim sim = sim(3, Map.of(), Map.of());
+    sim.regionMib = 256;
+    sim.capacityBytes = 25L << 30;
+    Map<Long, Deque<Integer>> history = new HashMap<>();
+    // A removed replica keeps its space for 18 reports, which is three minutes.
+    sim.freeBytes =
+        id -> {
+          Deque<Integer> counts = history.computeIfAbsent(id, _ -> new ArrayDeque<>());
+          counts.add(sim.image().regions().onStore(id).regionCount());
+          if (counts.size() > 18) {
+            counts.remove();
+          }
+          return sim.capacityBytes - (Collections.max(counts) * sim.regionMib << 20);
+        };
+    sim.spreadRegions(40, 3, 1, 2, 3);
+    sim.runSeconds(600);
+    sim.addStore(4, "zone", "e", "host", "h4");
+
+    sim.runSeconds(2400);
+
+    assertThat(sim.pingPongs).isZero();
+    assertThat(sim.regionSpread().width()).isLessThanOrEqualTo(4);
+  }
+
+  @Test
+  void lukewarmReplicasDoNotMoveToMakeUpForAHotOne() {
+    PdSim sim = sim(4, Map.of(), Map.of());
+    sim.spreadRegions(40, 3, stores(1, 4));
+    for (long id : sim.regions.keySet()) {
+      sim.traffic.put(id, new PdSim.Traffic(0, 0, 0, id == 1 ? 400 << 10 : 3 << 10, 1));
+    }
+
+    sim.runSeconds(1800);
+
+    assertThat(sim.regionSpread().width()).isZero();
+    assertThat(sim.pingPongs).isZero();
   }
 
   @Test

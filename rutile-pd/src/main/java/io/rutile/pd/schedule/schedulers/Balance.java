@@ -17,6 +17,7 @@ final class Balance {
   private static final long LEADER_TOLERANCE = 5;
 
   private static final double ADJUST_RATIO = 0.005;
+  private static final double MIB = 1 << 20;
   private static final double MIN_TOLERANCE = 1;
   private static final long INFLUENCE_AMPLIFICATION = 5;
 
@@ -106,20 +107,19 @@ final class Balance {
     return FREE_SPACE_NOISE * Math.min(one.stats().getCapacity(), other.stats().getCapacity());
   }
 
-  /**
-   * As {@link #movesLeader}; what is under way counts several times, since it takes long.
-   *
-   * @param tolerances how many times the usual tolerance is given
-   */
+  /** By how much a move of the region must improve the balance, in MiB. */
+  static long regionTolerance(Planning planning, RegionInfo region) {
+    return Math.max(region.sizeMib(), sizeTolerance(planning));
+  }
+
+  /** As {@link #movesLeader}; moves in flight count several times, since they take long. */
   static boolean movesRegion(
-      Planning planning,
+      ClusterImage image,
       Influence influence,
+      RecentMoves recent,
       StoreInfo source,
       StoreInfo target,
-      RegionInfo region,
-      int tolerances) {
-    ClusterImage image = planning.image();
-    long tolerance = tolerances * Math.max(region.sizeMib(), sizeTolerance(planning));
+      long tolerance) {
     long out = Math.abs(influence.of(source.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
     long in = Math.abs(influence.of(target.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
     double sourceFree = freeBytes(image, source);
@@ -127,8 +127,19 @@ final class Balance {
     if (sourceFree != targetFree) {
       // Hysteresis: moves by size stop at one times the noise, and moves by space start beyond two.
       sourceFree += 2 * noiseBytes(source, target);
+      sourceFree +=
+          diskBytes(image, source, tolerance + Math.max(0, -recent.gainedMib(source.id())));
+      targetFree -=
+          diskBytes(image, source, tolerance + Math.max(0, recent.gainedMib(target.id())));
     }
     return regionScoreWith(image, source, -out - tolerance, sourceFree)
         > regionScoreWith(image, target, in + tolerance, targetFree);
+  }
+
+  /** The disk space that regions of this size take, at the store's compression ratio. */
+  private static double diskBytes(ClusterImage image, StoreInfo store, long sizeMib) {
+    double held = image.regions().onStore(store.id()).regionSizeMib() * MIB;
+    long used = store.stats().getUsedSize();
+    return sizeMib * MIB * (used > 0 && used < held ? used / held : 1);
   }
 }

@@ -56,6 +56,9 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   /** A store with this multiple of the mean load sheds leaders without waiting. */
   private static final double URGENT_RATIO = 1.5;
 
+  /** A peer with less than this share of its store's mean load per region stays there. */
+  private static final double LUKEWARM_RATIO = 0.9;
+
   /** What is evened out. */
   private enum Burden {
     READ(HotKind.READ, true),
@@ -274,11 +277,13 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     List<Long> targets = new ArrayList<>(loads.keySet());
     long now = planning.image().nowNanos();
     Overload source = new Overload(burden, dimension, peer.storeId());
-    if (now - overloadedSince.getOrDefault(source, now) < OVERLOAD_NANOS) {
-      Dimension first = dimensions(burden).get(dimension);
-      if (loadOf(loads, peer.storeId()).of(first) < mean(loads, first) * URGENT_RATIO) {
-        return null;
-      }
+    Dimension first = dimensions(burden).get(dimension);
+    double sourceLoad = loadOf(loads, peer.storeId()).of(first);
+    boolean lasting = now - overloadedSince.getOrDefault(source, now) >= OVERLOAD_NANOS;
+    if (!lasting && sourceLoad < mean(loads, first) * URGENT_RATIO) {
+      return null;
+    }
+    if (!lasting || isLukewarm(planning, peer, first, sourceLoad)) {
       targets.removeIf(store -> region.peerOnStore(store) == null);
     }
     targets.sort(
@@ -295,6 +300,16 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       }
     }
     return null;
+  }
+
+  /**
+   * Whether the peer is too cold to be worth a snapshot. Region balance would replace it with an
+   * average one, and so undo the move.
+   */
+  private static boolean isLukewarm(
+      Planning planning, HotPeer peer, Dimension dimension, double storeLoad) {
+    int regions = planning.image().regions().onStore(peer.storeId()).regionCount();
+    return peer.load().of(dimension) * regions < storeLoad * LUKEWARM_RATIO;
   }
 
   /**

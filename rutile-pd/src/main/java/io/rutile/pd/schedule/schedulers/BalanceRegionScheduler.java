@@ -41,6 +41,7 @@ public final class BalanceRegionScheduler implements Scheduler {
   private static final int AGAIN = 3;
 
   private final KeyRanges ranges;
+  private final RecentMoves recent = new RecentMoves();
 
   /** When regions were moved lately, the longest ago first. */
   private final Map<Long, Long> movedNanos = new LinkedHashMap<>();
@@ -71,6 +72,7 @@ public final class BalanceRegionScheduler implements Scheduler {
     }
     ClusterImage image = planning.image();
     forgetEarlier(image.nowNanos());
+    recent.expire(image.nowNanos());
     Influence influence = planning.operators().influence(image);
     List<StoreInfo> stores = new ArrayList<>(image.liveStores());
     stores.sort(Comparator.comparingDouble(store -> Balance.regionScore(image, store, influence)));
@@ -129,7 +131,9 @@ public final class BalanceRegionScheduler implements Scheduler {
       RegionInfo region) {
     Safeguard safeguard = Safeguard.of(planning, region);
     Peer peer = region.peerOnStore(source.id());
-    int tolerance = movedNanos.containsKey(region.id()) ? AGAIN : 1;
+    long tolerance =
+        Balance.regionTolerance(planning, region)
+            * (movedNanos.containsKey(region.id()) ? AGAIN : 1);
     for (StoreInfo target : emptiestFirst) {
       boolean possible =
           StoreFilters.peerTarget(planning, target) == null
@@ -139,16 +143,21 @@ public final class BalanceRegionScheduler implements Scheduler {
       if (!possible || peer == null) {
         continue;
       }
-      if (!Balance.movesRegion(planning, influence, source, target, region, tolerance)) {
+      if (!Balance.movesRegion(planning.image(), influence, recent, source, target, tolerance)) {
         return null;
       }
       OperatorBuilder builder = planning.plan("balance-region", OperatorKind.REGION, region);
-      return (RegionInfo.isLearner(peer)
-              ? builder.addLearner(target.id())
-              : builder.addVoter(target.id()))
-          .mayLead(safeguard::admitsLeader)
-          .remove(source.id())
-          .build();
+      Operator operator =
+          (RegionInfo.isLearner(peer)
+                  ? builder.addLearner(target.id())
+                  : builder.addVoter(target.id()))
+              .mayLead(safeguard::admitsLeader)
+              .remove(source.id())
+              .build();
+      if (operator != null) {
+        recent.add(source.id(), target.id(), region.sizeMib(), planning.image().nowNanos());
+      }
+      return operator;
     }
     return null;
   }
