@@ -17,8 +17,6 @@ import io.rutile.pd.schedule.plan.StoreFilters;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -35,16 +33,12 @@ public final class BalanceRegionScheduler implements Scheduler {
   static final String NAME = "balance-region-scheduler";
 
   private static final int TRIES = 10;
-  private static final long LATELY_NANOS = 300_000_000_000L;
 
   /** How many times the usual tolerance a difference has to exceed to move a region again. */
   private static final int AGAIN = 3;
 
   private final KeyRanges ranges;
   private final RecentMoves recent = new RecentMoves();
-
-  /** When regions were moved lately, the longest ago first. */
-  private final Map<Long, Long> movedNanos = new LinkedHashMap<>();
 
   /** For all keys. */
   BalanceRegionScheduler() {
@@ -71,7 +65,6 @@ public final class BalanceRegionScheduler implements Scheduler {
       return Proposal.nothing("region-schedule-limit is reached");
     }
     ClusterImage image = planning.image();
-    forgetEarlier(image.nowNanos());
     recent.expire(image.nowNanos());
     Influence influence = planning.operators().influence(image);
     List<StoreInfo> stores = new ArrayList<>(image.liveStores());
@@ -85,20 +78,11 @@ public final class BalanceRegionScheduler implements Scheduler {
         Operator operator =
             region == null ? null : move(planning, influence, stores, source, region);
         if (operator != null) {
-          movedNanos.remove(operator.regionId());
-          movedNanos.put(operator.regionId(), image.nowNanos());
           return Proposal.of(operator);
         }
       }
     }
     return Proposal.nothing("regions are balanced");
-  }
-
-  private void forgetEarlier(long nowNanos) {
-    Iterator<Long> moved = movedNanos.values().iterator();
-    while (moved.hasNext() && nowNanos - moved.next() > LATELY_NANOS) {
-      moved.remove();
-    }
   }
 
   /** A region on the store at random: one whose peer lags first, one it leads only before last. */
@@ -133,7 +117,7 @@ public final class BalanceRegionScheduler implements Scheduler {
     Peer peer = region.peerOnStore(source.id());
     long tolerance =
         Balance.regionTolerance(planning, region)
-            * (movedNanos.containsKey(region.id()) ? AGAIN : 1);
+            * (recent.justMoved(region.id(), planning.image().nowNanos()) ? AGAIN : 1);
     for (StoreInfo target : emptiestFirst) {
       boolean possible =
           StoreFilters.peerTarget(planning, target) == null
@@ -155,7 +139,8 @@ public final class BalanceRegionScheduler implements Scheduler {
               .remove(source.id())
               .build();
       if (operator != null) {
-        recent.add(source.id(), target.id(), region.sizeMib(), planning.image().nowNanos());
+        recent.add(
+            region.id(), source.id(), target.id(), region.sizeMib(), planning.image().nowNanos());
       }
       return operator;
     }
