@@ -22,14 +22,14 @@ final class BatchLanes {
   private final AtomicInteger next = new AtomicInteger();
 
   /** The work's own latch keys, and a lane if it is a large batch. */
-  List<byte[]> latchKeys(Work<?> work, int schedulerThreads) {
+  List<byte[]> withLane(Work<?> work, List<byte[]> latchKeys, int schedulerThreads) {
     if (work.writeBytes() < LARGE_BYTES
         || !(work instanceof CommandWork<?> batch)
         || batch.command().batchOf() == 0) {
-      return work.latchKeys();
+      return latchKeys;
     }
     int lane = Math.floorMod(next.getAndIncrement(), LANES_PER_THREAD * schedulerThreads);
-    List<byte[]> keys = new ArrayList<>(work.latchKeys());
+    List<byte[]> keys = new ArrayList<>(latchKeys);
     keys.add(
         ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
             .putLong(batch.command().batchOf())

@@ -70,8 +70,9 @@ final class CommandRun<R extends Message> {
     this.priority = turn.priority();
     this.memory = new RequestMemory(scheduler.parts().memory());
     this.pool = scheduler.pool(turn);
-    this.keys = work.latchKeys().size();
-    this.latches = scheduler.latches().prepare(scheduler.latchKeys(work), this::latched);
+    List<byte[]> latchKeys = work.latchKeys();
+    this.keys = latchKeys.size();
+    this.latches = scheduler.latches().prepare(scheduler.withLane(work, latchKeys), this::latched);
     this.metrics = scheduler.parts().metrics().kind(work.tag());
     this.tracker = scheduler.parts().trackers().track(work.context());
     scheduler.parts().metrics().began(priority);

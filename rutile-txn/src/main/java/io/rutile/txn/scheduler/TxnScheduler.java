@@ -204,8 +204,8 @@ public final class TxnScheduler {
     return latches;
   }
 
-  List<byte[]> latchKeys(Work<?> work) {
-    return lanes.latchKeys(work, parts.pool().threads());
+  List<byte[]> withLane(Work<?> work, List<byte[]> latchKeys) {
+    return lanes.withLane(work, latchKeys, parts.pool().threads());
   }
 
   AdmissionControl admission() {
