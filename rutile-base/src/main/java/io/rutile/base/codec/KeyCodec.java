@@ -74,6 +74,22 @@ public final class KeyCodec {
     return length / STEP * GROUP - padding;
   }
 
+  /** The byte at an offset of {@code K}, read in place from an off-heap {@code MCE(K)}. */
+  public static byte byteAt(long address, int offset) {
+    return OffHeap.getByte(address + offset + offset / GROUP);
+  }
+
+  /** Like {@link #byteAt}, for a big-endian long. The caller checks that {@code K} contains it. */
+  public static long longAt(long address, int offset) {
+    long group = address + (long) (offset / GROUP) * STEP;
+    int skippedBits = offset % GROUP * Byte.SIZE;
+    long high = OffHeap.getBigEndianLong(group);
+    return skippedBits == 0
+        ? high
+        : high << skippedBits
+            | OffHeap.getBigEndianLong(group + STEP) >>> (Long.SIZE - skippedBits);
+  }
+
   /**
    * Decodes {@code MCE(K)} that lies outside the heap.
    *

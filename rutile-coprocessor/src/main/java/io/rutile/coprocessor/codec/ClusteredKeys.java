@@ -2,7 +2,6 @@ package io.rutile.coprocessor.codec;
 
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.KeyCodec;
-import io.rutile.base.memory.OffHeap;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
@@ -14,9 +13,6 @@ import io.rutile.coprocessor.vector.Column;
  * is decoded. Immutable.
  */
 public final class ClusteredKeys {
-  /** An encoded key has a marker after each group. */
-  private static final int GROUP_BYTES = Long.BYTES;
-
   private static final int INTEGER_DATUM_BYTES = 1 + Long.BYTES;
 
   private final FieldType type;
@@ -40,8 +36,8 @@ public final class ClusteredKeys {
   /** Appends the column's value in the encoded key at an address. */
   public void append(EvalContext context, long key, int length, Column into) {
     if (into.type() == EvalType.INT && startsWithIntegers(key, length)) {
-      long bits = longAt(key, offset + 1);
-      into.appendLong(byteAt(key, offset) == Datums.INT ? bits ^ Long.MIN_VALUE : bits);
+      long bits = KeyCodec.longAt(key, offset + 1);
+      into.appendLong(KeyCodec.byteAt(key, offset) == Datums.INT ? bits ^ Long.MIN_VALUE : bits);
       return;
     }
     byte[] decoded = KeyCodec.decode(key, length);
@@ -57,25 +53,11 @@ public final class ClusteredKeys {
       return false;
     }
     for (int at = firstOffset; at <= offset; at += INTEGER_DATUM_BYTES) {
-      byte flag = byteAt(key, at);
+      byte flag = KeyCodec.byteAt(key, at);
       if (flag != Datums.INT && flag != Datums.UINT) {
         return false;
       }
     }
     return true;
-  }
-
-  private static byte byteAt(long key, int decodedOffset) {
-    return OffHeap.getByte(key + decodedOffset + decodedOffset / GROUP_BYTES);
-  }
-
-  private static long longAt(long key, int decodedOffset) {
-    long group = key + decodedOffset / GROUP_BYTES * (GROUP_BYTES + 1L);
-    int skippedBits = decodedOffset % GROUP_BYTES * Byte.SIZE;
-    long high = OffHeap.getBigEndianLong(group);
-    return skippedBits == 0
-        ? high
-        : high << skippedBits
-            | OffHeap.getBigEndianLong(group + GROUP_BYTES + 1) >>> (Long.SIZE - skippedBits);
   }
 }

@@ -24,11 +24,6 @@ final class HandleKeys {
 
   private final byte endMarker;
 
-  /** Where the group begins in which the handle does, and bits of it before the handle. */
-  private final int group;
-
-  private final int skippedBits;
-
   private byte[] first = {};
   private byte[] last = {};
 
@@ -37,12 +32,9 @@ final class HandleKeys {
    */
   HandleKeys(int keyspaceBytes) {
     this.keyspaceBytes = keyspaceBytes;
-    int handle = keyspaceBytes + TableKeys.PREFIX_BYTES;
-    int length = handle + Long.BYTES;
+    int length = keyspaceBytes + TableKeys.PREFIX_BYTES + Long.BYTES;
     this.encodedLength = MemComparable.encodedLength(length);
     this.endMarker = (byte) (0xff - (GROUP - length % GROUP));
-    this.group = handle / GROUP * (GROUP + 1);
-    this.skippedBits = handle % GROUP * Byte.SIZE;
   }
 
   /**
@@ -75,6 +67,7 @@ final class HandleKeys {
   void append(RowsInPlace rows, int from, int to, Column into) {
     long[] keys = rows.keys();
     int[] lengths = rows.keyLengths();
+    int handleOffset = keyspaceBytes + TableKeys.PREFIX_BYTES;
     int at = into.size();
     into.resize(at + to - from);
     long[] longs = into.longs();
@@ -86,10 +79,7 @@ final class HandleKeys {
         longs[at++] = TableKeys.handle(other, keyspaceBytes, other.length);
         continue;
       }
-      long high = OffHeap.getBigEndianLong(key + group) << skippedBits;
-      long low = OffHeap.getBigEndianLong(key + group + GROUP + 1);
-      // In two steps, since a shift by 64 bits is none.
-      longs[at++] = (high | low >>> 1 >>> (Long.SIZE - 1 - skippedBits)) ^ Long.MIN_VALUE;
+      longs[at++] = KeyCodec.longAt(key, handleOffset) ^ Long.MIN_VALUE;
     }
   }
 }

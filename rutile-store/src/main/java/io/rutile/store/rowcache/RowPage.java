@@ -73,7 +73,7 @@ final class RowPage {
 
   long hash(int at) {
     byte[] key = key(at);
-    return BytesHash.of(key, 0, key.length);
+    return BytesHash.of(key);
   }
 
   int size(int at) {
