@@ -17,32 +17,32 @@
   </licenses>
 
   <modules>
-    <module>rutile-proto</module>
-    <module>rutile-common</module>
-    <module>rutile-base</module>
-    <module>rutile-engine</module>
-    <module>rutile-raft</module>
-    <module>rutile-channel</module>
-    <module>rutile-rpc</module>
-    <module>rutile-profiler</module>
-    <module>rutile-dashboard</module>
-    <module>rutile-client</module>
-    <module>rutile-java</module>
-    <module>rutile-region</module>
-    <module>rutile-txn</module>
-    <module>rutile-coprocessor</module>
-    <module>rutile-store</module>
-    <module>rutile-backup</module>
-    <module>rutile-import</module>
-    <module>rutile-cdc</module>
-    <module>rutile-meta</module>
-    <module>rutile-pd</module>
-    <module>rutile-server</module>
-    <module>rutile-embedded</module>
-    <module>rutile-bench</module>
-    <module>rutile-cli</module>
-    <module>rutile-test</module>
-    <module>rutile-verify</module>
+    <module>lib/rutile-proto</module>
+    <module>lib/rutile-common</module>
+    <module>lib/rutile-base</module>
+    <module>lib/rutile-engine</module>
+    <module>lib/rutile-raft</module>
+    <module>lib/rutile-channel</module>
+    <module>lib/rutile-rpc</module>
+    <module>lib/rutile-profiler</module>
+    <module>lib/rutile-dashboard</module>
+    <module>store/rutile-region</module>
+    <module>store/rutile-txn</module>
+    <module>store/rutile-coprocessor</module>
+    <module>store/rutile-store</module>
+    <module>store/rutile-backup</module>
+    <module>store/rutile-import</module>
+    <module>store/rutile-cdc</module>
+    <module>store/rutile-server</module>
+    <module>pd/rutile-meta</module>
+    <module>pd/rutile-pd</module>
+    <module>clients/rutile-client</module>
+    <module>clients/rutile-java</module>
+    <module>clients/rutile-embedded</module>
+    <module>clients/rutile-test</module>
+    <module>tools/rutile-bench</module>
+    <module>tools/rutile-cli</module>
+    <module>tools/rutile-verify</module>
   </modules>
 
   <properties>
@@ -675,7 +675,7 @@
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${test.forks}</forkCount>
           <systemPropertyVariables>
-            <logback.configurationFile>${maven.multiModuleProjectDirectory}/rutile-verify/src/test/resources/logback-test.xml</logback.configurationFile>
+            <logback.configurationFile>${maven.multiModuleProjectDirectory}/tools/rutile-verify/src/test/resources/logback-test.xml</logback.configurationFile>
             <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
             <maven.home>${maven.home}</maven.home>
             <rutile.version>${project.version}</rutile.version>

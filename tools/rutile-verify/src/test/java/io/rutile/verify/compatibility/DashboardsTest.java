@@ -1,0 +1,264 @@
+package io.rutile.verify.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.verify.server.OneNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Holds the metrics pages of a store that has worked and of its PD against what TiKV's dashboards
+ * and alerts ask for. The table in {@code docs/monitoring.md} says how much of each dashboard is
+ * there at least, since some metrics come with what happens; {@code -Drewrite=true} brings it up to
+ * date.
+ */
+class DashboardsTest {
+  private static final Path PAGE = Path.of("../../docs/monitoring.md");
+  private static final ByteString KEY = ByteString.copyFromUtf8("key");
+
+  /** Alerts without a series on a store that has no trouble, and why. */
+  private static final Map<String, String> SILENT =
+      Map.of(
+          "TiDB_tikvclient_gc_action_fail", "TiDB has this metric",
+          "TiKV_thread_apply_worker_cpu_seconds", "takes a pattern for a name, on TiKV too",
+          "TiKV_server_report_failure_msg_total", "appears with the first message that is lost",
+          "PD_tidb_handle_requests_duration", "TiDB has this metric",
+          "PD_etcd_network_peer_latency", "there is no other member; EtcdClientTest has some");
+
+  /** The board and the alerts that come with Rutile. */
+  private static final Path OWN = Path.of("../../metrics");
+
+  private static final Pattern SELECTOR = Pattern.compile("\\b[a-z]+_[a-z0-9_]+\\{[^{}]*}");
+
+  /** What they ask for that a cluster without trouble does not have. */
+  private static final Set<String> RARE =
+      Set.of(
+          "pd_schedule_operators_count{}",
+          "tikv_scheduler_too_busy_total{}",
+          "tikv_log_backup_task_status{}");
+
+  private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z0-9_:]+)(?:\\{(.*)})? \\S+");
+  private static final Pattern LABEL = Pattern.compile("([a-z_]+)(=~|=)\"([^\"]*)\"");
+
+  private record Series(String name, Map<String, String> labels) {}
+
+  /** Some series come with the first flush, round or report. */
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  @TempDir static Path directory;
+
+  private static OneNode node;
+  private static List<Series> series = List.of();
+
+  @BeforeAll
+  static void work() throws Exception {
+    node = OneNode.start(directory, Map.of());
+    try (OneNode.Client client = node.client()) {
+      Context context = client.context(KEY.toByteArray());
+      Mutation put = Mutation.newBuilder().setOp(Op.Put).setKey(KEY).setValue(KEY).build();
+      client
+          .tikv()
+          .kvPrewrite(
+              PrewriteRequest.newBuilder()
+                  .setContext(context)
+                  .setStartVersion(2)
+                  .setPrimaryLock(KEY)
+                  .addMutations(put)
+                  .build());
+      client
+          .tikv()
+          .kvGet(GetRequest.newBuilder().setContext(context).setKey(KEY).setVersion(1).build());
+    }
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    assertThat(node.fatal).isEmpty();
+    node.close();
+  }
+
+  /** The store's page and PD's, as a Prometheus has both. */
+  private static void scrape() throws IOException {
+    series =
+        Stream.of("http://" + node.store.statusAddress(), node.pd.clientUrl())
+            .flatMap(server -> page(server + "/metrics").lines())
+            .filter(line -> !line.startsWith("#"))
+            .map(line -> parse(line))
+            .toList();
+  }
+
+  private static String page(String url) {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      HttpRequest request = HttpRequest.newBuilder(URI.create(url)).build();
+      return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Series parse(String line) {
+    Matcher sample = SAMPLE.matcher(line);
+    assertThat(sample.matches()).as(line).isTrue();
+    Map<String, String> labels = new HashMap<>();
+    if (sample.group(2) != null) {
+      LABEL.matcher(sample.group(2)).results().forEach(l -> labels.put(l.group(1), l.group(3)));
+    }
+    return new Series(sample.group(1), labels);
+  }
+
+  @Test
+  void alertsFindTheirSeries() {
+    await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkAlerts);
+  }
+
+  private static void checkAlerts() throws IOException {
+    scrape();
+    List<String> silent = new ArrayList<>();
+    for (String line : lines("alerts.txt")) {
+      String[] parts = line.split(" ");
+      for (int i = 1; i < parts.length; i++) {
+        if (!isThere(parts[i])) {
+          silent.add(parts[0]);
+        }
+      }
+    }
+    assertThat(silent).containsExactlyInAnyOrderElementsOf(SILENT.keySet());
+  }
+
+  private static boolean isThere(String selector) {
+    String name = selector.replaceFirst("\\{.*", "");
+    return series.stream()
+        .filter(one -> one.name().equals(name))
+        .anyMatch(one ->
+            LABEL
+                .matcher(selector)
+                .results()
+                .allMatch(wanted -> {
+                  String value = one.labels().getOrDefault(wanted.group(1), "");
+                  return wanted.group(2).equals("=~")
+                      ? value.matches(wanted.group(3))
+                      : value.equals(wanted.group(3));
+                }));
+  }
+
+  @Test
+  void ourBoardAndAlertsFindTheirSeries() {
+    await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkOwn);
+  }
+
+  private static void checkOwn() throws IOException {
+    scrape();
+    Set<String> silent = new TreeSet<>();
+    for (String file : List.of("rutile.json", "rutile.rules.yml")) {
+      String text = Files.readString(OWN.resolve(file)).replace("\\\"", "\"");
+      List<String> selectors =
+          SELECTOR
+              .matcher(text.replaceAll("(, )?(instance|job)=~?\"[^\"]*\"", ""))
+              .results()
+              .map(found -> found.group())
+              .toList();
+      assertThat(selectors).as(file).hasSizeGreaterThan(10);
+      selectors.stream().filter(selector -> !isThere(selector)).forEach(silent::add);
+    }
+    assertThat(silent).isSubsetOf(RARE);
+  }
+
+  @Test
+  void theManualSaysHowMuchOfEachDashboardIsThere() {
+    await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkDashboards);
+  }
+
+  private static void checkDashboards() throws IOException {
+    scrape();
+    Set<String> names = new TreeSet<>();
+    series.forEach(one -> names.add(one.name()));
+    List<String> boards =
+        List.of(
+            "tikv_details",
+            "tikv_summary",
+            "tikv_trouble_shooting",
+            "tikv_fast_tune",
+            "tikv_raw",
+            "performance_read",
+            "performance_write",
+            "pd");
+    int[] asked = new int[boards.size()];
+    int[] there = new int[boards.size()];
+    for (String line : lines("dashboards.txt")) {
+      String[] parts = line.split(" ");
+      for (String number : parts[1].split(",")) {
+        int board = Integer.parseInt(number) - 1;
+        asked[board]++;
+        there[board] += names.contains(parts[0]) ? 1 : 0;
+      }
+    }
+    StringBuilder table = new StringBuilder("| dashboard | exported | total |\n|---|---|---|\n");
+    for (int i = 0; i < asked.length; i++) {
+      table.append("| ").append(boards.get(i)).append(" | ").append(there[i]);
+      table.append(" | ").append(asked[i]).append(" |\n");
+    }
+    hold(table.toString());
+  }
+
+  private static void hold(String table) throws IOException {
+    String page = Files.readString(PAGE);
+    int from = page.indexOf("| dashboard |");
+    int to = page.indexOf("\n\n", from) + 1;
+    if (Boolean.getBoolean("rewrite")) {
+      Files.writeString(PAGE, page.substring(0, from) + table + page.substring(to));
+      return;
+    }
+    List<String> listed = page.substring(from, to).lines().toList();
+    List<String> found = table.lines().toList();
+    assertThat(listed).hasSameSizeAs(found);
+    for (int i = 2; i < found.size(); i++) {
+      String[] manual = listed.get(i).split(" \\| ");
+      String[] store = found.get(i).split(" \\| ");
+      assertThat(store[0]).isEqualTo(manual[0]);
+      assertThat(store[2]).isEqualTo(manual[2]);
+      assertThat(Integer.parseInt(store[1])).isGreaterThanOrEqualTo(Integer.parseInt(manual[1]));
+    }
+  }
+
+  private static List<String> lines(String resource) throws IOException {
+    try (InputStream in = DashboardsTest.class.getResourceAsStream(resource)) {
+      return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> !line.startsWith("#"))
+          .toList();
+    }
+  }
+}

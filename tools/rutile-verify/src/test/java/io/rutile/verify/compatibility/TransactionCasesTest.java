@@ -1,0 +1,105 @@
+package io.rutile.verify.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.txn.golden.GoldenScripts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Holds {@code transaction-cases.md} against the tests: every case of the specification is listed,
+ * and what holds it exists.
+ */
+class TransactionCasesTest {
+  private static final Path ROOT = Path.of("../..");
+  private static final Path PAGE = Path.of("src/test/resources/transaction-cases.md");
+  private static final Pattern ROW = Pattern.compile("\\| ([A-Z]\\d+[a-z]?) \\|.*\\| (.+) \\|");
+  private static final Pattern HELD_BY = Pattern.compile("`([^`]+)`");
+  private static final Pattern TEST = Pattern.compile("(\\w+)\\.(\\w+)");
+  private static final String NOT_THERE = "not there: ";
+
+  @Test
+  void everyCaseIsListedOnce() throws IOException {
+    List<String> expected = new ArrayList<>();
+    number(expected, "S", 16);
+    number(expected, "W", 12);
+    expected.addAll(List.of("W13a", "W13b", "W13c", "W13d", "W13e"));
+    IntStream.rangeClosed(14, 17).forEach(row -> expected.add("W" + row));
+    number(expected, "I", 9);
+    number(expected, "E", 10);
+    number(expected, "T", 33);
+    number(expected, "P", 14);
+    List<String> listed = Files.readAllLines(PAGE).stream().flatMap(this::cases).toList();
+    assertThat(listed).containsExactlyElementsOf(expected);
+  }
+
+  private static void number(List<String> cases, String letter, int last) {
+    IntStream.rangeClosed(1, last).forEach(number -> cases.add(letter + number));
+  }
+
+  private Stream<String> cases(String line) {
+    Matcher row = ROW.matcher(line);
+    return row.matches() ? Stream.of(row.group(1)) : Stream.empty();
+  }
+
+  @Test
+  void whatHoldsACaseExists() throws IOException {
+    Map<String, String> sources = testSources();
+    List<String> missing = new ArrayList<>();
+    for (String line : Files.readAllLines(PAGE)) {
+      Matcher row = ROW.matcher(line);
+      if (!row.matches() || row.group(2).startsWith(NOT_THERE)) {
+        continue;
+      }
+      List<String> holders = HELD_BY.matcher(row.group(2)).results().map(r -> r.group(1)).toList();
+      if (holders.isEmpty()) {
+        missing.add(row.group(1) + " is held by nothing");
+      }
+      holders.stream()
+          .filter(holder -> !exists(holder, sources))
+          .forEach(holder -> missing.add(row.group(1) + ": " + holder));
+    }
+    assertThat(missing).isEmpty();
+  }
+
+  private static boolean exists(String holder, Map<String, String> sources) {
+    int script = holder.indexOf(".txt: ");
+    if (script >= 0) {
+      return GoldenScripts.read(holder.substring(0, script + 4))
+          .contains("## " + holder.substring(script + 6));
+    }
+    Matcher test = TEST.matcher(holder);
+    return test.matches()
+        && sources.getOrDefault(test.group(1), "").contains(" " + test.group(2) + "(");
+  }
+
+  /** The test classes of all modules, by simple name. */
+  private static Map<String, String> testSources() throws IOException {
+    Map<String, String> sources = new TreeMap<>();
+    try (Stream<Path> modules = Files.walk(ROOT, 2)) {
+      for (Path tests :
+          modules
+              .map(module -> module.resolve("src/test/java"))
+              .filter(Files::isDirectory)
+              .toList()) {
+        try (Stream<Path> files = Files.walk(tests)) {
+          for (Path file : files.filter(path -> path.toString().endsWith(".java")).toList()) {
+            String name = file.getFileName().toString();
+            sources.put(name.substring(0, name.length() - 5), Files.readString(file));
+          }
+        }
+      }
+    }
+    return sources;
+  }
+}

@@ -1,0 +1,83 @@
+package io.rutile.verify.deploy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Runs the packaging scripts and other programs of this machine. */
+final class Programs {
+  static final Path PROJECT = Path.of("../..").toAbsolutePath().normalize();
+  static final Path DISTRIBUTION = PROJECT.resolve("tools/rutile-cli/target/rutile");
+
+  /** Servers that live for seconds gain nothing from the optimizing compiler. */
+  static final String QUICK_START = "RUTILE_JAVA_OPTS=-XX:TieredStopAtLevel=1";
+
+  private Programs() {}
+
+  /** How a program ended; {@code output} includes its standard error. */
+  record Result(int exitCode, String output) {}
+
+  static Result attempt(Object... command) throws IOException, InterruptedException {
+    Process process = builder(command).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    return new Result(process.waitFor(), output);
+  }
+
+  /** The output of a program that must succeed. */
+  static String run(Object... command) throws IOException, InterruptedException {
+    Result result = attempt(command);
+    assertThat(result.exitCode()).as("%s: %s", Arrays.toString(command), result.output()).isZero();
+    return result.output();
+  }
+
+  static Process start(Path log, Object... command) throws IOException {
+    return builder(command).redirectOutput(log.toFile()).start();
+  }
+
+  private static ProcessBuilder builder(Object... command) {
+    List<String> words = Arrays.stream(command).map(String::valueOf).toList();
+    return new ProcessBuilder(words).redirectErrorStream(true);
+  }
+
+  /** Sends SIGTERM, after which systemd and Kubernetes expect status 0. */
+  static void stop(Process server) throws InterruptedException {
+    server.destroy();
+    assertThat(server.waitFor(75, TimeUnit.SECONDS)).as("stopped in time").isTrue();
+    assertThat(server.exitValue()).isZero();
+  }
+
+  /** Skips the test unless all of these are on the PATH. */
+  static void assumeInstalled(String... programs) throws IOException, InterruptedException {
+    for (String program : programs) {
+      assumeTrue(
+          attempt("sh", "-c", "command -v " + program).exitCode() == 0,
+          program + " is not installed");
+    }
+  }
+
+  /** Builds the package of one format in {@code directory}, without AOT caches. */
+  static Path makePackage(String format, Path directory) throws IOException, InterruptedException {
+    Path distribution = Files.createSymbolicLink(directory.resolve("rutile"), DISTRIBUTION);
+    Path script = PROJECT.resolve("tools/rutile-cli/src/packaging/make-packages");
+    String output = run("env", "RUTILE_TRAIN=no", script, distribution, version(), format);
+    return Path.of(output.lines().toList().getLast());
+  }
+
+  /** The project's version, from the root POM. */
+  static String version() throws IOException {
+    Matcher version =
+        Pattern.compile("<version>(.+)</version>")
+            .matcher(Files.readString(PROJECT.resolve("pom.xml")));
+    assertThat(version.find()).isTrue();
+    return version.group(1);
+  }
+}

@@ -1,0 +1,185 @@
+package io.rutile.verify.spec;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.file.Directories;
+import io.rutile.verify.trace.Trace;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The model checker of TLA+, as a process of its own, with one worker and little memory. */
+final class Tlc {
+  static final Path SPECS = Path.of("../../specs");
+
+  private static final Pattern COUNTS =
+      Pattern.compile("(\\d+) states generated, (\\d+) distinct states found");
+  private static final Pattern DEPTH = Pattern.compile("state graph search is (\\d+)\\.");
+  private static final Pattern BROKEN =
+      Pattern.compile(
+          "Error: ((?:Invariant|Action property|Temporal propert|Deadlock|Evaluating inv).*)");
+  private static final Pattern PLACE = Pattern.compile("/\\\\ (run|step) = (\\d+)");
+
+  /**
+   * What TLC found.
+   *
+   * @param broken the promise that does not hold, null when all do
+   * @param output everything that it printed
+   */
+  record Result(long distinct, int depth, double seconds, @Nullable String broken, String output) {
+    /** The number after a name in the last state that was printed. */
+    int last(String variable) {
+      Matcher matcher = PLACE.matcher(output);
+      int found = 0;
+      while (matcher.find()) {
+        found = matcher.group(1).equals(variable) ? Integer.parseInt(matcher.group(2)) : found;
+      }
+      return found;
+    }
+  }
+
+  private Tlc() {}
+
+  /** Checks a module with the settings of a file. */
+  static Result check(String module, String settings) {
+    return run(module, read(SPECS.resolve(settings)), Map.of());
+  }
+
+  /** The same, with one of the rules left out that the specification lists as {@code Without}. */
+  static Result checkWithout(String rule, String module, String settings) {
+    String text = read(SPECS.resolve(settings));
+    String changed = text.replace("Without = {}", "Without = {\"" + rule + "\"}");
+    assertThat(changed).isNotEqualTo(text);
+    return run(module, changed, Map.of());
+  }
+
+  /** Asks whether all traces are behaviours of the specification. */
+  static Result follow(String module, List<Trace> traces) {
+    String steps =
+        traces.stream()
+            .map(Trace::toTla)
+            .collect(
+                Collectors.joining(",\n", "---- MODULE Steps ----\nTraces == <<\n", ">>\n====\n"));
+    return run(module, read(SPECS.resolve(module + ".cfg")), Map.of("Steps.tla", steps));
+  }
+
+  /** In words, where TLC and the trace part; empty when they do not. */
+  static String refusal(Result result, List<Trace> traces) {
+    if (result.broken() == null) {
+      return "";
+    }
+    int run = result.last("run");
+    int at = result.last("step");
+    Trace trace = traces.get(run - 1);
+    List<String> steps = new ArrayList<>();
+    for (int i = Math.max(1, at - 10); i <= Math.min(at, trace.size()); i++) {
+      steps.add(i + ": " + trace.describe(i));
+    }
+    return "%s in trace %d at step %d:%n%s"
+        .formatted(result.broken(), run, at, String.join("\n", steps));
+  }
+
+  private static Result run(String module, String settings, Map<String, String> files) {
+    Path directory = null;
+    try {
+      directory = Files.createTempDirectory("tlc-");
+      copySpecifications(directory);
+      Files.writeString(directory.resolve(module + ".cfg"), settings);
+      for (Map.Entry<String, String> file : files.entrySet()) {
+        Files.writeString(directory.resolve(file.getKey()), file.getValue());
+      }
+      long start = System.nanoTime();
+      Process process = start(module, directory);
+      String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+      process.waitFor();
+      return result(output, (System.nanoTime() - start) / 1e9);
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new AssertionError(e);
+    } finally {
+      if (directory != null) {
+        Directories.delete(directory);
+      }
+    }
+  }
+
+  private static void copySpecifications(Path directory) throws IOException {
+    try (DirectoryStream<Path> modules = Files.newDirectoryStream(SPECS, "*.tla")) {
+      for (Path module : modules) {
+        Files.copy(module, directory.resolve(module.getFileName()));
+      }
+    }
+  }
+
+  private static Process start(String module, Path directory) throws IOException {
+    return new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-Xmx700m",
+            "-Djava.io.tmpdir=" + directory.toAbsolutePath(),
+            "-cp",
+            jar(),
+            "tlc2.TLC",
+            "-workers",
+            "1",
+            "-nowarning",
+            module)
+        .directory(directory.toFile())
+        .redirectErrorStream(true)
+        .start();
+  }
+
+  private static String jar() {
+    try {
+      return Path.of(
+              Class.forName("tlc2.TLC", false, Tlc.class.getClassLoader())
+                  .getProtectionDomain()
+                  .getCodeSource()
+                  .getLocation()
+                  .toURI())
+          .toString();
+    } catch (ClassNotFoundException | URISyntaxException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static Result result(String output, double seconds) {
+    Matcher broken = BROKEN.matcher(output);
+    boolean found = broken.find();
+    Matcher counts = COUNTS.matcher(output);
+    Matcher depth = DEPTH.matcher(output);
+    boolean ended = found || output.contains("Model checking completed. No error has been found.");
+    assertThat(ended).as("TLC came to a verdict: %s", output).isTrue();
+    long distinct = 0;
+    while (counts.find()) {
+      distinct = Long.parseLong(counts.group(2));
+    }
+    return new Result(
+        distinct,
+        depth.find() ? Integer.parseInt(depth.group(1)) : 0,
+        seconds,
+        found ? broken.group(1) : null,
+        output);
+  }
+
+  private static String read(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
+}
