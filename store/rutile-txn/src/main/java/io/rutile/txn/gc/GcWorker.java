@@ -136,7 +136,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     this.local =
         new LocalCollection(
             parts.engine(), remover, parts.clock(), metrics, () -> this.settings, this::isStopped);
-    parts.filter().bind(local.reportedRows(), metrics);
+    parts.filter().bind(parts.engine(), local.reportedRows(), metrics);
     parts.filter().setOn(settings.compactionFilter() && !settings.isPaused());
   }
 

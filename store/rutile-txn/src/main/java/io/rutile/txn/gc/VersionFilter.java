@@ -1,8 +1,10 @@
 package io.rutile.txn.gc;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.engine.api.CompactionFilter;
+import io.rutile.engine.api.EngineReader;
 import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 import java.util.ArrayList;
@@ -12,13 +14,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Garbage collection while the engine compacts: versions that no reader at or above the safe point
- * can see are not written again. Costs no reads and no replicated writes; each replica collects for
- * itself, so at and below the safe point replicas may differ in what nobody sees.
+ * can see are not written again. Costs no replicated writes; each replica collects for itself, so
+ * at and below the safe point replicas may differ in what nobody sees.
  *
  * <p>Why it is right although a compaction sees only some versions of a row: of what it sees, Lock
  * and Rollback records at or below the safe point go, which hide nothing, and Puts and Deletes for
  * which it has seen a newer one at or below the safe point. That newer one stays, and hides the
  * dropped one from every such reader, whatever lies in other files.
+ *
+ * <p>A compaction also sees records that are deleted already: RocksDB applies range tombstones
+ * after the filter, and a point tombstone may be in another file. A restore can put older versions
+ * under such a record, so it hides nothing until {@link LiveRecords} has confirmed it. Only rows
+ * with garbage pay for that read.
  *
  * <p>Two kinds of garbage are kept, and their rows reported to {@link ReportedRows}. A Delete that
  * is the newest version at or below the safe point may hide versions in other files. A Put whose
@@ -27,9 +34,12 @@ import org.jspecify.annotations.Nullable;
  * process died first. The worker deletes record and value in one batch instead.
  *
  * <p>Threads: any. The engine's background threads call {@link #begin} and the runs, each of which
- * one thread owns; nothing here blocks them.
+ * one thread owns; they read the engine, but never wait for the worker.
  */
 public final class VersionFilter implements CompactionFilter {
+  /** Records after which a compaction releases its view of the engine, which pins memtables. */
+  private static final int VIEW_RECORDS = 1 << 18;
+
   /** What is reported at a time. */
   private static final int REPORT_MAX = 512;
 
@@ -46,12 +56,14 @@ public final class VersionFilter implements CompactionFilter {
   }
 
   private volatile boolean on;
+  private volatile @Nullable EngineReader engine;
   private volatile @Nullable SafePoints safePoints;
   private volatile Leftovers leftovers = (rows, inForce) -> {};
   private volatile @Nullable GcMetrics metrics;
 
   /** From here on it may collect; what is left to do goes to {@code sink}. */
-  void bind(Leftovers sink, GcMetrics counts) {
+  void bind(EngineReader compacted, Leftovers sink, GcMetrics counts) {
+    engine = compacted;
     leftovers = sink;
     metrics = counts;
   }
@@ -69,11 +81,12 @@ public final class VersionFilter implements CompactionFilter {
   public @Nullable Run begin() {
     SafePoints inForce = safePoints;
     GcMetrics counts = metrics;
-    if (!on || counts == null || inForce == null || inForce.isNone()) {
+    EngineReader compacted = engine;
+    if (!on || compacted == null || counts == null || inForce == null || inForce.isNone()) {
       return null;
     }
     counts.filterRuns.increment();
-    return new Pass(inForce, counts);
+    return new Pass(inForce, counts, new LiveRecords(compacted));
   }
 
   /** Whether a key in the write family has the form of a version, as raw keys there have not. */
@@ -102,19 +115,35 @@ public final class VersionFilter implements CompactionFilter {
     private byte @Nullable [] row;
     private long safePoint;
     private long lastTimestamp;
+    private final LiveRecords live;
+    private long seen;
+    private byte[] current = Bytes.EMPTY;
+
+    /** The row's newest Put or Delete at or below the safe point, unless it is known deleted. */
+    private byte @Nullable [] newestKey;
+
+    private byte[] newestValue = Bytes.EMPTY;
+
+    /** Whether that record is confirmed, and so hides the rest of the row. */
     private boolean hidden;
+
     private long dropped;
     private long droppedLocks;
     private boolean reported;
     private List<byte[]> rows = new ArrayList<>();
 
-    Pass(SafePoints inForce, GcMetrics counts) {
+    Pass(SafePoints inForce, GcMetrics counts, LiveRecords live) {
+      this.live = live;
       this.inForce = inForce;
       this.counts = counts;
     }
 
     @Override
     public boolean looksAt(byte[] key) {
+      if (++seen % VIEW_RECORDS == 0) {
+        live.close();
+      }
+      current = key;
       int length = key.length - KeyCodec.TIMESTAMP_LENGTH;
       if (!isVersion(key, length)) {
         return false;
@@ -125,6 +154,7 @@ public final class VersionFilter implements CompactionFilter {
         byte[] next = Arrays.copyOf(key, length);
         row = next;
         safePoint = inForce.withinRow(next);
+        newestKey = null;
         hidden = false;
         reported = false;
       } else if (timestamp == lastTimestamp) {
@@ -145,8 +175,12 @@ public final class VersionFilter implements CompactionFilter {
         droppedLocks++;
         return true;
       }
+      hidden = hidden || (newestKey != null && live.contains(newestKey, newestValue));
       boolean newest = !hidden;
-      hidden = true;
+      if (newest) {
+        newestKey = current;
+        newestValue = value;
+      }
       if (needsWorker(write, newest)) {
         report(key);
         return false;
@@ -173,6 +207,7 @@ public final class VersionFilter implements CompactionFilter {
 
     @Override
     public void end() {
+      live.close();
       if (!rows.isEmpty()) {
         flushRows();
       }

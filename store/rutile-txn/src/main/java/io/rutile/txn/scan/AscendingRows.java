@@ -175,7 +175,9 @@ final class AscendingRows extends NewestRows {
     long changed = walkToChange();
     done = isOnHeldKey();
     if (settled && (changed == 0 || holdsDelete())) {
-      skipDeadRows(changed);
+      // TiKV also writes the hint "no earlier change" above a Delete, so older readers may see a
+      // value.
+      skipDeadRows(changed == 0 ? timestamp : changed);
       return false;
     }
     deadRun.end();

@@ -40,7 +40,7 @@ final class DeadRun {
   /**
    * Adds a row that has no Put after its last Delete.
    *
-   * @param commitTs of that Delete; 0 if the row never had a value
+   * @param commitTs of that Delete or of a later record
    * @return where to seek, or null for the next row
    */
   byte @Nullable [] add(byte[] row, long commitTs) {

@@ -93,6 +93,32 @@ class DeadRowEngineTest {
     assertThat(scanNow()).containsExactly(50);
   }
 
+  /** TiKV writes the hint "no earlier change" above a Delete too. */
+  @Test
+  void aRowUnderAHintIsFoundByOlderReaders() {
+    write(50, WriteType.PUT);
+    for (int row = 0; row < 100; row++) {
+      if (row != 50) {
+        write(row, WriteType.DELETE);
+      }
+    }
+    long beforeDelete = now;
+    write(50, WriteType.DELETE);
+    write(50, WriteType.ROLLBACK);
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      byte[] hint = {'l', 0, 0, 0, 0, 0, 0, 0, 0, 1};
+      batch.put(Cf.WRITE, version(50, ++now), Bytes.concat(record(WriteType.LOCK), hint));
+      engine.write(batch, false);
+    }
+    assertThat(scanNow()).isEmpty();
+    assertThat(scanNow()).isEmpty();
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      assertThat(
+              scan(region(snapshot, Bytes.EMPTY), Bytes.EMPTY, beforeDelete, new ReadStatistics()))
+          .containsExactly(50);
+    }
+  }
+
   @Seeds(3)
   void skippingNeverChangesAScan(long seed) {
     SplittableRandom random = new SplittableRandom(seed);

@@ -81,7 +81,7 @@ class VersionFilterTest {
     CompactingEngine engine = new CompactingEngine(memory, filter);
     GcMetrics counts = new GcMetrics(new MetricRegistry());
     Reports reports = new Reports(remover(engine, counts));
-    filter.bind(reports, counts);
+    filter.bind(engine, reports, counts);
     filter.setOn(true);
     try (VersionHistory history = new VersionHistory(memory, new SingleEngineGate(engine))) {
       history.addKeys(random, 8);
@@ -135,7 +135,7 @@ class VersionFilterTest {
     CompactingEngine engine = new CompactingEngine(memory, filter);
     GcMetrics counts = new GcMetrics(metrics);
     Reports reports = new Reports(remover(engine, counts));
-    filter.bind(reports, counts);
+    filter.bind(engine, reports, counts);
     filter.setOn(true);
     filter.setSafePoints(SafePoints.ofCluster(20));
     try (VersionHistory history = new VersionHistory(memory, new SingleEngineGate(engine))) {
@@ -156,7 +156,7 @@ class VersionFilterTest {
     assertThat(filter.begin()).as("nobody stands behind it").isNull();
     MemoryKvEngine memory = new MemoryKvEngine();
     GcMetrics counts = new GcMetrics(metrics);
-    filter.bind(remover(memory, counts), counts);
+    filter.bind(memory, remover(memory, counts), counts);
     filter.setOn(true);
     assertThat(filter.begin()).as("no safe point").isNull();
     filter.setSafePoints(SafePoints.ofCluster(0));
@@ -172,11 +172,12 @@ class VersionFilterTest {
   void keysOfOtherFormAndOlderStatesOfARecordStay() {
     MemoryKvEngine memory = new MemoryKvEngine();
     GcMetrics counts = new GcMetrics(metrics);
-    filter.bind(remover(memory, counts), counts);
+    filter.bind(memory, remover(memory, counts), counts);
     filter.setOn(true);
     filter.setSafePoints(SafePoints.ofCluster(100));
-    CompactionFilter.Run run = filter.begin();
     byte[] row = KeyCodec.dataKey(KeyCodec.encode("row".getBytes(StandardCharsets.UTF_8)));
+    put(memory, row, 50, new Write(WriteType.PUT, 4, Bytes.EMPTY));
+    CompactionFilter.Run run = filter.begin();
     byte[] put = new Write(WriteType.PUT, 4, Bytes.EMPTY).encode();
     assertThat(run.looksAt("zraw".getBytes(StandardCharsets.UTF_8))).isFalse();
     assertThat(run.looksAt("zraw key of some length".getBytes(StandardCharsets.UTF_8))).isFalse();
@@ -196,7 +197,7 @@ class VersionFilterTest {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), filter);
         VersionHistory history = new VersionHistory(engine, new SingleEngineGate(engine))) {
       Reports reports = new Reports(remover(engine, counts));
-      filter.bind(reports, counts);
+      filter.bind(engine, reports, counts);
       filter.setOn(true);
       history.addKeys(random, 200);
       engine.flush(Cf.WRITE);

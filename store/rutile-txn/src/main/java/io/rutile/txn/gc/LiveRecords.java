@@ -1,0 +1,81 @@
+package io.rutile.txn.gc;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.ReadOptions;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells one compaction which of its write records readers still find. Keys are asked for in
+ * ascending order, so a single cursor follows the compaction and passes each tombstone once.
+ *
+ * <p>Owned by the thread that compacts.
+ */
+final class LiveRecords implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LiveRecords.class);
+  private static final ReadOptions ONCE = ReadOptions.DEFAULT.withFillCache(false);
+
+  /** Steps to try before a seek, which has to search every level. */
+  private static final int SEEK_BOUND = 8;
+
+  private final EngineReader engine;
+  private @Nullable EngineIterator cursor;
+  private boolean failed;
+
+  LiveRecords(EngineReader engine) {
+    this.engine = engine;
+  }
+
+  /**
+   * Whether the engine has had exactly this record at some point since the compaction began. False
+   * if it cannot be read.
+   */
+  boolean contains(byte[] key, byte[] value) {
+    if (failed) {
+      return false;
+    }
+    try {
+      EngineIterator at = advanceTo(key);
+      return at.valid() && Arrays.equals(at.key(), key) && Arrays.equals(at.value(), value);
+    } catch (EngineException e) {
+      failed = true;
+      if (e.kind() != EngineException.Kind.CLOSED) {
+        LOG.warn("failed to read the write CF; this compaction keeps all old versions", e);
+      }
+      return false;
+    }
+  }
+
+  private EngineIterator advanceTo(byte[] key) {
+    EngineIterator at = cursor;
+    if (at == null) {
+      at = engine.iterator(Cf.WRITE, key, Bytes.EMPTY, ONCE);
+      cursor = at;
+      at.seekToFirst();
+    }
+    for (int steps = 0; at.valid() && Bytes.compare(at.key(), key) < 0; steps++) {
+      if (steps < SEEK_BOUND) {
+        at.next();
+      } else {
+        at.seek(key);
+      }
+    }
+    return at;
+  }
+
+  /** Releases the memtables and files that the cursor pins; the next lookup opens another. */
+  @Override
+  public void close() {
+    EngineIterator open = cursor;
+    cursor = null;
+    if (open != null) {
+      open.close();
+    }
+  }
+}
