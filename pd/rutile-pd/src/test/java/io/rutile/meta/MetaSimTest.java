@@ -3,6 +3,7 @@ package io.rutile.meta;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.testing.SeedRange;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class MetaSimTest {
   private static final int TROUBLE_STEPS = 6_000;
+  private static final int SEEDS = 12;
   private static final int LOSS_STEPS = 500;
   private static final long LOSS_SEEDS = 15;
 
@@ -22,13 +24,13 @@ class MetaSimTest {
 
   @Test
   void promisesHoldForTheFirstSeeds() {
-    run("MetaSim", Duration.ofSeconds(12));
+    run("MetaSim", SeedRange.of(SEEDS));
   }
 
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("MetaSimNight", Duration.ofSeconds(Long.getLong("rutile.night.seconds", 600)));
+    run("MetaSimNight", SeedRange.nightly(SEEDS, Duration.ofMinutes(10)));
   }
 
   @Test
@@ -64,19 +66,14 @@ class MetaSimTest {
         .isEqualTo(MetaSim.run(4, 2_000, directory.resolve("again")).toString());
   }
 
-  private void run(String name, Duration time) {
-    Long only = Long.getLong("rutile.seed");
-    if (only != null) {
-      System.out.println(MetaSim.run(only, TROUBLE_STEPS, directory));
+  private void run(String name, SeedRange seeds) {
+    MetaSim.Tally total = new MetaSim.Tally();
+    total.seeds = 0;
+    seeds.forEach(seed -> total.add(MetaSim.run(seed, TROUBLE_STEPS, directory)));
+    System.out.printf("RESULT %s %s violations=0%n", name, total);
+    if (SeedRange.isReplay()) {
       return;
     }
-    long seed = Long.getLong("rutile.from", 1);
-    long start = System.nanoTime();
-    MetaSim.Tally total = MetaSim.run(seed++, TROUBLE_STEPS, directory);
-    while (System.nanoTime() - start < time.toNanos()) {
-      total.add(MetaSim.run(seed++, TROUBLE_STEPS, directory));
-    }
-    System.out.printf("RESULT %s %s violations=0%n", name, total);
     assertThat(total.timestamps).isPositive();
     assertThat(total.writes).isPositive();
     assertThat(total.kills).isPositive();

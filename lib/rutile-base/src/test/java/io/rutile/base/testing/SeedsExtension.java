@@ -30,7 +30,7 @@ final class SeedsExtension implements TestTemplateInvocationContextProvider {
     LongStream seeds =
         one != null
             ? LongStream.of(Long.parseLong(one))
-            : new SplittableRandom(Long.getLong(BASE, 1)).longs(count, 0, 1L << 48);
+            : new SplittableRandom(Long.getLong(BASE, FirstSeed.get())).longs(count, 0, 1L << 48);
     return seeds.mapToObj(Run::new);
   }
 

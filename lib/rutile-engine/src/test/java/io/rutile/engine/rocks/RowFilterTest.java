@@ -1,7 +1,6 @@
 package io.rutile.engine.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
@@ -21,9 +20,14 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The write CF's Bloom filters, which cover rows rather than versions. */
+@EnabledOnOs(
+    value = OS.LINUX,
+    architectures = {"amd64", "aarch64"})
 class RowFilterTest {
   private static final int FILES = 5;
   private static final int ROWS = 10_000;
@@ -35,7 +39,7 @@ class RowFilterTest {
   @Test
   void aLookupReadsOneBlockForAPresentRowAndNoneForAnAbsentOne() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, UNCOMPACTED)) {
-      assumeTrue(RowPrefix.isAvailable());
+      assertThat(RowPrefix.isAvailable()).as("the extractor passed its self-test").isTrue();
       for (int file = 0; file < FILES; file++) {
         try (WriteBatch batch = engine.newWriteBatch()) {
           for (int row = file; row < ROWS; row += FILES) {
@@ -57,7 +61,7 @@ class RowFilterTest {
     int lookups = 1_000;
     RocksConfig config = RocksConfig.defaults(8 << 20);
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), config)) {
-      assumeTrue(RowPrefix.isAvailable());
+      assertThat(RowPrefix.isAvailable()).as("the extractor passed its self-test").isTrue();
       Path file = directory.resolve("rows.sst");
       try (SstWriter writer = engine.newSstWriter(Cf.WRITE, file)) {
         for (int row = 0; row < rows; row++) {

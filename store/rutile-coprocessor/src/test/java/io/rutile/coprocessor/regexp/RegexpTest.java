@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.testing.FirstSeed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -34,7 +35,7 @@ class RegexpTest {
   /** Whoever asks often is told by an automaton, and else by the search for the place. */
   @Test
   void anAutomatonAgreesWithTheSearch() throws Exception {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     List<String> pieces =
         List.of("a", "b", "中", ".", "[ab]", "[^a]", "\\d", "^", "$", "(a|b中)", "(ab)", "(|b)", "1");

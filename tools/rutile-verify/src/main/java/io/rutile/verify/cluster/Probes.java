@@ -3,6 +3,7 @@ package io.rutile.verify.cluster;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -87,6 +88,10 @@ public final class Probes {
 
   public long count(String name) {
     return hits.getOrDefault(name, 0L);
+  }
+
+  public Set<String> names() {
+    return hits.keySet();
   }
 
   public int declared() {

@@ -2,6 +2,7 @@ package io.rutile.verify.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.verify.process.ClusterProcesses;
 import io.rutile.verify.workload.BankWorkload;
 import io.rutile.verify.workload.Connections;
@@ -27,7 +28,7 @@ class ClientFaultTest {
 
   @Test
   void historiesAreSnapshotIsolated() {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     String settings = "[resolved-ts]\nadvance-ts-interval = \"500ms\"\n";
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, STORES, 1, settings);
         Connections connections = new Connections(cluster.pdEndpoint())) {

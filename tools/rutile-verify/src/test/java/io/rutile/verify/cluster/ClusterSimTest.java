@@ -2,8 +2,11 @@ package io.rutile.verify.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.SeedRange;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,19 +17,39 @@ import org.junit.jupiter.api.Test;
  */
 class ClusterSimTest {
   private static final int TROUBLE_SECONDS = 120;
+  private static final int FEW = 4;
+  private static final int MANY = 60;
+
+  /** Probes that even a few seeds reach. The nightly run must reach all. */
+  private static final List<String> EVERY_RUN =
+      List.of(
+          "store crashed",
+          "leadership handed over",
+          "learner promoted",
+          "joint change",
+          "not leader",
+          "lock resolved by commit",
+          "lock resolved by rollback",
+          "write conflict",
+          "replica read",
+          "safe point moved",
+          "async commit",
+          "one-phase commit",
+          "client died");
 
   /** What has come of seeds that more than one test runs. */
   private static final Map<Long, ClusterSim.Outcome> FIRST = new HashMap<>();
 
   @Test
   void promisesHoldForTheFirstSeeds() {
-    run("ClusterSim", Duration.ofSeconds(Long.getLong("rutile.seconds", 30)));
+    assertReached(run("ClusterSim", SeedRange.of(FEW)), EVERY_RUN);
   }
 
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("ClusterSimNight", Duration.ofSeconds(Long.getLong("rutile.night.seconds", 1_200)));
+    Probes probes = run("ClusterSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(20)));
+    assertReached(probes, probes.names());
   }
 
   @Test
@@ -43,33 +66,26 @@ class ClusterSimTest {
     return FIRST.computeIfAbsent(seed, one -> ClusterSim.run(one, TROUBLE_SECONDS));
   }
 
-  private static void run(String name, Duration time) {
-    Long only = Long.getLong("rutile.seed");
-    if (only != null) {
-      System.out.println(ClusterSim.run(only, TROUBLE_SECONDS));
-      return;
-    }
-    long start = System.nanoTime();
-    long seed = Long.getLong("rutile.from", 1);
+  private static Probes run(String name, SeedRange range) {
     Probes probes = new Probes();
-    int seeds = 0;
-    double hours = 0;
-    long calls = 0;
-    long transactions = 0;
-    while (System.nanoTime() - start < time.toNanos()) {
-      ClusterSim.Outcome outcome = first(seed++);
-      probes.add(outcome.probes());
-      seeds++;
-      hours += outcome.virtualNanos() / 3.6e12;
-      calls += outcome.calls();
-      transactions += outcome.transactions();
-    }
-    double minutes = (System.nanoTime() - start) / 6e10;
+    int seeds =
+        range.forEach(seed -> {
+          ClusterSim.Outcome outcome = first(seed);
+          if (SeedRange.isReplay()) {
+            System.out.println(outcome);
+          }
+          probes.add(outcome.probes());
+        });
     System.out.println(probes);
     System.out.printf(
-        "RESULT %s seeds=%d simHours=%.2f simHoursPerMinute=%.2f calls=%d txns=%d violations=0"
-            + " probes=%d/%d%n",
-        name, seeds, hours, hours / minutes, calls, transactions, probes.hit(), probes.declared());
-    assertThat(seeds).isPositive();
+        "RESULT %s seeds=%d violations=0 probes=%d/%d%n",
+        name, seeds, probes.hit(), probes.declared());
+    return probes;
+  }
+
+  private static void assertReached(Probes probes, Collection<String> names) {
+    if (!SeedRange.isReplay()) {
+      assertThat(names).filteredOn(name -> probes.count(name) == 0).as("not reached").isEmpty();
+    }
   }
 }

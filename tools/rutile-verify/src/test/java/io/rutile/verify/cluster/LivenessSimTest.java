@@ -9,11 +9,13 @@ import static io.rutile.base.mutant.Mutations.returnBoolean;
 
 import io.rutile.base.mutant.Mutant;
 import io.rutile.base.mutant.SeedHunt;
+import io.rutile.base.testing.SeedRange;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.Opcode;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,9 +38,7 @@ class LivenessSimTest {
   @Test
   @Tag("night")
   void noLeaseOutlivesItsTermForManySeeds() {
-    for (long seed = 2; seed <= SEEDS; seed++) {
-      LivenessSim.run(seed, EPISODES);
-    }
+    SeedRange.nightly(10, Duration.ofMinutes(5)).forEach(seed -> LivenessSim.run(seed, EPISODES));
   }
 
   @Test

@@ -2,9 +2,12 @@ package io.rutile.verify.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.SeedRange;
 import io.rutile.proto.replicationmodepb.DRAutoSyncState;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,36 +16,33 @@ import org.junit.jupiter.api.Test;
 class TwoSitesSimTest {
   static final int TROUBLE_SECONDS = 240;
   private static final int FEW = 3;
+  private static final int MANY = 40;
 
   @Test
   void theSecondDataCentreHasWhatItShould() {
-    run("TwoSitesSim", FEW, Duration.ZERO);
+    run("TwoSitesSim", SeedRange.of(FEW));
   }
 
   @Test
   @Tag("night")
   void theSecondDataCentreHasWhatItShouldAllNight() {
-    Set<DRAutoSyncState> ends = run("TwoSitesSimNight", FEW, Duration.ofMinutes(5));
-    assertThat(ends).as("states in which the first one was lost").hasSize(4);
+    Set<DRAutoSyncState> ends =
+        run("TwoSitesSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(5)));
+    if (!SeedRange.isReplay()) {
+      assertThat(ends).as("states in which the first one was lost").hasSize(4);
+    }
   }
 
-  private static Set<DRAutoSyncState> run(String name, int least, Duration time) {
+  private static Set<DRAutoSyncState> run(String name, SeedRange seeds) {
+    List<TwoSitesSim.Outcome> outcomes = new ArrayList<>();
+    seeds.forEach(seed -> outcomes.add(TwoSitesSim.run(seed, TROUBLE_SECONDS)));
     Set<DRAutoSyncState> ends = EnumSet.noneOf(DRAutoSyncState.class);
-    long start = System.nanoTime();
-    long first = Long.getLong("rutile.seed", 1);
-    long seed = first;
-    int writes = 0;
-    int promised = 0;
-    do {
-      TwoSitesSim.Outcome outcome = TwoSitesSim.run(seed++, TROUBLE_SECONDS);
-      ends.add(outcome.end());
-      writes += outcome.writes();
-      promised += outcome.promised();
-    } while (Long.getLong("rutile.seed") == null
-        && (seed - first < least || System.nanoTime() - start < time.toNanos()));
+    outcomes.forEach(outcome -> ends.add(outcome.end()));
+    int writes = outcomes.stream().mapToInt(TwoSitesSim.Outcome::writes).sum();
+    int promised = outcomes.stream().mapToInt(TwoSitesSim.Outcome::promised).sum();
     System.out.printf(
         "RESULT %s seeds=%d writes=%d promised=%d lost=0 ends=%s%n",
-        name, seed - first, writes, promised, ends);
+        name, outcomes.size(), writes, promised, ends);
     assertThat(promised).isPositive();
     return ends;
   }

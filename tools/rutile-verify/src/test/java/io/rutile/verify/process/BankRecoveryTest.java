@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.cli.Main;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyValue;
@@ -62,7 +63,7 @@ class BankRecoveryTest {
       min-ts-interval = "200ms"
       """;
 
-  private final long seed = Long.getLong("rutile.seed", System.nanoTime());
+  private final long seed = FirstSeed.get();
   private final SplittableRandom random = new SplittableRandom(seed);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)

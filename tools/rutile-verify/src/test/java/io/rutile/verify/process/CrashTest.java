@@ -2,6 +2,7 @@ package io.rutile.verify.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.verify.client.JavaClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -48,7 +49,7 @@ class CrashTest {
   }
 
   private void run(int kills) {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     try (Playground playground = Playground.start(directory, 1)) {
       for (int kill = 1; kill <= kills; kill++) {

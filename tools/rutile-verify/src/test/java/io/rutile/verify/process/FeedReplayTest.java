@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.cli.pdctl.PdHttp;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyValue;
@@ -41,7 +42,7 @@ class FeedReplayTest {
   private static final int ROUNDS = 2;
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
-  private final long seed = Long.getLong("rutile.seed", System.nanoTime());
+  private final long seed = FirstSeed.get();
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;

@@ -2,6 +2,7 @@ package io.rutile.verify.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.base.testing.FreePorts;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.metapb.Store;
@@ -77,7 +78,7 @@ class MoveFromTikvTest {
 
   @Test
   void thereAndBack() throws IOException {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     Files.writeString(directory.resolve("tikv.toml"), CONFIG);
     String peer = "http://127.0.0.1:" + FreePorts.next();
     launch(

@@ -3,6 +3,7 @@ package io.rutile.verify.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
@@ -61,7 +62,7 @@ class PdFailoverTest {
   }
 
   private void run(int faults) throws Exception {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     Map<Fault, List<Long>> outages = new EnumMap<>(Fault.class);
     List<String> violations;

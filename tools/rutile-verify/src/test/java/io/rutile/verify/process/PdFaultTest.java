@@ -2,6 +2,7 @@ package io.rutile.verify.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.verify.workload.Connections;
 import io.rutile.verify.workload.FaultRun;
 import io.rutile.verify.workload.Keys;
@@ -33,7 +34,7 @@ class PdFaultTest {
   @Test
   @Tag("night")
   void leadersOfPdAreKilledUnderLoad() throws InterruptedException {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     System.out.println("seed " + seed);
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3, 3);
         Connections connections = new Connections(cluster.pdEndpoints())) {

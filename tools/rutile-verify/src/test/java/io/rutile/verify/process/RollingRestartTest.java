@@ -2,6 +2,7 @@ package io.rutile.verify.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.verify.check.LinearizabilityChecker.Verdict;
@@ -36,7 +37,7 @@ class RollingRestartTest {
   @Test
   @Tag("night")
   void aStoreThatIsAboutToStopGetsNoLeaders() {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3);
         Connections connections = new Connections(cluster.pdEndpoint())) {
       PdCtlRun ctl = new PdCtlRun(directory, cluster.pdEndpoints());

@@ -2,6 +2,7 @@ package io.rutile.verify.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.verify.check.LinearizabilityChecker.Verdict;
 import io.rutile.verify.workload.Connections;
 import io.rutile.verify.workload.Moves;
@@ -56,7 +57,7 @@ class ScaleOutTest {
   @Test
   @Tag("night")
   void aFourthStoreGetsItsShare() {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     System.out.println("seed " + seed);
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3, 1, SMALL_MEMTABLES);
         Connections connections = new Connections(cluster.pdEndpoint())) {

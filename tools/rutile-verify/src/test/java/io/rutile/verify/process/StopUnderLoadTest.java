@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.debugpb.CompactRequest;
 import io.rutile.proto.debugpb.DB;
@@ -40,7 +41,7 @@ class StopUnderLoadTest {
   }
 
   private void run(int stops) {
-    long seed = Long.getLong("rutile.seed", System.nanoTime());
+    long seed = FirstSeed.get();
     Random random = new Random(seed);
     long slowest = 0;
     int moves = 0;

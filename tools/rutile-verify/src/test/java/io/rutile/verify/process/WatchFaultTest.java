@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.cli.pdctl.PdHttp;
 import io.rutile.client.Bytes;
 import io.rutile.client.Change;
@@ -49,7 +50,7 @@ class WatchFaultTest {
           TransactionOptions.PESSIMISTIC,
           TransactionOptions.OPTIMISTIC.withAsyncCommit(false).withOnePhaseCommit(false));
 
-  private final long seed = Long.getLong("rutile.seed", System.nanoTime());
+  private final long seed = FirstSeed.get();
   private final Set<Write> acknowledged = ConcurrentHashMap.newKeySet();
   private final Set<Bytes> undeterminedValues = ConcurrentHashMap.newKeySet();
   private final Queue<Change> prompt = new ConcurrentLinkedQueue<>();

@@ -2,6 +2,7 @@ package io.rutile.verify.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.SeedRange;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,16 +13,17 @@ import org.junit.jupiter.api.Test;
  */
 class RaftSimTest {
   private static final int TROUBLE_TICKS = 600;
+  private static final int SEEDS = 200;
 
   @Test
   void promisesHoldForTheFirstSeeds() {
-    run("RaftSim", Duration.ofSeconds(Long.getLong("rutile.seconds", 20)));
+    run("RaftSim", SeedRange.of(SEEDS));
   }
 
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("RaftSimNight", Duration.ofSeconds(Long.getLong("rutile.night.seconds", 600)));
+    run("RaftSimNight", SeedRange.nightly(SEEDS, Duration.ofMinutes(10)));
   }
 
   @Test
@@ -33,23 +35,16 @@ class RaftSimTest {
     }
   }
 
-  private static void run(String name, Duration time) {
-    Long only = Long.getLong("rutile.seed");
-    if (only != null) {
-      System.out.println(RaftSim.run(only, TROUBLE_TICKS));
-      return;
-    }
-    long from = Long.getLong("rutile.from", 1);
+  private static void run(String name, SeedRange seeds) {
     long start = System.nanoTime();
     Totals totals = new Totals();
-    long seed = from;
-    while (System.nanoTime() - start < time.toNanos()) {
-      totals.add(RaftSim.run(seed++, TROUBLE_TICKS));
-    }
+    seeds.forEach(seed -> totals.add(RaftSim.run(seed, TROUBLE_TICKS)));
     double seconds = (System.nanoTime() - start) / 1e9;
     System.out.printf(
         "RESULT %s %s events/s=%.0f violations=0%n", name, totals, totals.events / seconds);
-    assertThat(totals.leastInteresting()).as("each kind of trouble happened").isPositive();
+    if (!SeedRange.isReplay()) {
+      assertThat(totals.leastInteresting()).as("each kind of trouble happened").isPositive();
+    }
   }
 
   private static final class Totals {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.mutant.Mutant;
 import io.rutile.base.mutant.MutantLoader;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.meta.MetaSteps;
 import io.rutile.verify.cluster.ClusterSim;
 import io.rutile.verify.cluster.ClusterSteps;
@@ -89,7 +90,9 @@ class TraceTest {
   private static void inBatches(int size, BiConsumer<Long, Long> check) {
     Duration time = Duration.ofSeconds(Long.getLong("rutile.night.seconds", 1_800)).dividedBy(3);
     long began = System.nanoTime();
-    for (long from = 100; System.nanoTime() - began < time.toNanos(); from += size) {
+    for (long from = 100 + FirstSeed.get();
+        System.nanoTime() - began < time.toNanos();
+        from += size) {
       check.accept(from, from + size - 1);
     }
   }

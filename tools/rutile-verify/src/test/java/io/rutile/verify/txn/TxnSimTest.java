@@ -2,6 +2,7 @@ package io.rutile.verify.txn;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.SeedRange;
 import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Tag;
@@ -13,16 +14,17 @@ import org.junit.jupiter.api.Test;
  */
 class TxnSimTest {
   private static final int TRANSACTIONS = 12;
+  private static final int SEEDS = 300;
 
   @Test
   void promisesHoldForTheFirstSeeds() {
-    run("TxnModel", Duration.ofSeconds(20));
+    run("TxnModel", SeedRange.of(SEEDS));
   }
 
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("TxnModelNight", Duration.ofSeconds(Long.getLong("rutile.night.seconds", 600)));
+    run("TxnModelNight", SeedRange.nightly(SEEDS, Duration.ofMinutes(10)));
   }
 
   @Test
@@ -34,7 +36,7 @@ class TxnSimTest {
     }
   }
 
-  private static void run(String name, Duration time) {
+  private static void run(String name, SeedRange seeds) {
     Long only = Long.getLong("rutile.seed");
     if (only != null) {
       TxnSim.Result result = TxnSim.run(only, TRANSACTIONS, System.out::println);
@@ -42,15 +44,12 @@ class TxnSimTest {
       assertThat(result.violations()).as("seed %d", only).isEmpty();
       return;
     }
-    long start = System.nanoTime();
     Totals totals = new Totals();
-    long seed = Long.getLong("rutile.from", 1);
-    while (System.nanoTime() - start < time.toNanos()) {
+    seeds.forEach(seed -> {
       TxnSim.Result result = TxnSim.run(seed, TRANSACTIONS);
-      assertThat(result.violations()).as("seed %d", seed).isEmpty();
+      assertThat(result.violations()).isEmpty();
       totals.add(result);
-      seed++;
-    }
+    });
     System.out.printf("RESULT %s %s violations=0%n", name, totals);
     assertThat(totals.leastFrequent()).as("everything happened").isPositive();
   }

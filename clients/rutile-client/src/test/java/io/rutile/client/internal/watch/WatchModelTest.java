@@ -45,7 +45,9 @@ class WatchModelTest {
 
   private void forSeeds(int count, LongConsumer run) {
     Long only = Long.getLong("rutile.seed");
-    for (long seed : only == null ? LongStream.range(0, count).toArray() : new long[] {only}) {
+    long first = Long.getLong("rutile.from", 0);
+    for (long seed :
+        only == null ? LongStream.range(first, first + count).toArray() : new long[] {only}) {
       try {
         run.accept(seed);
       } catch (AssertionError | RuntimeException e) {

@@ -1,0 +1,47 @@
+package io.rutile.base.testing;
+
+import java.time.Duration;
+import java.util.function.LongConsumer;
+
+/**
+ * The consecutive seeds that a simulator runs, starting at {@link FirstSeed}. {@code
+ * -Drutile.seed=N} runs only that seed. A failure names its seed.
+ *
+ * @param count how many seeds run, however slow the machine is
+ * @param time how long further seeds keep starting
+ */
+public record SeedRange(int count, Duration time) {
+  /** A fixed number of seeds for the default build; {@code -Drutile.seconds=N} sets a time. */
+  public static SeedRange of(int count) {
+    Long seconds = Long.getLong("rutile.seconds");
+    return seconds == null
+        ? new SeedRange(count, Duration.ZERO)
+        : new SeedRange(1, Duration.ofSeconds(seconds));
+  }
+
+  /** At least {@code count} seeds, for {@code -Drutile.night.seconds} or else {@code time}. */
+  public static SeedRange nightly(int count, Duration time) {
+    return new SeedRange(
+        count, Duration.ofSeconds(Long.getLong("rutile.night.seconds", time.toSeconds())));
+  }
+
+  /** Whether one seed is being replayed, which cannot be expected to reach every probe. */
+  public static boolean isReplay() {
+    return Long.getLong("rutile.seed") != null;
+  }
+
+  /** Runs the seeds, and returns how many there were. */
+  public int forEach(LongConsumer simulation) {
+    long start = System.nanoTime();
+    int done = 0;
+    do {
+      long seed = FirstSeed.get() + done++;
+      try {
+        simulation.accept(seed);
+      } catch (AssertionError | RuntimeException failure) {
+        throw new AssertionError("replay with -Drutile.seed=" + seed + ": " + failure, failure);
+      }
+    } while (!isReplay() && (done < count || System.nanoTime() - start < time.toNanos()));
+    return done;
+  }
+}
