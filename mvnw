@@ -3,7 +3,7 @@
 # The distribution named in .mvn/wrapper/maven-wrapper.properties is fetched once and kept below ~/.m2/wrapper.
 # MVNW_REPOURL names another Maven repository to fetch it from.
 set -eu
-root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
+root=$(CDPATH='' cd -- "$(dirname -- "$(readlink -f -- "$0")")" && pwd)
 JAVA_HOME=$("$root/bin/find-jdk")
 export JAVA_HOME
 
@@ -35,4 +35,9 @@ if [ ! -x "$home/bin/mvn" ]; then
   rm -rf "$work"
   trap - EXIT
 fi
+# Where there is no project to build, build this one.
+case " $* " in
+  *" -f"* | *" --file"*) ;;
+  *) [ -f pom.xml ] || cd "$root" ;;
+esac
 exec "$home/bin/mvn" "$@"
