@@ -106,6 +106,10 @@
     <!-- Tests with these tags run only in the profile of the same name. -->
     <test.excludedGroups>night,interop</test.excludedGroups>
     <test.groups/>
+    <!-- A test without a @Timeout of its own fails after this long, and is interrupted. -->
+    <test.timeout>5m</test.timeout>
+    <!-- A test that ignores the interrupt fails when its module's tests have taken this many seconds. -->
+    <test.moduleTimeoutSeconds>1800</test.moduleTimeoutSeconds>
     <!-- Processes that run the tests of one module at a time; two modules are built at a time anyway. -->
     <test.forks>1</test.forks>
     <test.jvmArgs>-XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading</test.jvmArgs>
@@ -674,7 +678,10 @@
           <excludedGroups>${test.excludedGroups}</excludedGroups>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${test.forks}</forkCount>
+          <forkedProcessTimeoutInSeconds>${test.moduleTimeoutSeconds}</forkedProcessTimeoutInSeconds>
           <systemPropertyVariables>
+            <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+            <junit.jupiter.execution.timeout.mode>disabled_on_debug</junit.jupiter.execution.timeout.mode>
             <logback.configurationFile>${maven.multiModuleProjectDirectory}/tools/rutile-verify/src/test/resources/logback-test.xml</logback.configurationFile>
             <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
             <maven.home>${maven.home}</maven.home>
@@ -722,6 +729,8 @@
         <libraries.phase>package</libraries.phase>
         <test.compiler/>
         <test.excludedGroups>interop</test.excludedGroups>
+        <test.timeout>45m</test.timeout>
+        <test.moduleTimeoutSeconds>21600</test.moduleTimeoutSeconds>
       </properties>
     </profile>
     <profile>
@@ -730,6 +739,8 @@
       <properties>
         <test.groups>interop</test.groups>
         <test.excludedGroups/>
+        <test.timeout>45m</test.timeout>
+        <test.moduleTimeoutSeconds>7200</test.moduleTimeoutSeconds>
       </properties>
     </profile>
   </profiles>
