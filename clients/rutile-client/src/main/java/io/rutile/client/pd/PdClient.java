@@ -103,8 +103,19 @@ public interface PdClient extends AutoCloseable {
   /** Safe points of the keyspaces that keep their own, by keyspace id. */
   CompletableFuture<Map<Integer, Long>> keyspaceGcSafePoints();
 
-  /** The safe point that applies to one keyspace. Unlike the list, it needs no admin rights. */
-  CompletableFuture<Long> keyspaceGcSafePoint(int keyspaceId);
+  /**
+   * The safe point that applies to one keyspace. The default looks it up in {@link
+   * #keyspaceGcSafePoints}, which needs admin rights; {@link GrpcPdClient} needs none.
+   */
+  default CompletableFuture<Long> keyspaceGcSafePoint(int keyspaceId) {
+    return keyspaceGcSafePoints()
+        .thenCompose(own -> {
+          Long safePoint = own.get(keyspaceId);
+          return safePoint == null
+              ? getGcSafePoint()
+              : CompletableFuture.completedFuture(safePoint);
+        });
+  }
 
   /** Raises the safe point; the answer is the one in force, which may be another. */
   CompletableFuture<Long> updateGcSafePoint(long safePoint);
