@@ -13,6 +13,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +56,16 @@ record Calls(Executor executor) {
           }
           return then.apply(value);
         },
-        executor);
+        this::execute);
+  }
+
+  /** A request has had its effect by now, so an executor's refusal must not replace its result. */
+  private void execute(Runnable completion) {
+    try {
+      executor.execute(completion);
+    } catch (RejectedExecutionException e) {
+      ForkJoinPool.commonPool().execute(completion);
+    }
   }
 
   static <T> void complete(CompletableFuture<T> result, T value, @Nullable Throwable failure) {

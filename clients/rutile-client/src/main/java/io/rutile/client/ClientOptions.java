@@ -103,7 +103,8 @@ public final class ClientOptions {
   /**
    * Sets where the futures of {@code Async} methods complete; by default, in the common fork-join
    * pool. {@code Runnable::run} saves a thread switch, but your callbacks then run on the client's
-   * I/O threads and must never block.
+   * I/O threads and must never block. If the executor rejects a task, that future completes in the
+   * common pool.
    */
   public ClientOptions withExecutor(Executor callbacks) {
     return new ClientOptions(

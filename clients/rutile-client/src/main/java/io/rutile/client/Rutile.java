@@ -199,16 +199,12 @@ public final class Rutile implements AutoCloseable {
 
   /** Returns a snapshot that has every commit acknowledged so far, by any client. */
   public Snapshot snapshot() {
-    return latestSnapshot(timestamp());
+    return new Snapshot(Calls.await(txns.latestSnapshot(timeout)), calls);
   }
 
   /** Like {@link #snapshot()}, without blocking. */
   public CompletableFuture<Snapshot> snapshotAsync() {
-    return calls.async(txns.timestamp(timeout), this::latestSnapshot);
-  }
-
-  private Snapshot latestSnapshot(long now) {
-    return new Snapshot(txns.freshSnapshot(now, timeout), calls);
+    return calls.async(txns.latestSnapshot(timeout), reader -> new Snapshot(reader, calls));
   }
 
   /**

@@ -80,6 +80,10 @@ public final class Transaction implements KeyReader, AutoCloseable {
    * Locks a key until the transaction ends, waiting for any transaction that holds it. The key need
    * not exist. This works in optimistic transactions too.
    *
+   * <p>A lock never hides a conflict. If the transaction writes the key and has also read it from
+   * its snapshot, or has written it before this call, the commit fails as it would without the
+   * lock.
+   *
    * @return this transaction's own write if there is one, and otherwise the latest committed value,
    *     which may be newer than the snapshot
    * @throws ConflictException if waiting would deadlock

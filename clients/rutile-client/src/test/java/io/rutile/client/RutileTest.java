@@ -13,6 +13,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.rutile.proto.errorpb.DataIsNotReady;
 import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.errorpb.StaleCommand;
+import io.rutile.proto.kvrpcpb.BatchGetResponse;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.KeyError;
@@ -20,6 +22,7 @@ import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.proto.kvrpcpb.RawScanResponse;
+import io.rutile.proto.kvrpcpb.ScanResponse;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import java.io.IOException;
@@ -27,6 +30,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -73,6 +78,8 @@ class RutileTest {
                   RawGetResponse.newBuilder().setValue(request.getRawGet().getKey()));
           case RAWPUT -> response.setRawPut(RawPutResponse.getDefaultInstance());
           case GET -> response.setGet(GetResponse.newBuilder().setValue(request.getGet().getKey()));
+          case BATCHGET -> response.setBatchGet(BatchGetResponse.getDefaultInstance());
+          case SCAN -> response.setScan(ScanResponse.getDefaultInstance());
           case PREWRITE -> response.setPrewrite(PrewriteResponse.newBuilder().setOnePcCommitTs(42));
           default -> response;
         });
@@ -115,6 +122,73 @@ class RutileTest {
     assertThatThrownBy(() -> db.raw().atomic().put(KEY, KEY))
         .isInstanceOf(UndeterminedException.class);
     assertThat(cluster.received).hasSize(3);
+  }
+
+  @Test
+  void aStaleCommandLeavesTheOutcomeOfAWriteOpen() {
+    Error.Builder stale = Error.newBuilder().setStaleCommand(StaleCommand.getDefaultInstance());
+    once(
+        completedFuture(
+            Response.newBuilder().setRawPut(RawPutResponse.newBuilder().setRegionError(stale))));
+    assertThatThrownBy(() -> db.raw().atomic().put(KEY, KEY))
+        .isInstanceOf(UndeterminedException.class);
+    assertThat(cluster.received).hasSize(1);
+
+    once(
+        completedFuture(
+            Response.newBuilder().setRawGet(RawGetResponse.newBuilder().setRegionError(stale))));
+    assertThat(db.raw().get(KEY)).contains(KEY);
+  }
+
+  @Test
+  void aReadThatTheSafePointOvertakesFailsHoweverRecentTheLastCheck() {
+    Snapshot snapshot = db.snapshot(db.timestamp());
+    List<Runnable> reads =
+        List.of(
+            () -> snapshot.get(KEY),
+            () -> snapshot.getAll(List.of(KEY)),
+            () -> snapshot.scan(Range.all()).toList());
+    for (Runnable read : reads) {
+      cluster.safePoint = snapshot.timestamp();
+      cluster.script = RutileTest::succeed;
+      read.run();
+      cluster.script =
+          request -> {
+            cluster.safePoint = snapshot.timestamp() + 1;
+            return succeed(request);
+          };
+
+      assertThatThrownBy(read::run).isInstanceOf(SnapshotTooOldException.class);
+    }
+  }
+
+  @Test
+  void aTransactionThatTheSafePointHasPassedCannotCommit() {
+    Transaction txn = db.begin();
+    txn.put(KEY, KEY);
+    cluster.safePoint = txn.startTimestamp() + 1;
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> txn.get(Bytes.EMPTY))
+                .isInstanceOf(SnapshotTooOldException.class));
+
+    assertThatThrownBy(txn::commit).isInstanceOf(SnapshotTooOldException.class);
+    assertThat(cluster.received).noneMatch(Request::hasPrewrite);
+  }
+
+  @Test
+  void anExecutorThatRejectsDoesNotHideACommit() {
+    ExecutorService stopped = Executors.newSingleThreadExecutor();
+    stopped.shutdown();
+    ClientOptions options =
+        ClientOptions.DEFAULT.withConnectTimeout(PATIENCE).withTimeout(PATIENCE);
+    try (Rutile client = Rutile.connect(cluster.address(), options.withExecutor(stopped))) {
+      Transaction txn = client.begin();
+      txn.put(KEY, KEY);
+
+      assertThat(txn.commitAsync().join()).isEqualTo(42);
+    }
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.Store;
+import io.rutile.proto.pdpb.GCState;
 import io.rutile.proto.pdpb.GetGCStateRequest;
 import io.rutile.proto.pdpb.GetGCStateResponse;
 import io.rutile.proto.pdpb.GetMembersRequest;
@@ -45,6 +46,7 @@ final class ScriptedCluster implements AutoCloseable {
   final AtomicInteger messages = new AtomicInteger();
   final AtomicInteger regionLookups = new AtomicInteger();
   volatile Peer leader = FIRST;
+  volatile long safePoint;
 
   /** A future that never completes is a frozen store; a failed one ends the stream. */
   volatile Function<Request, CompletableFuture<Response.Builder>> script;
@@ -158,7 +160,8 @@ final class ScriptedCluster implements AutoCloseable {
 
     @Override
     public void getGCState(GetGCStateRequest request, StreamObserver<GetGCStateResponse> call) {
-      reply(call, GetGCStateResponse.getDefaultInstance());
+      GCState.Builder state = GCState.newBuilder().setGcSafePoint(safePoint);
+      reply(call, GetGCStateResponse.newBuilder().setGcState(state).build());
     }
   }
 }

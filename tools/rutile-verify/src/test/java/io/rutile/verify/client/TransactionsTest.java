@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.Bytes;
 import io.rutile.client.ConflictException;
 import io.rutile.client.KeyExistsException;
@@ -23,6 +24,7 @@ import io.rutile.client.TransactionOptions;
 import io.rutile.client.UnavailableException;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
@@ -186,6 +188,74 @@ class TransactionsTest {
       assertThatThrownBy(scanning::commit).isInstanceOf(ConflictException.class);
       assertThat(db.snapshot(blind.commit()).get(left)).contains(TWO);
     }
+  }
+
+  /** Steps on one key: get, getAll, scan, lock and put. Another transaction commits it at x. */
+  @ParameterizedTest(name = "pessimistic {0}: {1}")
+  @CsvSource({
+    "false, get put x lock, true", "false, put x lock, true", "false, get x lock put, true",
+    "false, all x lock put, true", "false, x lock get put, true", "false, scan x lock put, true",
+    "true, scan put x lock, true", "true, scan x get put, true", "true, x all scan put, true",
+    "false, x lock put, false", "false, x lock put lock, false", "false, get x lock, false",
+    "false, get lock put, false", "true, put x lock, false", "true, other x get put, false"
+  })
+  void aLockNeverHidesAConflict(boolean pessimistic, String steps, boolean conflicts) {
+    try (Transaction txn = db.begin(pessimistic ? LASTING : OPTIMISTIC.withLockTtl(PATIENCE))) {
+      for (String step : steps.split(" ", -1)) {
+        switch (step) {
+          case "get" -> txn.get(left);
+          case "all" -> txn.getAll(List.of(left));
+          case "scan" -> txn.scan(Range.prefix(left)).toList();
+          case "other" -> txn.scan(Range.prefix(right)).toList();
+          case "lock" -> txn.getForUpdate(left);
+          case "put" -> txn.put(left, ONE);
+          case "x" -> db.update(other -> other.put(left, TWO));
+          default -> throw new IllegalArgumentException(step);
+        }
+      }
+      if (conflicts) {
+        assertThatThrownBy(txn::commit).isInstanceOf(ConflictException.class);
+      } else {
+        txn.commit();
+      }
+    }
+
+    assertThat(db.snapshot().get(left)).contains(conflicts || !steps.contains("put") ? TWO : ONE);
+    awaitNoLocks();
+  }
+
+  @ParameterizedTest
+  @MethodSource("modes")
+  void aCommitIsInTheNextSnapshotAfterAReadSlightlyAheadOfTheTso(CommitMode mode) {
+    readAhead(cluster, Duration.ofMillis(200));
+    db.update(mode.options(), txn -> txn.put(left, ONE));
+
+    assertThat(db.snapshot().get(left)).contains(ONE);
+  }
+
+  @Test
+  void aCommitFallsBackToTwoPhasesAfterAReadFarAheadOfTheTso(@TempDir Path own) {
+    try (ClientCluster skewed = new ClientCluster(own, Map.of(), ClientCluster.PATIENT)) {
+      skewed.split("m", false);
+      readAhead(skewed, Duration.ofSeconds(50));
+      for (List<Bytes> keys : List.of(List.of(left), List.of(left, right))) {
+        Transaction txn = skewed.db.begin();
+        keys.forEach(key -> txn.put(key, ONE));
+        long commitTs = txn.commit();
+
+        assertThat(commitTs).isLessThan(txn.startTimestamp() + TimeStamp.compose(40_000, 0));
+        assertThat(skewed.db.snapshot().getAll(keys)).hasSameSizeAs(keys);
+      }
+    }
+  }
+
+  /** Reads as a program does that takes its timestamps from a fast clock. */
+  private void readAhead(ClientCluster target, Duration lead) {
+    GetRequest.Builder get =
+        GetRequest.newBuilder()
+            .setKey(wire(left))
+            .setVersion(target.db.timestamp() + TimeStamp.compose(lead.toMillis(), 0));
+    assertThat(target.send(left, Rpc.GET, c -> get.setContext(c).build()).hasError()).isFalse();
   }
 
   @Test
@@ -382,11 +452,8 @@ class TransactionsTest {
     assertThat(db.snapshot(commitTs).get(left)).contains(ONE);
     assertThat(db.snapshot(commitTs - 1).get(left)).isEmpty();
     assertThatIllegalArgumentException().isThrownBy(() -> db.snapshot(Long.MAX_VALUE));
-    await()
-        .atMost(PATIENCE)
-        .untilAsserted(() ->
-            assertThatThrownBy(() -> db.snapshot(collected).get(left))
-                .isInstanceOf(SnapshotTooOldException.class));
+    assertThatThrownBy(() -> db.snapshot(collected).get(left))
+        .isInstanceOf(SnapshotTooOldException.class);
   }
 
   @Test

@@ -108,7 +108,9 @@ final class Attempt<Q extends MessageLite, A> {
     if (error == null) {
       return Futures.finish(response);
     }
-    if (error.hasUndeterminedResult()) {
+    // TiKV also answers StaleCommand for a proposal that the next leader may still commit.
+    if (error.hasUndeterminedResult()
+        || (error.hasStaleCommand() && rpc.resend() != Rpc.Resend.SAFE)) {
       return onUnanswered(error.getMessage(), null);
     }
     return Futures.retryAfter(

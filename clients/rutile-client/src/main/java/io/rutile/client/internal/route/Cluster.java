@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
@@ -29,6 +30,7 @@ public final class Cluster {
   private final Transport transport;
   private final Watchdog watchdog;
   private final Set<CompletableFuture<?>> background = ConcurrentHashMap.newKeySet();
+  private final AtomicLong latestTimestamp = new AtomicLong();
   private volatile boolean closed;
 
   /** A cluster that is reached by unary calls, and so needs no closing. */
@@ -69,7 +71,26 @@ public final class Cluster {
   }
 
   public CompletableFuture<Long> timestamp(Backoff backoff) {
-    return askPd(PdClient::tso, backoff);
+    return askPd(PdClient::tso, backoff)
+        .thenApply(timestamp -> {
+          latestTimestamp.accumulateAndGet(timestamp, Math::max);
+          return timestamp;
+        });
+  }
+
+  /** A new timestamp that is at least {@code least}; waits for the TSO to get there. */
+  public CompletableFuture<Long> timestampFrom(long least, Backoff backoff) {
+    return Futures.retry(() ->
+        timestamp(backoff)
+            .thenCompose(now ->
+                now >= least
+                    ? Futures.finish(now)
+                    : Futures.retryAfter(backoff.pause("PD's TSO has not reached " + least))));
+  }
+
+  /** The greatest timestamp that this client has received; all future ones are above it. */
+  public long latestTimestamp() {
+    return latestTimestamp.get();
   }
 
   /** Repeats a PD request while PD is unavailable, until the backoff's deadline. */

@@ -29,7 +29,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A failure is reported by what is known about the outcome. If a request that can decide it went
  * unanswered, the result is UNDETERMINED and the locks stay for readers to resolve. Otherwise the
- * transaction is rolled back. Once it is committed, no later failure is reported.
+ * transaction is rolled back.
+ *
+ * <p>A commit ts that a store has chosen is returned only when the TSO has reached it, or the next
+ * snapshot could miss the commit. If PD cannot confirm that, the result is UNDETERMINED too. No
+ * other failure is reported once the transaction is committed.
  *
  * <p>A 1PC request whose response was lost is sent again, and the retry returns the commit ts. If
  * the region has split meanwhile, the retry is a 2PC prewrite, which succeeds on committed keys
@@ -49,6 +53,9 @@ final class Committer {
   /** The commit of the primary key went unanswered. */
   private boolean primaryInDoubt;
 
+  /** The least commit ts that the locks are known to accept. */
+  private long minCommitTs;
+
   Committer(TxnContext txn, Prewriter prewriter, Consumer<CompletableFuture<?>> background) {
     this.txn = txn;
     this.prewriter = prewriter;
@@ -67,7 +74,35 @@ final class Committer {
             background.accept(commitSecondaries(commitTs));
           }
           return commitTs;
+        })
+        .thenCompose(this::awaitVisible);
+  }
+
+  private CompletableFuture<Long> awaitVisible(long commitTs) {
+    if (txn.cluster().latestTimestamp() >= commitTs - 1) {
+      return completedFuture(commitTs);
+    }
+    return txn.cluster()
+        .timestampFrom(commitTs - 1, backoffWithWindow())
+        .handle((reached, failure) -> {
+          if (failure != null) {
+            Throwable cause = Futures.unwrap(failure);
+            throw new RequestException(
+                Kind.UNDETERMINED,
+                "transaction "
+                    + txn.startTs()
+                    + " committed at "
+                    + commitTs
+                    + ", but new snapshots may not have it yet: "
+                    + cause.getMessage(),
+                cause);
+          }
+          return commitTs;
         });
+  }
+
+  private Backoff backoffWithWindow() {
+    return txn.router().backoff(txn.settings().timeout().plus(Prewriter.COMMIT_WINDOW));
   }
 
   private CompletableFuture<Long> decide() {
@@ -76,7 +111,8 @@ final class Committer {
     if (decided != 0) {
       return completedFuture(decided);
     }
-    Backoff backoff = txn.backoff();
+    minCommitTs = prewriter.twoPcMinCommitTs();
+    Backoff backoff = backoffWithWindow();
     CompletableFuture<Long> earlier =
         prewriter.onePcInDoubt()
             ? new StatusCheck(txn.router()).commitTs(prewriter.primary(), txn.startTs(), backoff)
@@ -91,7 +127,7 @@ final class Committer {
   private CompletableFuture<Optional<Long>> commitPrimary(Backoff backoff) {
     ByteString primary = prewriter.primary();
     return txn.cluster()
-        .timestamp(backoff)
+        .timestampFrom(minCommitTs, backoff)
         .thenCompose(commitTs ->
             txn.router()
                 .send(
@@ -102,6 +138,7 @@ final class Committer {
                     backoff)
                 .thenApply(response -> {
                   if (response.getError().hasCommitTsExpired()) {
+                    minCommitTs = response.getError().getCommitTsExpired().getMinCommitTs();
                     return Optional.empty();
                   }
                   KeyErrors.check(response.getError(), txn.router().keyspace());

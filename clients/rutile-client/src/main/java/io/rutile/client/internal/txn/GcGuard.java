@@ -9,41 +9,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks one snapshot against the GC safe point after its reads, at most once every few seconds. A
- * snapshot that has just been taken is trusted, so short transactions never ask PD. Safe for use by
- * any thread.
+ * Checks one snapshot against the GC safe point after each of its reads. A store may collect as
+ * soon as the safe point has moved, so an answer that PD gave before a read proves nothing.
+ *
+ * <p>The exception is a timestamp in its first second. A safe point that recent would break every
+ * transaction in flight, so it is assumed not to exist, and short transactions never ask PD.
+ *
+ * @param safePoint null to check nothing
+ * @param youngUntilNanos monotonic time at which the exception ends
  */
-final class GcGuard {
-  /** Less than the 10 s at which stores poll the safe point. */
-  private static final long TRUSTED_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-  private final Router router;
-  private final @Nullable SafePoint safePoint;
-  private final long timestamp;
-  private volatile long trustedUntilNanos;
-
-  GcGuard(Router router, @Nullable SafePoint safePoint, long timestamp, boolean fresh) {
-    this.router = router;
-    this.safePoint = safePoint;
-    this.timestamp = timestamp;
-    this.trustedUntilNanos = now() + (fresh ? TRUSTED_NANOS : 0);
-  }
+record GcGuard(Router router, @Nullable SafePoint safePoint, long timestamp, long youngUntilNanos) {
+  static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Passes on the result of a read unless garbage collection may have affected it. */
   <T> CompletableFuture<T> verify(T result, Duration timeout) {
-    long now = now();
-    if (safePoint == null || now - trustedUntilNanos < 0) {
+    if (safePoint == null || router.cluster().clock().monotonicNanos() - youngUntilNanos < 0) {
       return completedFuture(result);
     }
-    return safePoint
-        .check(timestamp, router.backoff(timeout))
-        .thenApply(valid -> {
-          trustedUntilNanos = now + TRUSTED_NANOS;
-          return result;
-        });
-  }
-
-  private long now() {
-    return router.cluster().clock().monotonicNanos();
+    return safePoint.check(timestamp, router.backoff(timeout)).thenApply(valid -> result);
   }
 }

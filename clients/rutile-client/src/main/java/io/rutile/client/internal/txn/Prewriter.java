@@ -3,6 +3,7 @@ package io.rutile.client.internal.txn;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Fanout;
 import io.rutile.client.internal.route.RequestException;
@@ -15,13 +16,19 @@ import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest.PessimisticAction;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The first phase of a commit: locks all keys, region by region in parallel. It asks for 1PC when
  * all keys fit one request, and for async commit when the primary lock can list them all. A store
  * may decline either, and the transaction then falls back to 2PC.
+ *
+ * <p>With both, the store chooses a commit ts above all its reads, and one of those may have been
+ * ahead of the TSO. Each request therefore caps the commit ts at {@link #COMMIT_WINDOW} from now.
  *
  * <p>Used once. Responses arrive on any thread, so the mutable state is guarded by {@code this}.
  */
@@ -31,10 +38,16 @@ final class Prewriter {
 
   private static final int ASYNC_KEY_BYTES_MAX = 4096;
 
+  /**
+   * A prewrite that takes longer falls back to 2PC; a commit waits at most this long for the TSO.
+   */
+  static final Duration COMMIT_WINDOW = Duration.ofSeconds(1);
+
   private final TxnContext txn;
   private final List<Mutation> mutations;
   private final ByteString primary;
   private final PessimisticLocks locks;
+  private final Set<ByteString> protectedByLocks;
   private boolean async;
   private boolean onePcInDoubt;
   private boolean inDoubt;
@@ -42,11 +55,28 @@ final class Prewriter {
   private long minCommitTs;
   private long onePcCommitTs;
 
-  Prewriter(TxnContext txn, List<Mutation> mutations, ByteString primary, PessimisticLocks locks) {
+  /** The physical time of a recent timestamp, and the monotonic time at which it arrived. */
+  private long tsoMillis;
+
+  private long tsoNanos;
+
+  /** No lock that a store wrote before it fell back to 2PC has a greater min_commit_ts. */
+  private long fallbackTs;
+
+  /**
+   * @param protectedByLocks the keys that need no check for versions after the start ts
+   */
+  Prewriter(
+      TxnContext txn,
+      List<Mutation> mutations,
+      ByteString primary,
+      PessimisticLocks locks,
+      Set<ByteString> protectedByLocks) {
     this.txn = txn;
     this.mutations = mutations;
     this.primary = primary;
     this.locks = locks;
+    this.protectedByLocks = protectedByLocks;
     this.async =
         txn.settings().asyncCommit()
             && mutations.size() <= ASYNC_KEYS_MAX
@@ -69,6 +99,11 @@ final class Prewriter {
   /** The commit ts if the successful prewrites have committed the transaction; otherwise 0. */
   synchronized long asyncCommitTs() {
     return async ? minCommitTs : 0;
+  }
+
+  /** The least commit ts that all locks accept in 2PC, unless a reader pushes the primary. */
+  synchronized long twoPcMinCommitTs() {
+    return Math.max(minCommitTs, fallbackTs);
   }
 
   /** Whether a prewrite that could commit the transaction went unanswered. */
@@ -94,19 +129,29 @@ final class Prewriter {
             ? txn.cluster().timestamp(backoff)
             : completedFuture(txn.startTs() + 1);
     return floor.thenCompose(timestamp -> {
-      raiseMinCommitTs(Math.max(timestamp, locks.forUpdateTs() + 1));
+      begin(timestamp);
       return Fanout.of(txn.router(), m -> m.getKey().toByteArray(), Mutation::getSerializedSize)
           .run(mutations, backoff, this::prewrite);
     });
   }
 
-  private synchronized void raiseMinCommitTs(long timestamp) {
-    minCommitTs = Math.max(minCommitTs, timestamp);
+  private synchronized void begin(long timestamp) {
+    minCommitTs = Math.max(timestamp, locks.forUpdateTs() + 1);
+    tsoMillis = TimeStamp.physicalMillis(timestamp);
+    tsoNanos = txn.nowNanos();
+  }
+
+  private synchronized long maxCommitTs() {
+    long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(txn.nowNanos() - tsoNanos);
+    return TimeStamp.compose(tsoMillis + elapsedMillis + COMMIT_WINDOW.toMillis(), 0);
   }
 
   private CompletableFuture<Boolean> prewrite(Route route, List<Mutation> batch, Backoff backoff) {
     boolean onePc = txn.settings().onePc() && batch.size() == mutations.size();
     PrewriteRequest.Builder request = request(batch).setTryOnePc(onePc);
+    if (onePc || request.getUseAsyncCommit()) {
+      request.setMaxCommitTs(maxCommitTs());
+    }
     boolean retry = backoff.undetermined();
     return txn.router()
         .attempt(
@@ -129,7 +174,7 @@ final class Prewriter {
           if (response.get().getErrorsCount() > 0) {
             return onKeyErrors(response.get().getErrorsList(), batch, backoff);
           }
-          onSuccess(response.get(), onePc);
+          onSuccess(request, response.get());
           return completedFuture(true);
         });
   }
@@ -151,7 +196,7 @@ final class Prewriter {
       }
       if (locks.forUpdateTs() != 0) {
         request.addPessimisticActions(
-            locks.held().containsKey(mutation.getKey())
+            protectedByLocks.contains(mutation.getKey())
                 ? PessimisticAction.DO_PESSIMISTIC_CHECK
                 : PessimisticAction.DO_CONSTRAINT_CHECK);
       }
@@ -163,11 +208,12 @@ final class Prewriter {
     mayHaveLocked = true;
     onePcInDoubt |= request.getTryOnePc();
     inDoubt |= request.getTryOnePc() || request.getUseAsyncCommit();
+    fallbackTs = Math.max(fallbackTs, request.getMaxCommitTs());
   }
 
-  private synchronized void onSuccess(PrewriteResponse response, boolean onePc) {
+  private synchronized void onSuccess(PrewriteRequest.Builder request, PrewriteResponse response) {
     mayHaveLocked = true;
-    if (onePc) {
+    if (request.getTryOnePc()) {
       // A retry that finds its earlier attempt committed may report that as min_commit_ts.
       onePcCommitTs =
           response.getOnePcCommitTs() != 0
@@ -175,7 +221,11 @@ final class Prewriter {
               : response.getMinCommitTs();
     }
     async &= response.getMinCommitTs() != 0;
-    raiseMinCommitTs(response.getMinCommitTs());
+    minCommitTs = Math.max(minCommitTs, response.getMinCommitTs());
+    if (response.getMinCommitTs() == 0 && request.getMutationsCount() > 1) {
+      // The store may have fallen back after some of the keys, and does not say what those got.
+      fallbackTs = Math.max(fallbackTs, request.getMaxCommitTs());
+    }
   }
 
   /**

@@ -8,20 +8,23 @@ import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.pd.PdClient;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The GC safe point of a keyspace. Stores serve reads below it from whatever versions are left, so
- * the client has to refuse them. Safe for use by any thread.
+ * the client has to refuse them.
+ *
+ * <p>Safe for use by any thread. One request to PD is in flight at a time, and all callers that
+ * arrive meanwhile share the next.
  */
 public final class SafePoint {
-  private static final long CACHED_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  private record Known(long safePoint, long askedNanos) {}
-
   private final Router router;
-  private volatile @Nullable Known known;
+
+  /** Completes, always normally, after the latest request. Guarded by {@code this}. */
+  private CompletableFuture<?> tail = completedFuture(null);
+
+  /** The request that has not been sent yet. Guarded by {@code this}. */
+  private @Nullable CompletableFuture<Long> next;
 
   public SafePoint(Router router) {
     this.router = router;
@@ -29,7 +32,7 @@ public final class SafePoint {
 
   /** Fails with SNAPSHOT_TOO_OLD if versions that are visible at {@code timestamp} may be gone. */
   public CompletableFuture<Void> check(long timestamp, Backoff backoff) {
-    return current(backoff)
+    return fresh(backoff)
         .thenAccept(safePoint -> {
           if (timestamp < safePoint) {
             throw new RequestException(
@@ -39,28 +42,30 @@ public final class SafePoint {
         });
   }
 
-  private CompletableFuture<Long> current(Backoff backoff) {
-    long now = router.cluster().clock().monotonicNanos();
-    Known cached = known;
-    if (cached != null && now - cached.askedNanos() < CACHED_NANOS) {
-      return completedFuture(cached.safePoint());
-    }
-    return fresh(backoff);
-  }
-
   /** The safe point as PD has it after this call. */
   public CompletableFuture<Long> fresh(Backoff backoff) {
-    long now = router.cluster().clock().monotonicNanos();
-    return router
-        .cluster()
-        .askPd(this::load, backoff)
-        .thenApply(safePoint -> {
-          known = new Known(safePoint, now);
-          return safePoint;
-        });
+    return router.cluster().askPd(this::share, backoff);
   }
 
-  private CompletableFuture<Long> load(PdClient pd) {
+  private CompletableFuture<Long> share(PdClient pd) {
+    CompletableFuture<Void> joined = new CompletableFuture<>();
+    CompletableFuture<Long> shared;
+    synchronized (this) {
+      if (next != null) {
+        return next;
+      }
+      shared = CompletableFuture.allOf(tail, joined).thenCompose(due -> send(pd));
+      next = shared;
+      tail = shared.handle((safePoint, failure) -> true);
+    }
+    joined.complete(null);
+    return shared;
+  }
+
+  private CompletableFuture<Long> send(PdClient pd) {
+    synchronized (this) {
+      next = null;
+    }
     return router.keyspace().id().map(pd::keyspaceGcSafePoint).orElseGet(pd::getGcSafePoint);
   }
 }

@@ -64,6 +64,11 @@ public final class SnapshotReader {
     return new SnapshotReader(router, resolver, timestamp, newTimeout, gc);
   }
 
+  /** Fails with SNAPSHOT_TOO_OLD if the GC safe point has passed the timestamp. */
+  CompletableFuture<?> checkSafePoint() {
+    return gc.verify(true, timeout);
+  }
+
   public CompletableFuture<Optional<byte[]>> get(byte[] key) {
     byte[] target = router.keyspace().toRequest(key);
     Backoff backoff = router.backoff(timeout);
@@ -121,7 +126,8 @@ public final class SnapshotReader {
         spec,
         timeout,
         (route, page, backoff) ->
-            scanPage(spec, route, page, backoff).thenCompose(pairs -> gc.verify(pairs, timeout)));
+            scanPage(spec, route, page, backoff)
+                .thenCompose(pairs -> Futures.ifPresent(pairs, read -> gc.verify(pairs, timeout))));
   }
 
   private CompletableFuture<Optional<List<KvPair>>> scanPage(

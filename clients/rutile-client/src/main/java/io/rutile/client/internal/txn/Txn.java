@@ -11,10 +11,12 @@ import io.rutile.client.internal.route.ScanSpec;
 import io.rutile.proto.kvrpcpb.Mutation;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +26,14 @@ import org.jspecify.annotations.Nullable;
  * those writes, and commits all of them or none.
  *
  * <p>A written key is protected in one of two ways: by a pessimistic lock since it was read, or by
- * the prewrite's check that it has not changed since the start ts. A pessimistic transaction locks
- * its blind writes just before it commits, unless it has scanned: a write may then depend on a
- * value of the snapshot, and needs the check.
+ * the prewrite's check that it has not changed since the start ts. A lock replaces that check only
+ * if the write cannot depend on an older value. So the check stays for a key that was also read
+ * from the snapshot, and for one that was written before it was locked. Adding a lock therefore
+ * never hides a conflict. A pessimistic transaction that has not scanned has seen nothing of its
+ * snapshot: it locks its blind writes just before it commits, and needs no check.
  *
- * <p>Safe for use by any thread. The state and the buffer are guarded by {@code this}; the buffer
- * does not change once the transaction has left {@code ACTIVE}.
+ * <p>Safe for use by any thread. The state, the buffer and the reads are guarded by {@code this};
+ * the last two do not change once the transaction has left {@code ACTIVE}.
  */
 public final class Txn {
   private enum State {
@@ -50,9 +54,13 @@ public final class Txn {
   private final SnapshotReader snapshot;
   private final Heartbeat heartbeat;
   private final PessimisticLocks locks;
+  private final SnapshotReads reads = new SnapshotReads();
+
+  /** Request keys that were written before they were locked. Used by enqueued operations only. */
+  private final Set<ByteString> lockedLate = new HashSet<>();
+
   private WriteBuffer buffer;
   private State state = State.ACTIVE;
-  private boolean scanned;
   private @Nullable Throwable commitFailure;
   private volatile CompletableFuture<?> cleanup = completedFuture(null);
 
@@ -82,7 +90,13 @@ public final class Txn {
     if (own != null) {
       return completedFuture(own);
     }
-    return txn.settings().pessimistic() ? getForUpdate(key) : snapshot.get(key);
+    if (txn.settings().pessimistic()) {
+      return getForUpdate(key);
+    }
+    if (isActive()) {
+      reads.add(key);
+    }
+    return snapshot.get(key);
   }
 
   /** The keys that exist, in no particular order. */
@@ -97,7 +111,10 @@ public final class Txn {
         own.ifPresent(value -> found.add(new Entry(key, value)));
       }
     }
-    return (txn.settings().pessimistic() ? lock(unwritten) : snapshot.getAll(unwritten))
+    if (isActive() && !txn.settings().pessimistic()) {
+      unwritten.forEach(reads::add);
+    }
+    return (txn.settings().pessimistic() ? lock(unwritten, false) : snapshot.getAll(unwritten))
         .thenApply(stored -> {
           found.addAll(stored);
           return found;
@@ -107,30 +124,36 @@ public final class Txn {
   /** Locks a key, and yields this transaction's own write or else the latest committed value. */
   public synchronized CompletableFuture<Optional<byte[]>> getForUpdate(byte[] key) {
     Optional<byte[]> own = buffer.writes().get(key);
-    return lock(List.of(key))
+    return lock(List.of(key), own != null)
         .thenApply(latest -> own != null ? own : latest.stream().findFirst().map(Entry::value));
   }
 
-  private CompletableFuture<List<Entry>> lock(List<byte[]> keys) {
+  private CompletableFuture<List<Entry>> lock(List<byte[]> keys, boolean written) {
     checkActive();
     List<ByteString> targets = keys.stream().map(buffer::requestKey).toList();
-    return locks.enqueue(() ->
-        locks
-            .acquire(targets)
-            .thenApply(done -> {
-              List<Entry> found = new ArrayList<>();
-              for (int i = 0; i < keys.size(); i++) {
-                Optional<ByteString> value = requireNonNull(locks.held().get(targets.get(i)));
-                if (value.isPresent()) {
-                  found.add(new Entry(keys.get(i), value.get().toByteArray()));
-                }
-              }
-              return found;
-            }));
+    return locks.enqueue(() -> {
+      if (written) {
+        targets.stream().filter(key -> !locks.held().containsKey(key)).forEach(lockedLate::add);
+      }
+      return locks.acquire(targets).thenApply(done -> lockedValues(keys, targets));
+    });
+  }
+
+  private List<Entry> lockedValues(List<byte[]> keys, List<ByteString> targets) {
+    List<Entry> found = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      Optional<ByteString> value = requireNonNull(locks.held().get(targets.get(i)));
+      if (value.isPresent()) {
+        found.add(new Entry(keys.get(i), value.get().toByteArray()));
+      }
+    }
+    return found;
   }
 
   public synchronized Cursor scan(ScanSpec spec) {
-    scanned = true;
+    if (isActive()) {
+      reads.add(spec);
+    }
     return OverlayCursor.of(snapshot, buffer.writes(), spec);
   }
 
@@ -165,9 +188,10 @@ public final class Txn {
     checkActive();
     state = State.COMMITTING;
     WriteBuffer writes = buffer;
-    boolean lockBlindWrites = txn.settings().pessimistic() && !scanned;
+    boolean lockBlindWrites = txn.settings().pessimistic() && reads.isEmpty();
     return locks
-        .enqueue(() -> prepare(writes, lockBlindWrites).thenCompose(ready -> commit(writes)))
+        .enqueue(() ->
+            prepare(writes, lockBlindWrites).thenCompose(ready -> commit(writes, lockBlindWrites)))
         .whenComplete((commitTs, failure) -> onCommitted(failure));
   }
 
@@ -178,6 +202,7 @@ public final class Txn {
             : completedFuture(null);
     return locked
         .thenCompose(done -> checkInserts(writes))
+        .thenCompose(done -> checkSafePoint(writes))
         .thenCompose(done -> locks.releaseUnconfirmed())
         .whenComplete((done, failure) -> {
           if (failure != null) {
@@ -200,15 +225,34 @@ public final class Txn {
         });
   }
 
-  private CompletableFuture<Long> commit(WriteBuffer writes) {
+  /** Below the safe point, the versions that a prewrite would conflict with may be gone. */
+  private CompletableFuture<?> checkSafePoint(WriteBuffer writes) {
+    return writes.writes().isEmpty() ? completedFuture(null) : snapshot.checkSafePoint();
+  }
+
+  /** The request keys whose lock replaces the check for versions after the start ts. */
+  private Set<ByteString> protectedByLocks(WriteBuffer writes, boolean lockBlindWrites) {
+    Set<ByteString> keys = new HashSet<>(locks.held().keySet());
+    if (!lockBlindWrites) {
+      keys.removeIf(locked -> {
+        byte[] key = txn.router().keyspace().fromResponse(locked);
+        return writes.writes().containsKey(key)
+            && (lockedLate.contains(locked) || reads.contains(key));
+      });
+    }
+    return keys;
+  }
+
+  private CompletableFuture<Long> commit(WriteBuffer writes, boolean lockBlindWrites) {
     List<Mutation> mutations = writes.mutations(locks.held().keySet());
     if (mutations.isEmpty()) {
       return completedFuture(0L);
     }
     ByteString primary = Objects.requireNonNullElse(locks.primary(), mutations.get(0).getKey());
     heartbeat.start(primary, txn.nowNanos());
-    return new Committer(txn, new Prewriter(txn, mutations, primary, locks), this::cleanUp)
-        .commit();
+    Prewriter prewriter =
+        new Prewriter(txn, mutations, primary, locks, protectedByLocks(writes, lockBlindWrites));
+    return new Committer(txn, prewriter, this::cleanUp).commit();
   }
 
   private synchronized void onCommitted(@Nullable Throwable failure) {

@@ -29,23 +29,31 @@ public final class Txns {
   }
 
   public CompletableFuture<Txn> begin(TxnSettings settings) {
-    long startNanos = router.cluster().clock().monotonicNanos();
+    long startNanos = nowNanos();
     return timestamp(settings.timeout())
         .thenApply(startTs ->
             new Txn(
                 new TxnContext(router, resolver, settings, startTs, startNanos),
-                freshSnapshot(startTs, settings.timeout())));
+                reader(startTs, settings.timeout(), startNanos + GcGuard.YOUNG_NANOS)));
   }
 
-  /** Reads at a timestamp that PD has just issued. */
-  public SnapshotReader freshSnapshot(long timestamp, Duration timeout) {
-    return new SnapshotReader(
-        router, resolver, timestamp, timeout, new GcGuard(router, safePoint, timestamp, true));
+  /** Reads at a new timestamp. */
+  public CompletableFuture<SnapshotReader> latestSnapshot(Duration timeout) {
+    long youngUntilNanos = nowNanos() + GcGuard.YOUNG_NANOS;
+    return timestamp(timeout).thenApply(now -> reader(now, timeout, youngUntilNanos));
   }
 
   /** Reads at any past timestamp. */
   public SnapshotReader snapshot(long timestamp, Duration timeout) {
-    return new SnapshotReader(
-        router, resolver, timestamp, timeout, new GcGuard(router, safePoint, timestamp, false));
+    return reader(timestamp, timeout, nowNanos());
+  }
+
+  private SnapshotReader reader(long timestamp, Duration timeout, long youngUntilNanos) {
+    GcGuard gc = new GcGuard(router, safePoint, timestamp, youngUntilNanos);
+    return new SnapshotReader(router, resolver, timestamp, timeout, gc);
+  }
+
+  private long nowNanos() {
+    return router.cluster().clock().monotonicNanos();
   }
 }

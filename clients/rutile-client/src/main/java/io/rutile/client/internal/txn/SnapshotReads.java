@@ -1,0 +1,50 @@
+package io.rutile.client.internal.txn;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.ScanSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The keys and ranges that a transaction has read from its snapshot. A transaction that reads more
+ * than is remembered counts as having read everything, which can only add conflicts. Guarded by its
+ * transaction.
+ */
+final class SnapshotReads {
+  private static final int KEYS_MAX = 16_384;
+  private static final int SCANS_MAX = 256;
+
+  private final Set<byte[]> keys = new TreeSet<>(Bytes.ORDER);
+  private final List<ScanSpec> scans = new ArrayList<>();
+
+  void add(byte[] key) {
+    if (!isFull()) {
+      keys.add(key);
+    }
+  }
+
+  void add(ScanSpec scan) {
+    if (!isFull()) {
+      scans.add(scan);
+    }
+  }
+
+  boolean isEmpty() {
+    return keys.isEmpty() && scans.isEmpty();
+  }
+
+  boolean contains(byte[] key) {
+    return isFull() || keys.contains(key) || scans.stream().anyMatch(scan -> covers(scan, key));
+  }
+
+  private boolean isFull() {
+    return keys.size() == KEYS_MAX || scans.size() == SCANS_MAX;
+  }
+
+  private static boolean covers(ScanSpec scan, byte[] key) {
+    return Bytes.compare(scan.start(), key) <= 0
+        && (scan.end().length == 0 || Bytes.compare(key, scan.end()) < 0);
+  }
+}
