@@ -9,6 +9,7 @@ import io.rutile.bench.load.BenchCommand;
 import io.rutile.cli.backup.BackupCommand;
 import io.rutile.cli.backup.LogBackupCommand;
 import io.rutile.cli.backup.RestoreCommand;
+import io.rutile.cli.command.HelpRequests;
 import io.rutile.cli.command.Subcommands;
 import io.rutile.cli.kv.KvCommand;
 import io.rutile.cli.move.MoveCommand;
@@ -128,6 +129,7 @@ public final class Main implements Runnable {
 
   /** The process ends after this, and with it what a writer still holds. */
   private static int run(ParseResult parsed) {
+    HelpRequests.check(parsed);
     try {
       return new CommandLine.RunLast().execute(parsed);
     } finally {
@@ -149,6 +151,11 @@ public final class Main implements Runnable {
       command.usage(err);
     } else {
       UnmatchedArgumentException.printSuggestions(failure, err);
+      if (failure instanceof UnmatchedArgumentException unmatched
+          && unmatched.isUnknownOption()
+          && command.getCommand() instanceof HelpRequests.TakesData) {
+        err.println(HelpRequests.DASH_HINT);
+      }
       err.println("See '" + command.getCommandSpec().qualifiedName() + " --help'.");
     }
     err.flush();

@@ -139,6 +139,37 @@ class MainTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "kv put k -hello",
+        "kv put k -Very",
+        "kv put k -h",
+        "kv put k --version",
+        "kv put -h v",
+        "kv put k -x",
+        "kv get -hello",
+        "kv delete -Vk",
+        "kv scan -help",
+        "kv watch -help",
+        "pd-ctl config set k -hello",
+        "tikv-ctl -hello"
+      })
+  void aValueThatLooksLikeAnOptionIsAUsageError(String line) {
+    CommandRun run = CommandRun.of(line.split(" "));
+    assertThat(run.exitCode()).isEqualTo(2);
+    assertThat(run.err()).contains("put -- before it");
+    assertThat(run.out()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"kv put -h", "kv put --raw --help", "pd-ctl store 1 --help"})
+  void helpThatCannotBeAValueIsPrinted(String line) {
+    CommandRun run = CommandRun.of(line.split(" "));
+    assertThat(run.exitCode()).isZero();
+    assertThat(run.out()).contains("Usage:");
+  }
+
   @Test
   void aDataDirectoryThatIsAFileIsNamed() throws Exception {
     Path file = config("");

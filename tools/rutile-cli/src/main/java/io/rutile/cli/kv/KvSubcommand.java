@@ -3,6 +3,7 @@ package io.rutile.cli.kv;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.text.Causes;
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.cli.command.HelpRequests;
 import io.rutile.cli.command.PdEndpoints;
 import io.rutile.cli.pdctl.TlsFlags;
 import io.rutile.cli.tikvctl.KeyText;
@@ -28,7 +29,7 @@ import picocli.CommandLine.Spec;
 
 /** What all subcommands share: connecting, decoding arguments, and exit codes. */
 @Command(mixinStandardHelpOptions = true)
-abstract class KvSubcommand implements Callable<Integer> {
+abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData {
   static final int NOT_FOUND = 3;
   static final int UNDETERMINED = 4;
 
@@ -157,6 +158,10 @@ abstract class KvSubcommand implements Callable<Integer> {
       throw usageError(flag + " must be positive, got " + value);
     }
     return value;
+  }
+
+  final boolean hasKeyspace() {
+    return keyspace != null;
   }
 
   final Streams streams() {

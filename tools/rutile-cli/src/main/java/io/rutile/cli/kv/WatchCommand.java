@@ -27,7 +27,10 @@ final class WatchCommand extends KvSubcommand {
       description = "Begin with the first commit after this timestamp (default: now)")
   private @Nullable Long since;
 
-  @Option(names = "--limit", paramLabel = "N", description = "Exit after this many changes")
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "Exit after this many changes and the rest of their last commit")
   private @Nullable Long limit;
 
   @Mixin private Printer.Flags output;
@@ -37,15 +40,18 @@ final class WatchCommand extends KvSubcommand {
     if (raw) {
       throw usageError("raw keys cannot be watched");
     }
-    long changes = limit == null ? Long.MAX_VALUE : positive("--limit", limit);
+    long remaining = limit == null ? Long.MAX_VALUE : positive("--limit", limit);
     Bytes prefixBytes = decode(prefix);
     try (Rutile db = connect();
         Watch watch = since == null ? db.watch(prefixBytes) : db.watch(prefixBytes, since);
         Printer printer = output.printer(streams())) {
       tell("Watching for commits after " + watch.checkpoint() + ".");
-      for (long i = 0; i < changes; i++) {
-        print(watch.take(), printer);
-      }
+      // --since can resume only between commits.
+      Change change;
+      do {
+        change = watch.take();
+        print(change, printer);
+      } while (--remaining > 0 || !change.lastInCommit());
     }
     return ExitCode.OK;
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.cli.backup.SmallCluster;
+import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -45,7 +47,7 @@ class KvCommandTest {
 
   private int exitCode(OutputStream out, String line) {
     List<String> arguments = new ArrayList<>(List.of(line.split(" ")));
-    arguments.addAll(List.of("--pd", cluster.endpoint(), "--timeout", "120"));
+    arguments.addAll(1, List.of("--pd", cluster.endpoint(), "--timeout", "120"));
     Streams streams = new Streams(new ByteArrayInputStream(stdin), out, descriptor -> terminal);
     return new CommandLine(new KvCommand(streams))
         .setCaseInsensitiveEnumValuesAllowed(true)
@@ -111,6 +113,42 @@ class KvCommandTest {
       assertThat(kv("watch w/ --limit 2 --since " + before))
           .matches("\\d+\tput\tw/1\tone\n\\d+\tdelete\tw/1\n");
     }
+  }
+
+  @Test
+  void aWatchWithALimitEndsBetweenCommits() {
+    try (Rutile db = Rutile.connect(cluster.endpoint())) {
+      long before = db.timestamp();
+      db.update(
+          txn -> Stream.of("c/1", "c/2", "c/3").map(Bytes::of).forEach(key -> txn.put(key, key)));
+      kv("put c/4 next");
+
+      assertThat(kv("watch c/ --limit 2 --since " + before).lines())
+          .map(line -> line.substring(line.lastIndexOf('\t') + 1))
+          .containsExactly("c/1", "c/2", "c/3");
+    }
+  }
+
+  @Test
+  void aRawPrefixDeleteLeavesTransactionalValuesAlone() {
+    String value = "v".repeat(1000);
+    kv("put mixed/long " + value);
+    kv("put mixed/raw-key-of-some-length 1 --raw");
+
+    assertThat(exitCode(stdout, "delete mixed/ --raw --prefix")).isEqualTo(1);
+    assertThat(stderr.toString()).contains("transactional key mixed/long");
+    assertThat(kv("get mixed/raw-key-of-some-length --raw")).isEqualTo("1\n");
+
+    kv("delete mixed/r --raw --prefix");
+    assertThat(kv("scan mixed/r --raw")).isEmpty();
+    assertThat(kv("get mixed/long")).isEqualTo(value + "\n");
+  }
+
+  @Test
+  void twoDashesEndTheOptions() {
+    kv("put -- -hello -V");
+
+    assertThat(kv("get -- -hello")).isEqualTo("-V\n");
   }
 
   @ParameterizedTest
