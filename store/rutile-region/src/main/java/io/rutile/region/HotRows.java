@@ -1,6 +1,7 @@
 package io.rutile.region;
 
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.HotRow;
 import org.jspecify.annotations.Nullable;
 
 /**

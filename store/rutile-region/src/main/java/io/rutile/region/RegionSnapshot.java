@@ -2,6 +2,7 @@ package io.rutile.region;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.HotRow;
 import io.rutile.engine.tree.SortedTree;
 import org.jspecify.annotations.Nullable;
 

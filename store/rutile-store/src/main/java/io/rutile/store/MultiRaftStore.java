@@ -1,6 +1,7 @@
 package io.rutile.store;
 
 import io.rutile.base.config.ConfigRecords;
+import io.rutile.engine.api.CachedRows;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.kvrpcpb.Context;
@@ -38,7 +39,6 @@ import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
-import io.rutile.store.rowcache.RowCache;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.snapshot.SnapshotSink;
 import java.util.ArrayList;
@@ -59,12 +59,13 @@ final class MultiRaftStore implements Store {
   private final StoreAgents agents;
   private final long clusterId;
   private final ReadProgress readProgress;
-  private final @Nullable RowCache rows;
+  private final @Nullable CachedRows rows;
 
   /**
    * @param rows what the engine keeps of hot rows, null when it keeps none
    */
-  MultiRaftStore(StoreContext store, StoreAgents agents, long clusterId, @Nullable RowCache rows) {
+  MultiRaftStore(
+      StoreContext store, StoreAgents agents, long clusterId, @Nullable CachedRows rows) {
     this.store = store;
     this.agents = agents;
     this.clusterId = clusterId;
@@ -124,7 +125,7 @@ final class MultiRaftStore implements Store {
 
   @Override
   public @Nullable HotRows hotRows(RegionContext context) {
-    RowCache kept = rows;
+    CachedRows kept = rows;
     if (kept == null || RequestChecks.store(context.proto(), store.storeId()) != null) {
       return null;
     }

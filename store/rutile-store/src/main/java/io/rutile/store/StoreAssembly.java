@@ -15,8 +15,6 @@ import io.rutile.store.pd.PdAnswers;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.RegionDirectory;
-import io.rutile.store.rowcache.RowCache;
-import io.rutile.store.rowcache.RowCachingEngine;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.settings.StoreMetrics;
 import io.rutile.store.snapshot.SnapshotRegistry;
@@ -93,9 +91,9 @@ public record StoreAssembly(
             .await(() -> options.pd().putStore(options.meta().toBuilder().setId(storeId).build())));
     options.pd().onReconnected(agents::reportAgain);
     options.pd().onRegionOrders(agents::onOrder);
-    RowCache rows = options.engine() instanceof RowCachingEngine caching ? caching.rows() : null;
     return new StoreAssembly(
-        new MultiRaftStore(context, agents, options.pd().clusterId(), rows),
+        new MultiRaftStore(
+            context, agents, options.pd().clusterId(), options.engine().cachedRows()),
         agents,
         directory,
         context.health());

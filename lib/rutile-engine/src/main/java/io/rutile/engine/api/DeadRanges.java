@@ -18,6 +18,11 @@ public interface DeadRanges {
 
         @Override
         public void report(Range range) {}
+
+        @Override
+        public int minRows() {
+          return Integer.MAX_VALUE;
+        }
       };
 
   /**
@@ -34,6 +39,9 @@ public interface DeadRanges {
   /** Offers a range that a scan of this snapshot has passed over. */
   void report(Range range);
 
+  /** The fewest deleted rows that are worth reporting. */
+  int minRows();
+
   /** These ranges for a reader that sees no key below {@code lower}. */
   default DeadRanges from(byte[] lower) {
     DeadRanges all = this;
@@ -46,6 +54,11 @@ public interface DeadRanges {
       @Override
       public void report(Range range) {
         all.report(new Range(clamp(range.start()), range.end(), range.deletedTs()));
+      }
+
+      @Override
+      public int minRows() {
+        return all.minRows();
       }
 
       private byte[] clamp(byte[] key) {

@@ -5,6 +5,15 @@ package io.rutile.engine.api;
  * it.
  */
 public interface EngineSnapshot extends EngineReader, AutoCloseable {
+  /**
+   * Offers the row cache a row as this snapshot has it. It is cached only if it is still current.
+   *
+   * @param key without the data prefix, and in the write CF without a timestamp
+   */
+  default void keep(Cf cf, byte[] key, HotRow row) {
+    // An engine without a row cache.
+  }
+
   @Override
   void close();
 }

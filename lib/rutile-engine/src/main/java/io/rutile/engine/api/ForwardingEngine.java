@@ -2,6 +2,7 @@ package io.rutile.engine.api;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Does as another engine does, which it owns; a subclass says what it does otherwise. */
 public abstract class ForwardingEngine extends ForwardingReader implements KvEngine {
@@ -15,6 +16,11 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   @Override
   public EngineSnapshot snapshot() {
     return engine.snapshot();
+  }
+
+  @Override
+  public @Nullable CachedRows cachedRows() {
+    return engine.cachedRows();
   }
 
   @Override

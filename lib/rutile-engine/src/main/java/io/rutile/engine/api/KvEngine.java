@@ -2,6 +2,7 @@ package io.rutile.engine.api;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The data engine of a store: ordered keys in the column families of {@link Cf}. All methods are
@@ -22,6 +23,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   long changes();
 
   WriteBatch newWriteBatch();
+
+  /** The row cache, or null if there is none. */
+  default @Nullable CachedRows cachedRows() {
+    return null;
+  }
 
   /**
    * Applies the batch atomically. With {@code sync} the change is on disk when this returns;

@@ -36,6 +36,15 @@ public final class EncodedBatch implements WriteBatch {
     void deleteRange(byte[] start, byte[] end);
   }
 
+  /** What {@link #forEachInPlace} calls for each operation, with ranges of the batch's buffer. */
+  public interface InPlaceVisitor {
+    void put(Cf cf, byte[] buffer, int keyFrom, int keyTo, int valueFrom, int valueTo);
+
+    default void delete(Cf cf, byte[] buffer, int keyFrom, int keyTo) {}
+
+    default void deleteRange(Cf cf) {}
+  }
+
   /** Bytes before the first operation. */
   public static final int HEADER_BYTES = 12;
 
@@ -61,6 +70,15 @@ public final class EncodedBatch implements WriteBatch {
 
   /** A bit for each family that an operation named. */
   private int families;
+
+  /** The batch as this type; one of another engine is refused. */
+  public static EncodedBatch of(WriteBatch batch) {
+    if (batch instanceof EncodedBatch encoded) {
+      return encoded;
+    }
+    throw new EngineException(
+        EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different engine");
+  }
 
   @Override
   public void put(Cf cf, byte[] key, byte[] value) {
@@ -207,6 +225,27 @@ public final class EncodedBatch implements WriteBatch {
     }
   }
 
+  /** Calls the visitor for each operation, in order, without copying anything. */
+  public void forEachInPlace(InPlaceVisitor visitor) {
+    Cursor at = new Cursor(buffer);
+    while (at.position < size) {
+      byte tag = buffer[at.position++];
+      boolean named = tag != PUT && tag != DELETE && tag != DELETE_RANGE;
+      Cf cf = named ? FAMILIES[at.varint()] : Cf.DEFAULT;
+      int keyFrom = at.skip();
+      int keyTo = at.position;
+      if (tag == DELETE || tag == FAMILY_DELETE) {
+        visitor.delete(cf, buffer, keyFrom, keyTo);
+      } else if (tag == PUT || tag == FAMILY_PUT) {
+        int valueFrom = at.skip();
+        visitor.put(cf, buffer, keyFrom, keyTo, valueFrom, at.position);
+      } else {
+        at.skip();
+        visitor.deleteRange(cf);
+      }
+    }
+  }
+
   private void requireSavePoint() {
     if (savePointInts == 0) {
       throw new EngineException(
@@ -269,9 +308,11 @@ public final class EncodedBatch implements WriteBatch {
       }
     }
 
-    void skip() {
+    /** Passes a key or value; returns where its bytes begin. */
+    int skip() {
       int length = varint();
       position += length;
+      return position - length;
     }
 
     byte[] bytes() {

@@ -7,6 +7,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.batch.WriteTracker;
 import io.rutile.engine.locks.Place.OneLock;
 import io.rutile.engine.locks.Place.Stretch;
 import io.rutile.engine.tree.SortedTree;
@@ -43,9 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any thread may use it. Readers take no lock; writes to the lock family take two short ones.
  */
-public final class LockIndex {
-  private static final int PLACES_MAX = 1 << 15;
-
+public final class LockIndex implements WriteTracker {
   /** One of so many parts of all places may become one stretch, on either side of a key. */
   private static final int PARTS = 64;
 
@@ -65,50 +64,44 @@ public final class LockIndex {
 
   /**
    * @param engine takes the engine's own snapshots
+   * @param placesMax the most keys and stretches to hold
    */
-  public LockIndex(Supplier<? extends EngineSnapshot> engine) {
-    this(engine, PLACES_MAX);
-  }
-
-  /**
-   * @param placesMax a smaller bound, for tests
-   */
-  LockIndex(Supplier<? extends EngineSnapshot> engine, int placesMax) {
+  public LockIndex(Supplier<? extends EngineSnapshot> engine, int placesMax) {
     this.engine = engine;
     this.placesMax = placesMax;
     this.neighbours = Math.max(1, placesMax / PARTS);
   }
 
-  /** Has the engine write a batch. Every write of the engine must go through here. */
-  public void write(EncodedBatch batch, Runnable write) {
+  @Override
+  public Pending beginWrite(EncodedBatch batch) {
     if (!batch.touches(Cf.LOCK)) {
-      write.run();
-      return;
+      return Pending.NONE;
     }
     writes.readLock().lock();
+    Change change;
     try {
-      Change change = begin(batch);
-      boolean written = false;
-      try {
-        write.run();
-        written = true;
-      } finally {
-        end(change, written);
-      }
-    } finally {
+      change = begin(batch);
+    } catch (RuntimeException | Error e) {
       writes.readLock().unlock();
+      throw e;
     }
+    return succeeded -> {
+      try {
+        end(change, succeeded);
+      } finally {
+        writes.readLock().unlock();
+      }
+    };
   }
 
-  /** Has the engine make a change to the lock family of which no keys are known. */
-  public void writeUnknown(Runnable write) {
-    writes.readLock().lock();
-    try {
-      forget();
-      write.run();
-    } finally {
-      writes.readLock().unlock();
+  @Override
+  public Pending beginFileChange(Cf cf, boolean onlyAdds) {
+    if (cf != Cf.LOCK) {
+      return Pending.NONE;
     }
+    writes.readLock().lock();
+    forget();
+    return succeeded -> writes.readLock().unlock();
   }
 
   private synchronized void forget() {
@@ -123,7 +116,7 @@ public final class LockIndex {
   }
 
   /** A snapshot of the engine that knows where it holds no locks. */
-  public EngineSnapshot snapshot() {
+  public LockView snapshot() {
     long losses = map.losses();
     EngineSnapshot taken = engine.get();
     LockMap then = map;
@@ -134,7 +127,7 @@ public final class LockIndex {
         then = map;
       }
     }
-    return new IndexedSnapshot(this, taken, then);
+    return new LockView(this, taken, then);
   }
 
   private synchronized Change begin(EncodedBatch batch) {

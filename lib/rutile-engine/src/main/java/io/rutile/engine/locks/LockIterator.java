@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * looked up, a stretch is walked by a cursor of the engine. Owned by one thread.
  */
 final class LockIterator implements EngineIterator {
-  private final IndexedSnapshot snapshot;
+  private final LockView snapshot;
   private final LockMap places;
   private final byte[] lower;
   private final byte[] upper;
@@ -30,8 +30,7 @@ final class LockIterator implements EngineIterator {
   private @Nullable NeighborLookup singles;
   private boolean closed;
 
-  LockIterator(
-      IndexedSnapshot snapshot, LockMap places, byte[] lower, byte[] upper, ReadOptions options) {
+  LockIterator(LockView snapshot, LockMap places, byte[] lower, byte[] upper, ReadOptions options) {
     this.snapshot = snapshot;
     this.places = places;
     this.lower = lower;

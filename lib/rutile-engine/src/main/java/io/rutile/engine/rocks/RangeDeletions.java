@@ -27,9 +27,6 @@ import org.slf4j.LoggerFactory;
 final class RangeDeletions {
   private static final Logger LOG = LoggerFactory.getLogger(RangeDeletions.class);
 
-  /** As many keys are deleted one by one. */
-  static final int KEYS_MAX = 4096;
-
   /** As many may lie in the memtable with the deletion that covers them, by RocksDB's estimate. */
   private static final int COVERED_MAX = 64;
 
@@ -38,10 +35,11 @@ final class RangeDeletions {
   /**
    * A batch that does the same and is kinder to reads. May wait for a flush.
    *
+   * @param keysMax a range with up to this many keys is deleted key by key
    * @param ranges is told each range that the batch deletes
    */
   static EncodedBatch resolve(
-      RocksKvEngine engine, EncodedBatch batch, Consumer<DeletedSpace.Span> ranges) {
+      RocksKvEngine engine, EncodedBatch batch, int keysMax, Consumer<DeletedSpace.Span> ranges) {
     EncodedBatch resolved = new EncodedBatch();
     Map<Cf, NavigableSet<byte[]>> puts = new EnumMap<>(Cf.class);
     batch.forEach(
@@ -60,8 +58,8 @@ final class RangeDeletions {
           @Override
           public void deleteRange(Cf cf, byte[] start, byte[] end) {
             ranges.accept(new DeletedSpace.Span(cf, start, end));
-            List<byte[]> stored = keys(engine, cf, start, end);
-            if (stored.size() > KEYS_MAX) {
+            List<byte[]> stored = keys(engine, cf, start, end, keysMax);
+            if (stored.size() > keysMax) {
               flushCovered(engine, cf, start, end);
               resolved.deleteRange(cf, start, end);
               resolved.delete(cf, start); // Required by BlockReader.writeRangeDeletions.
@@ -79,8 +77,9 @@ final class RangeDeletions {
     return resolved;
   }
 
-  /** The first keys of the range: all, or one more than {@link #KEYS_MAX}. */
-  private static List<byte[]> keys(RocksKvEngine engine, Cf cf, byte[] start, byte[] end) {
+  /** The first keys of the range: all, or one more than {@code keysMax}. */
+  private static List<byte[]> keys(
+      RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int keysMax) {
     List<byte[]> keys = new ArrayList<>();
     if (Arrays.equals(start, end)) {
       return keys;
@@ -88,7 +87,7 @@ final class RangeDeletions {
     ReadOptions once = ReadOptions.DEFAULT.withFillCache(false);
     try (RocksCursor cursor = engine.open(cf, start, end, once, null)) {
       for (boolean valid = cursor.seekToFirst();
-          valid && keys.size() <= KEYS_MAX;
+          valid && keys.size() <= keysMax;
           valid = cursor.next()) {
         keys.add(cursor.key());
       }

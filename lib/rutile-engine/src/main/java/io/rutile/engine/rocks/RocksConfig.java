@@ -4,6 +4,7 @@ import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.index.IndexOptions;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -102,6 +103,26 @@ public record RocksConfig(
             online = true)
         boolean blockReader,
     @Setting(
+            key = "enable-row-cache",
+            about = "Whether point reads of frequently read rows are served from the row cache.",
+            byDefault = "true")
+        boolean rowCache,
+    @Setting(
+            key = "enable-dead-range-index",
+            about = "Whether forward scans remember and skip ranges in which every row is deleted.",
+            byDefault = "true")
+        boolean deadRangeIndex,
+    @Setting(
+            key = "enable-lock-index",
+            about = "Whether reads skip the lock CF where an in-memory index shows no locks.",
+            byDefault = "true")
+        boolean lockIndex,
+    @Setting(
+            about = "Maximum number of keys that a range deletion deletes one by one.",
+            byDefault = "4096",
+            internal = true)
+        int pointDeletesMax,
+    @Setting(
             key = "rocksdb.titan.enabled",
             about =
                 "Whether column families may store large values in blob files. Region size estimates are less accurate then.",
@@ -164,6 +185,11 @@ public record RocksConfig(
           items.put("rocksdb." + family + ".max-write-buffer-number", "4");
         });
     return items;
+  }
+
+  /** The indexes that are switched on, with a server's limits. */
+  public IndexOptions indexes(long rowCacheBytes) {
+    return IndexOptions.defaults(rowCacheBytes).only(rowCache, deadRangeIndex, lockIndex);
   }
 
   /** The same but for some settings, by whole key. */

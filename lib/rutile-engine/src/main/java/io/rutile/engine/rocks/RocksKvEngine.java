@@ -21,7 +21,6 @@ import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.handle.UseGate;
-import io.rutile.engine.locks.LockIndex;
 import io.rutile.engine.rocks.ffi.BackgroundThreads;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.PerfContext;
@@ -88,7 +87,6 @@ public final class RocksKvEngine implements KvEngine {
   private final RestingMemtables resting;
   private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
-  private final LockIndex locks = new LockIndex(this::plainSnapshot);
   private volatile boolean level0Backlogged;
 
   private RocksKvEngine(
@@ -195,11 +193,6 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public EngineSnapshot snapshot() {
-    return locks.snapshot();
-  }
-
-  /** A snapshot that asks RocksDB for locks, too. */
-  RocksSnapshot plainSnapshot() {
     int slot = gate.enter();
     try {
       return adopt(new RocksSnapshot(this, database.getSnapshot()));
@@ -220,16 +213,14 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void write(WriteBatch batch, boolean sync) {
-    if (!(batch instanceof EncodedBatch encoded)) {
-      throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different engine");
-    }
+    EncodedBatch encoded = EncodedBatch.of(batch);
     if (!encoded.deletesRanges()) {
       apply(encoded, sync);
       return;
     }
     List<DeletedSpace.Span> ranges = new ArrayList<>();
-    EncodedBatch resolved = RangeDeletions.resolve(this, encoded, ranges::add);
+    EncodedBatch resolved =
+        RangeDeletions.resolve(this, encoded, live.current().pointDeletesMax(), ranges::add);
     blocks.writeRangeDeletions(resolved, () -> apply(resolved, sync));
     ranges.forEach(deleted::onRangeDeleted);
   }
@@ -241,7 +232,7 @@ public final class RocksKvEngine implements KvEngine {
       }
       return;
     }
-    locks.write(batch, () -> write(batch, sync ? synced : unsynced));
+    write(batch, sync ? synced : unsynced);
   }
 
   private void write(EncodedBatch batch, WriteOptions how) {
@@ -343,14 +334,6 @@ public final class RocksKvEngine implements KvEngine {
     if (files.isEmpty()) {
       return;
     }
-    if (cf == Cf.LOCK) {
-      locks.writeUnknown(() -> ingestFiles(cf, files, move));
-    } else {
-      ingestFiles(cf, files, move);
-    }
-  }
-
-  private void ingestFiles(Cf cf, List<Path> files, boolean move) {
     List<String> names = files.stream().map(Path::toString).toList();
     ingestions.writeLock().lock();
     try {
@@ -416,7 +399,6 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void maintain() {
-    locks.learn();
     run("failed to read memtable properties", resting::look);
     level0Backlogged = call("failed to count L0 files", live::isLevel0Backlogged);
   }
@@ -443,7 +425,6 @@ public final class RocksKvEngine implements KvEngine {
     if (!gate.close()) {
       return;
     }
-    locks.close();
     while (!children.isEmpty()) {
       children.forEach(NativeChild::close);
     }

@@ -15,7 +15,6 @@ import io.rutile.engine.api.SstReader;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.batch.EncodedBatch;
-import io.rutile.engine.locks.LockIndex;
 import io.rutile.engine.tree.SortedTree;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -46,7 +45,6 @@ public final class MemoryKvEngine implements KvEngine {
   private volatile MemoryState current;
   private volatile long changes;
   private volatile boolean closed;
-  private final LockIndex locks = new LockIndex(() -> new Snapshot(this, current));
 
   public MemoryKvEngine() {
     this(MemoryState.EMPTY);
@@ -55,7 +53,6 @@ public final class MemoryKvEngine implements KvEngine {
   private MemoryKvEngine(MemoryState state) {
     this.durable = state;
     this.current = state;
-    locks.learn();
   }
 
   /**
@@ -100,7 +97,7 @@ public final class MemoryKvEngine implements KvEngine {
   @Override
   public EngineSnapshot snapshot() {
     requireOpen();
-    return locks.snapshot();
+    return new Snapshot(this, current);
   }
 
   @Override
@@ -114,18 +111,9 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
-  public void write(WriteBatch batch, boolean sync) {
+  public synchronized void write(WriteBatch batch, boolean sync) {
     requireOpen();
-    if (!(batch instanceof EncodedBatch encoded)) {
-      throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "not a batch of this engine");
-    }
-    locks.write(encoded, () -> apply(encoded, sync));
-  }
-
-  private synchronized void apply(EncodedBatch batch, boolean sync) {
-    requireOpen();
-    publish(current.after(batch), sync);
+    publish(current.after(EncodedBatch.of(batch)), sync);
   }
 
   @Override
@@ -163,15 +151,7 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
-  public void ingest(Cf cf, List<Path> files, boolean move) {
-    if (cf == Cf.LOCK) {
-      locks.writeUnknown(() -> takeIn(cf, files, move));
-    } else {
-      takeIn(cf, files, move);
-    }
-  }
-
-  private synchronized void takeIn(Cf cf, List<Path> files, boolean move) {
+  public synchronized void ingest(Cf cf, List<Path> files, boolean move) {
     requireOpen();
     SortedTree<byte[]> tree = current.tree(cf);
     for (Path file : files) {
@@ -216,11 +196,6 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
-  public void maintain() {
-    locks.learn();
-  }
-
-  @Override
   public EngineStatistics statistics() {
     requireOpen();
     long used = 0;
@@ -256,7 +231,6 @@ public final class MemoryKvEngine implements KvEngine {
 
   private void end() {
     closed = true;
-    locks.close();
   }
 
   private boolean isClosed() {

@@ -165,7 +165,8 @@ class RocksKvEngineTest {
 
   @Test
   void aLookAtAKeyCostsTheSameBelowADeletedRangeOfAnySize() throws Exception {
-    for (int keys : new int[] {100, RangeDeletions.KEYS_MAX / 2, 3 * RangeDeletions.KEYS_MAX}) {
+    int pointDeletes = RocksConfig.small().pointDeletesMax();
+    for (int keys : new int[] {100, pointDeletes / 2, 3 * pointDeletes}) {
       Path path = temporary.resolve("db" + keys);
       try (RocksKvEngine engine = open(path)) {
         fill(engine, 0, keys);

@@ -3,11 +3,13 @@ package io.rutile.server.node;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.DiskUse;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.importer.StoredFiles;
@@ -16,9 +18,6 @@ import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.store.disk.DiskSpace;
-import io.rutile.store.rowcache.RowCache;
-import io.rutile.store.rowcache.RowCachingEngine;
-import io.rutile.txn.deadrows.DeadRowEngine;
 import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.raw.TtlFilter;
 import java.io.IOException;
@@ -61,7 +60,6 @@ record StoreData(
     Opening<Optional<SegmentRaftLog>> replay =
         new Opening<>("open-raft-log", logOwner -> openExistingLog(config, keys, logOwner));
     owner.accept(replay);
-    RowCache rows = new RowCache(MemoryPlan.hotRowBytes(Runtime.getRuntime().maxMemory()));
     VersionFilter filter = new VersionFilter();
     Map<Cf, CompactionFilter> filters =
         config.storage().api() == APIVersion.V1TTL
@@ -70,11 +68,14 @@ record StoreData(
     RocksKvEngine rocks = RocksKvEngine.open(config.engineDir(), config.rocks(), filters, keys);
     owner.accept(rocks);
     live.onChange(changed -> rocks.configure(changed.rocks()));
-    KvEngine engine = new RowCachingEngine(new DeadRowEngine(rocks), rows);
+    long rowCacheBytes = MemoryPlan.hotRowBytes(Runtime.getRuntime().maxMemory());
+    KvEngine engine = IndexedEngine.over(rocks, config.rocks().indexes(rowCacheBytes));
+    owner.accept(engine);
+    CachedRows rows = engine.cachedRows();
     metrics
         .gauge("rutile_row_cache_bytes", "Memory used by the row cache, in bytes")
         .labels()
-        .callback(rows::sizeBytes);
+        .callback(() -> rows == null ? 0 : rows.sizeBytes());
     SegmentRaftLog log = replay.await().orElseGet(() -> createLog(config, engine, keys, owner));
     SpaceReserve.hold(directory, config.storage().reservedBytes());
     FileDiskSpace space =

@@ -4,12 +4,12 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.region.Buckets;
-import io.rutile.region.HotRow;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.store.region.DataKeys;
@@ -20,7 +20,6 @@ import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.region.RegionLoad;
-import io.rutile.store.rowcache.MarkedSnapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -160,9 +159,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
 
   @Override
   public void keep(Cf cf, byte[] key, HotRow row) {
-    if (shared.snapshot() instanceof MarkedSnapshot marked) {
-      marked.keep(cf, key, row);
-    }
+    shared.snapshot().keep(cf, key, row);
   }
 
   @Override

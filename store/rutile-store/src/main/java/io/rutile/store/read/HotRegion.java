@@ -1,15 +1,15 @@
 package io.rutile.store.read;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
-import io.rutile.region.HotRow;
+import io.rutile.engine.api.HotRow;
 import io.rutile.region.HotRows;
 import io.rutile.store.region.ReadRange;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionLoad;
-import io.rutile.store.rowcache.RowCache;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Owned by one thread.
  */
 public final class HotRegion implements HotRows {
-  private final RowCache rows;
+  private final CachedRows rows;
   private final RegionHandle handle;
   private final ReadView view;
   private final BooleanSupplier leased;
@@ -31,7 +31,7 @@ public final class HotRegion implements HotRows {
    * @param leased whether {@code view} is still the region's and its lease valid at the time of the
    *     call; a view that was replaced may have given keys to another region
    */
-  public HotRegion(RowCache rows, RegionHandle handle, ReadView view, BooleanSupplier leased) {
+  public HotRegion(CachedRows rows, RegionHandle handle, ReadView view, BooleanSupplier leased) {
     this.rows = rows;
     this.handle = handle;
     this.view = view;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
-import io.rutile.store.rowcache.RowCache;
-import io.rutile.store.rowcache.RowCachingEngine;
 import org.junit.jupiter.api.Test;
 
 class SharedSnapshotsTest {
@@ -24,7 +24,7 @@ class SharedSnapshotsTest {
   /** Whoever writes past the row cache is heard as well. */
   @Test
   void readsThroughTheRowCacheDoSoToo() {
-    KvEngine caching = new RowCachingEngine(below, new RowCache(1 << 20));
+    KvEngine caching = IndexedEngine.over(below, IndexOptions.SMALL);
     expectSharing(caching, caching);
     expectSharing(caching, below);
   }

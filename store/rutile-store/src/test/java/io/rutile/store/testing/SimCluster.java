@@ -5,6 +5,8 @@ import io.rutile.base.error.RutileException;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.memory.MemoryRaftLog;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -80,7 +82,8 @@ public final class SimCluster implements AutoCloseable {
     final DriftingClock clock;
     final SimDisk disk = new SimDisk();
     RaftstoreConfig config;
-    MemoryKvEngine engine = new MemoryKvEngine();
+    MemoryKvEngine data = new MemoryKvEngine();
+    KvEngine engine = IndexedEngine.over(data, IndexOptions.SMALL);
     MemoryRaftLog log = new MemoryRaftLog();
     Upper upper = Upper.NONE;
     @Nullable StoreAssembly running;
@@ -93,6 +96,12 @@ public final class SimCluster implements AutoCloseable {
     Node(DriftingClock clock, RaftstoreConfig config) {
       this.clock = clock;
       this.config = config;
+    }
+
+    /** Continues with the data that the last process left, and with empty indexes. */
+    void reopen(MemoryKvEngine survivor) {
+      data = survivor;
+      engine = IndexedEngine.over(survivor, IndexOptions.SMALL);
     }
 
     boolean turn() {
@@ -323,7 +332,7 @@ public final class SimCluster implements AutoCloseable {
     node.running = null;
     node.upper = Upper.NONE;
     node.paused = false;
-    node.engine = node.engine.crash(random);
+    node.reopen(node.data.crash(random));
     node.log = node.log.crash(random);
   }
 
@@ -335,7 +344,7 @@ public final class SimCluster implements AutoCloseable {
       node.running = null;
       node.upper = Upper.NONE;
       node.paused = false;
-      node.engine = node.engine.restart();
+      node.reopen(node.data.restart());
       node.log = node.log.restart();
     }
   }

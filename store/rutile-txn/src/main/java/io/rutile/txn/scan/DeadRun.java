@@ -10,13 +10,11 @@ import org.jspecify.annotations.Nullable;
  * it can skip, and reports long runs to {@link DeadRanges}. Owned by the scan's thread.
  */
 final class DeadRun {
-  /** A shorter run costs less to walk than to remember. */
-  static final int REPORTED_ROWS = 32;
-
   /** Rows between two lookups. */
   private static final int LOOKUP_ROWS = 8;
 
   private final DeadRanges ranges;
+  private final int minRows;
   private final long readTs;
 
   /** Null while there is no run. */
@@ -28,6 +26,7 @@ final class DeadRun {
 
   DeadRun(DeadRanges ranges, long readTs) {
     this.ranges = ranges;
+    this.minRows = ranges.minRows();
     this.readTs = readTs;
   }
 
@@ -58,7 +57,7 @@ final class DeadRun {
     if (first == null) {
       return;
     }
-    if (walkedRows >= REPORTED_ROWS) {
+    if (walkedRows >= minRows) {
       byte[] end = Bytes.next(KeyCodec.appendTimestamp(lastRow, 0));
       ranges.report(new DeadRanges.Range(first, end, deletedTs));
     }

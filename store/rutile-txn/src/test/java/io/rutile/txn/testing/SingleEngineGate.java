@@ -2,13 +2,14 @@ package io.rutile.txn.testing;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
-import io.rutile.region.HotRow;
 import io.rutile.region.HotRows;
 import io.rutile.region.Modify;
 import io.rutile.region.ReadGuard;
@@ -30,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A gate to one region on one engine, without replication: a write is applied by the thread that
- * proposes it. Rows that reads keep are at hand until the next write. Requests name the region by
- * {@link #REGION_ID} or not at all. Proposals can be held back, to look at what is visible before
- * they are applied.
+ * proposes it. Without a row cache in the engine, rows stay cached until the next write. Requests
+ * name the region by {@link #REGION_ID} or not at all. Proposals can be held back, to look at what
+ * is visible before they are applied.
  */
 public final class SingleEngineGate implements RegionGate {
   public static final long REGION_ID = 1;
@@ -143,9 +144,10 @@ public final class SingleEngineGate implements RegionGate {
     }
     // The index first: the snapshot may hold more than it says, never less.
     long held = index;
+    EngineSnapshot taken = engineSnapshot();
     return CompletableFuture.completedFuture(
         new EngineRegionSnapshot(
-            engineSnapshot(),
+            taken,
             regionId,
             start,
             end,
@@ -153,7 +155,10 @@ public final class SingleEngineGate implements RegionGate {
             held,
             maxTsSynced,
             flashbackStartTs,
-            (cf, key, row) -> rows.put(new RowKey(cf, Bytes.hex(key)), new KeptRow(held, row))));
+            engine.cachedRows() != null
+                ? taken::keep
+                : (cf, key, row) ->
+                    rows.put(new RowKey(cf, Bytes.hex(key)), new KeptRow(held, row))));
   }
 
   private EngineSnapshot engineSnapshot() {
@@ -191,12 +196,11 @@ public final class SingleEngineGate implements RegionGate {
     return new HotRows() {
       @Override
       public @Nullable HotRow find(Cf cf, byte[] encodedKey) {
-        KeptRow kept = rows.get(new RowKey(cf, Bytes.hex(encodedKey)));
-        if (kept == null || kept.index() != index) {
-          return null;
+        HotRow row = cached(cf, encodedKey);
+        if (row != null) {
+          hits.incrementAndGet();
         }
-        hits.incrementAndGet();
-        return kept.row();
+        return row;
       }
 
       @Override
@@ -204,6 +208,15 @@ public final class SingleEngineGate implements RegionGate {
         return leased;
       }
     };
+  }
+
+  private @Nullable HotRow cached(Cf cf, byte[] encodedKey) {
+    CachedRows cache = engine.cachedRows();
+    if (cache != null) {
+      return Bytes.inRange(encodedKey, start, end) ? cache.find(cf, encodedKey) : null;
+    }
+    KeptRow kept = rows.get(new RowKey(cf, Bytes.hex(encodedKey)));
+    return kept == null || kept.index() != index ? null : kept.row();
   }
 
   @Override

@@ -12,7 +12,10 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.proto.tipb.DAGRequest;
@@ -68,8 +71,10 @@ public final class CoprBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Path directory = TempDirectory.create("rutile-bench-copr");
-    try (RocksKvEngine engine =
-        RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(CACHE_BYTES))) {
+    try (KvEngine engine =
+        IndexedEngine.over(
+            RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(CACHE_BYTES)),
+            IndexOptions.defaults(0))) {
       SampleTable.fill(engine, rows);
       try (EngineSnapshot snapshot = engine.snapshot()) {
         Map<String, Task> tasks = new LinkedHashMap<>();

@@ -8,6 +8,8 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
@@ -63,7 +65,10 @@ public class EngineBenchmark {
   @Setup(Level.Trial)
   public void open() throws IOException, RocksDBException {
     directory = Files.createTempDirectory("rutile-jmh");
-    engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(256L << 20));
+    engine =
+        IndexedEngine.over(
+            RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(256L << 20)),
+            IndexOptions.defaults(0));
     RocksDB database = RocksDB.open(directory.resolve("bare").toString());
     WriteBatch batch = engine.newWriteBatch();
     byte[] value = new byte[VALUE_BYTES];

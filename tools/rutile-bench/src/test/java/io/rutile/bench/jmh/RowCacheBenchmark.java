@@ -1,16 +1,17 @@
 package io.rutile.bench.jmh;
 
+import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.HotRow;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
-import io.rutile.region.HotRow;
-import io.rutile.store.rowcache.MarkedSnapshot;
-import io.rutile.store.rowcache.RowCache;
-import io.rutile.store.rowcache.RowCachingEngine;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -40,13 +41,13 @@ public class RowCacheBenchmark {
   private final byte[][] keys = new byte[KEYS][];
   private final String[] names = new String[KEYS];
   private final Map<String, byte[]> map = new HashMap<>();
-  private final RowCache rows = new RowCache(32L << 20);
-  private final RowCachingEngine engine = new RowCachingEngine(new MemoryKvEngine(), rows);
+  private final IndexedEngine engine =
+      IndexedEngine.over(new MemoryKvEngine(), IndexOptions.defaults(32L << 20));
+  private final CachedRows rows = Objects.requireNonNull(engine.cachedRows());
 
   @Setup
   public void fill() {
     try (EngineSnapshot snapshot = engine.snapshot()) {
-      MarkedSnapshot marked = (MarkedSnapshot) snapshot;
       for (int i = 0; i < KEYS; i++) {
         names[i] = String.format(Locale.ROOT, "bench/%012d", i);
         keys[i] = names[i].getBytes(StandardCharsets.US_ASCII);
@@ -54,7 +55,7 @@ public class RowCacheBenchmark {
         map.put(names[i], value);
         // A row is taken in when it is offered again.
         for (int offers = 0; offers < 2; offers++) {
-          marked.keep(Cf.DEFAULT, keys[i], new HotRow(0, value));
+          snapshot.keep(Cf.DEFAULT, keys[i], new HotRow(0, value));
         }
       }
     }

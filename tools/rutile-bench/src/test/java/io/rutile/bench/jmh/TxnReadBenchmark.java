@@ -8,6 +8,8 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
@@ -76,7 +78,10 @@ public class TxnReadBenchmark {
   @Setup(Level.Trial)
   public void open() throws IOException, RocksDBException {
     directory = Files.createTempDirectory("rutile-jmh");
-    engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(256L << 20));
+    engine =
+        IndexedEngine.over(
+            RocksKvEngine.open(directory.resolve("db"), RocksConfig.defaults(256L << 20)),
+            IndexOptions.defaults(0));
     RocksDB database = RocksDB.open(directory.resolve("bare").toString());
     WriteBatch batch = engine.newWriteBatch();
     byte[] record = new Write(WriteType.PUT, START_TS, new byte[VALUE_BYTES]).encode();

@@ -5,6 +5,9 @@ import com.google.protobuf.Message;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.verify.trace.Trace;
 import java.nio.charset.StandardCharsets;
@@ -60,7 +63,7 @@ public final class TxnSim {
   private static final long CALM_MAX_NANOS = 60_000 * SimOptions.MILLI;
 
   final ManualTimers timers = new ManualTimers(START_MILLIS);
-  final MemoryKvEngine engine = new MemoryKvEngine();
+  final KvEngine engine = IndexedEngine.over(new MemoryKvEngine(), IndexOptions.SMALL);
   final OpenTimestamps open = new OpenTimestamps();
   final SimOracle oracle;
   final TxnHistory history;

@@ -3,6 +3,6 @@
  * queue. Invariant: skipping a range never changes what a scan of its snapshot returns.
  */
 @NullMarked
-package io.rutile.txn.deadrows;
+package io.rutile.engine.deadrows;
 
 import org.jspecify.annotations.NullMarked;

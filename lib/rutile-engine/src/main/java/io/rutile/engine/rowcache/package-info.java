@@ -7,6 +7,6 @@
  * search, what a read of the engine would have returned.
  */
 @NullMarked
-package io.rutile.store.rowcache;
+package io.rutile.engine.rowcache;
 
 import org.jspecify.annotations.NullMarked;

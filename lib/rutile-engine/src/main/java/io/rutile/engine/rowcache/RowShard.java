@@ -1,7 +1,7 @@
-package io.rutile.store.rowcache;
+package io.rutile.engine.rowcache;
 
 import io.rutile.engine.api.Cf;
-import io.rutile.region.HotRow;
+import io.rutile.engine.api.HotRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.StampedLock;

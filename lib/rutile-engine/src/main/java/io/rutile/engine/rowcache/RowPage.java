@@ -1,8 +1,8 @@
-package io.rutile.store.rowcache;
+package io.rutile.engine.rowcache;
 
 import io.rutile.base.codec.BytesHash;
 import io.rutile.engine.api.Cf;
-import io.rutile.region.HotRow;
+import io.rutile.engine.api.HotRow;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

@@ -1,8 +1,11 @@
-package io.rutile.store.rowcache;
+package io.rutile.engine.rowcache;
 
 import io.rutile.base.codec.BytesHash;
+import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
-import io.rutile.region.HotRow;
+import io.rutile.engine.api.HotRow;
+import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.batch.WriteTracker;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>What is found is the row as it is now: a write drops it before the engine has the new one, and
  * its mark keeps out what readers have seen before it ended. Any thread.
  */
-public final class RowCache {
+public final class RowCache implements CachedRows, WriteTracker {
   /** Rows that are longer are not kept: for them copying dominates, not finding. */
   private static final int ROW_BYTES_MAX = 4 << 10;
 
@@ -49,16 +52,21 @@ public final class RowCache {
             [Integer.highestOneBit(Math.clamp(capacityBytes / ROW_BYTES_EXPECTED, 1, OFFERS_MAX))];
   }
 
-  /** Memory that kept rows take, in bytes. */
+  @Override
   public long sizeBytes() {
     return Arrays.stream(shards).mapToLong(RowShard::bytes).sum();
+  }
+
+  /** The time to {@link #offer} rows with, for a snapshot that is taken after this returns. */
+  public long now() {
+    return marks.now();
   }
 
   WriteMarks marks() {
     return marks;
   }
 
-  /** The row as it is now, or null when it is not at hand. */
+  @Override
   public @Nullable HotRow find(Cf cf, byte[] key) {
     long hash = BytesHash.of(key);
     return shardOf(hash).find(hash, cf, key);
@@ -67,19 +75,48 @@ public final class RowCache {
   /**
    * Offers what a snapshot holds of a row.
    *
-   * @param time what {@link WriteMarks#now} said before the snapshot was taken
+   * @param time what {@link #now} said before the snapshot was taken
    */
-  void offer(long time, Cf cf, byte[] key, HotRow row) {
+  public void offer(long time, Cf cf, byte[] key, HotRow row) {
     long hash = BytesHash.of(key);
     if (key.length + row.value().length <= ROW_BYTES_MAX && offeredBefore(hash)) {
       shardOf(hash).offer(time, hash, cf, key, row);
     }
   }
 
+  @Override
+  public Pending beginWrite(EncodedBatch batch) {
+    TouchedRows touched = new TouchedRows(batch);
+    batch.forEachInPlace(touched);
+    if (touched.all) {
+      return beginAll();
+    }
+    for (int i = 0; i < touched.count; i++) {
+      beginRow(touched.hashes[i]);
+    }
+    return succeeded -> {
+      long time = marks.tick();
+      for (int i = 0; i < touched.count; i++) {
+        marks.end(touched.hashes[i], time);
+      }
+    };
+  }
+
+  /** Only rows that exist are cached, so adding others outdates none. */
+  @Override
+  public Pending beginFileChange(Cf cf, boolean onlyAdds) {
+    return onlyAdds ? Pending.NONE : beginAll();
+  }
+
   /** A write to the row of that hash begins; {@link WriteMarks#end} has to follow. */
-  void beginWrite(long hash) {
+  void beginRow(long hash) {
     marks.begin(hash);
     shardOf(hash).drop(hash);
+  }
+
+  private Pending beginAll() {
+    marks.beginAll();
+    return succeeded -> marks.endAll(marks.tick());
   }
 
   private RowShard shardOf(long hash) {

@@ -1,4 +1,4 @@
-package io.rutile.txn.deadrows;
+package io.rutile.txn.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,13 +16,13 @@ import io.rutile.engine.api.ForwardingReader;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
-import io.rutile.txn.scan.NewestRows;
-import io.rutile.txn.scan.ScanRange;
 import io.rutile.txn.testing.EngineRegionSnapshot;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class DeadRowEngineTest {
+class DeadRangesTest {
   private static final int ROWS = 400;
 
   @TempDir Path directory;
@@ -41,7 +41,7 @@ class DeadRowEngineTest {
   private Runnable duringWrite = () -> {};
 
   private final KvEngine engine =
-      new DeadRowEngine(
+      IndexedEngine.over(
           new ForwardingEngine(new MemoryKvEngine()) {
             @Override
             public void write(WriteBatch batch, boolean sync) {
@@ -49,7 +49,8 @@ class DeadRowEngineTest {
               super.write(batch, sync);
               duringWrite.run();
             }
-          });
+          },
+          IndexOptions.defaults(0));
 
   private final List<EngineSnapshot> snapshots = new ArrayList<>();
   private long now = 1;

@@ -1,4 +1,4 @@
-package io.rutile.store.rowcache;
+package io.rutile.engine.rowcache;
 
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;

@@ -1,15 +1,17 @@
-package io.rutile.store.rowcache;
+package io.rutile.engine.rowcache;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.codec.BytesHash;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
-import io.rutile.region.HotRow;
-import io.rutile.store.region.DataKeys;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -24,10 +26,10 @@ import org.junit.jupiter.api.Test;
 
 /** Rows are found as long as nothing that they depend on was written, and no longer. */
 class RowCacheTest {
-  private final RowCache rows = new RowCache(1 << 20);
   private Runnable duringWrites = () -> {};
-  private final RowCachingEngine engine =
-      new RowCachingEngine(lookedAt(new MemoryKvEngine()), rows);
+  private final KvEngine engine =
+      IndexedEngine.over(lookedAt(new MemoryKvEngine()), IndexOptions.defaults(1 << 20));
+  private final RowCache rows = (RowCache) engine.cachedRows();
 
   @AfterEach
   void close() {
@@ -61,16 +63,15 @@ class RowCacheTest {
 
   private void put(Cf cf, byte[] key, String value) {
     try (WriteBatch batch = engine.newWriteBatch()) {
-      batch.put(cf, DataKeys.of(key), bytes(value));
+      batch.put(cf, KeyCodec.dataKey(key), bytes(value));
       engine.write(batch, false);
     }
   }
 
   /** Offers twice: a row that is offered for the first time is not kept. */
   private static void keep(EngineSnapshot snapshot, Cf cf, String key, HotRow row) {
-    MarkedSnapshot marked = (MarkedSnapshot) snapshot;
-    marked.keep(cf, bytes(key), row);
-    marked.keep(cf, bytes(key), row);
+    snapshot.keep(cf, bytes(key), row);
+    snapshot.keep(cf, bytes(key), row);
   }
 
   private void keepNow(Cf cf, String key, String value) {
@@ -97,7 +98,7 @@ class RowCacheTest {
     keepNow(Cf.DEFAULT, "k", "2");
     assertThat(found(Cf.DEFAULT, "k")).isEqualTo("2");
     try (WriteBatch batch = engine.newWriteBatch()) {
-      batch.delete(Cf.DEFAULT, DataKeys.of(bytes("k")));
+      batch.delete(Cf.DEFAULT, KeyCodec.dataKey(bytes("k")));
       engine.write(batch, true);
     }
     assertThat(found(Cf.DEFAULT, "k")).isNull();
@@ -122,14 +123,14 @@ class RowCacheTest {
     keepNow(Cf.DEFAULT, "a", "1");
     keepNow(Cf.DEFAULT, "z", "1");
     try (WriteBatch batch = engine.newWriteBatch()) {
-      batch.deleteRange(Cf.DEFAULT, DataKeys.of(bytes("a")), DataKeys.of(bytes("b")));
+      batch.deleteRange(Cf.DEFAULT, KeyCodec.dataKey(bytes("a")), KeyCodec.dataKey(bytes("b")));
       engine.write(batch, false);
     }
     assertThat(found(Cf.DEFAULT, "a")).isNull();
     assertThat(found(Cf.DEFAULT, "z")).isNull();
     keepNow(Cf.DEFAULT, "z", "1");
     assertThat(found(Cf.DEFAULT, "z")).isEqualTo("1");
-    engine.deleteFilesInRange(Cf.DEFAULT, DataKeys.of(bytes("z")), new byte[0]);
+    engine.deleteFilesInRange(Cf.DEFAULT, KeyCodec.dataKey(bytes("z")), new byte[0]);
     assertThat(found(Cf.DEFAULT, "z")).isNull();
   }
 
@@ -150,7 +151,7 @@ class RowCacheTest {
     WriteMarks marks = rows.marks();
     byte[] key = bytes("k");
     long hash = BytesHash.of(key, 0, key.length);
-    rows.beginWrite(hash);
+    rows.beginRow(hash);
     assertThat(found(Cf.DEFAULT, "k")).isNull();
     keepNow(Cf.DEFAULT, "k", "1");
     assertThat(found(Cf.DEFAULT, "k")).isNull();
@@ -331,7 +332,7 @@ class RowCacheTest {
       return Long.parseLong(kept);
     }
     try (EngineSnapshot snapshot = engine.snapshot()) {
-      byte[] value = snapshot.get(Cf.DEFAULT, DataKeys.of(bytes(name)));
+      byte[] value = snapshot.get(Cf.DEFAULT, KeyCodec.dataKey(bytes(name)));
       if (value == null) {
         return 0;
       }

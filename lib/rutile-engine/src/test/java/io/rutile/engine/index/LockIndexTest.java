@@ -1,6 +1,7 @@
-package io.rutile.engine.locks;
+package io.rutile.engine.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.testing.Seeds;
@@ -9,10 +10,13 @@ import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.ForwardingReader;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -31,7 +35,32 @@ class LockIndexTest {
 
   private final MemoryKvEngine engine = new MemoryKvEngine();
   private final AtomicInteger asked = new AtomicInteger();
-  private final LockIndex index = new LockIndex(() -> new Asked(engine.snapshot()), PLACES_MAX);
+  private boolean diskFull;
+  private final IndexedEngine index =
+      IndexedEngine.over(
+          new ForwardingEngine(engine) {
+            @Override
+            public EngineSnapshot snapshot() {
+              return new Asked(super.snapshot());
+            }
+
+            @Override
+            public void write(WriteBatch batch, boolean sync) {
+              if (diskFull) {
+                throw new EngineException(EngineException.Kind.NO_SPACE, "the disk is full");
+              }
+              super.write(batch, sync);
+            }
+
+            @Override
+            public void ingest(Cf cf, List<Path> files, boolean move) {
+              super.write(ingested, false);
+            }
+          },
+          new IndexOptions(0, 0, PLACES_MAX));
+
+  /** What the next ingest changes. */
+  private EncodedBatch ingested = new EncodedBatch();
 
   /** A snapshot that counts how often it is asked for locks. */
   private final class Asked extends ForwardingReader implements EngineSnapshot {
@@ -69,7 +98,7 @@ class LockIndexTest {
     List<Held> held = new ArrayList<>();
     for (int step = 0; step < 300; step++) {
       switch (random.nextInt(10)) {
-        case 0 -> index.learn();
+        case 0 -> index.maintain();
         case 1 -> held.add(new Held(index.snapshot(), copy()));
         case 2 -> {
           if (!held.isEmpty()) {
@@ -80,7 +109,7 @@ class LockIndexTest {
         }
         case 3 -> {
           if (random.nextInt(10) == 0) {
-            index.writeUnknown(() -> write(random, true));
+            write(random, true);
           }
         }
         default -> write(random, false);
@@ -88,11 +117,11 @@ class LockIndexTest {
       try (EngineSnapshot now = index.snapshot()) {
         compare("seed " + seed + " step " + step, random, now, engine);
       }
-      assertThat(index.size()).isLessThanOrEqualTo(PLACES_MAX);
+      assertThat(index.lockIndexSize()).isLessThanOrEqualTo(PLACES_MAX);
     }
   }
 
-  private void write(SplittableRandom random, boolean behindTheIndex) {
+  private void write(SplittableRandom random, boolean byIngest) {
     EncodedBatch batch = new EncodedBatch();
     for (int i = random.nextInt(8); i >= 0; i--) {
       byte[] key = key(random);
@@ -103,10 +132,11 @@ class LockIndexTest {
         default -> batch.put(Cf.LOCK, key, new byte[] {(byte) random.nextInt()});
       }
     }
-    if (behindTheIndex) {
-      engine.write(batch, false);
+    if (byIngest) {
+      ingested = batch;
+      index.ingest(Cf.LOCK, List.of(), false);
     } else {
-      index.write(batch, () -> engine.write(batch, false));
+      index.write(batch, false);
     }
   }
 
@@ -165,14 +195,14 @@ class LockIndexTest {
 
   @Test
   void deadLocksCostNothing() {
-    index.learn();
+    index.maintain();
     for (int i = 0; i < 100; i++) {
       EncodedBatch lock = new EncodedBatch();
       lock.put(Cf.LOCK, new byte[] {(byte) i}, Bytes.EMPTY);
-      index.write(lock, () -> engine.write(lock, false));
+      index.write(lock, false);
       EncodedBatch release = new EncodedBatch();
       release.delete(Cf.LOCK, new byte[] {(byte) i});
-      index.write(release, () -> engine.write(release, false));
+      index.write(release, false);
     }
     asked.set(0);
     try (EngineSnapshot snapshot = index.snapshot();
@@ -182,28 +212,21 @@ class LockIndexTest {
       assertThat(locks.seekToLast()).isFalse();
       assertThat(snapshot.get(Cf.LOCK, new byte[] {1})).isNull();
     }
-    assertThat(index.size()).isZero();
+    assertThat(index.lockIndexSize()).isZero();
     assertThat(asked).hasValue(0);
   }
 
   @Test
   void lockStaysKnownWhenItsDeletionFails() {
-    index.learn();
+    index.maintain();
     byte[] key = {1};
     EncodedBatch lock = new EncodedBatch();
     lock.put(Cf.LOCK, key, key);
-    index.write(lock, () -> engine.write(lock, false));
+    index.write(lock, false);
     EncodedBatch release = new EncodedBatch();
     release.delete(Cf.LOCK, key);
-    try {
-      index.write(
-          release,
-          () -> {
-            throw new EngineException(EngineException.Kind.NO_SPACE, "the disk is full");
-          });
-    } catch (EngineException expected) {
-      assertThat(expected).hasMessageContaining("full");
-    }
+    diskFull = true;
+    assertThatThrownBy(() -> index.write(release, false)).hasMessageContaining("full");
     try (EngineSnapshot snapshot = index.snapshot()) {
       assertThat(snapshot.get(Cf.LOCK, key)).isEqualTo(key);
     }
@@ -230,7 +253,7 @@ class LockIndexTest {
       Future<?> learner =
           threads.submit(() -> {
             while (!done.get()) {
-              index.learn();
+              index.maintain();
               Thread.yield();
             }
           });
@@ -240,7 +263,7 @@ class LockIndexTest {
             while (!done.get()) {
               try (IndexedSnapshot snapshot = (IndexedSnapshot) index.snapshot()) {
                 List<String> found = keys(snapshot);
-                assertThat(found).isEqualTo(keys(snapshot.engine()));
+                assertThat(found).isEqualTo(keys(snapshot.plain()));
                 seen += found.size();
               }
             }

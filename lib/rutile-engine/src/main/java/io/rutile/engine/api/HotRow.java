@@ -1,4 +1,4 @@
-package io.rutile.region;
+package io.rutile.engine.api;
 
 /**
  * The newest state of a row that is kept for other readers.

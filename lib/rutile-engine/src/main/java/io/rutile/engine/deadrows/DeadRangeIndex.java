@@ -1,8 +1,11 @@
-package io.rutile.txn.deadrows;
+package io.rutile.engine.deadrows;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
+import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.batch.WriteTracker;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -24,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Lookups, including those of writers, read an immutable list without a lock.
  */
-final class DeadRangeIndex {
+public final class DeadRangeIndex implements WriteTracker {
+  /** The first byte of a Put record. */
+  private static final byte PUT = 'P';
+
   private static final int MAX_ENTRIES = 256;
 
   /** Longer bounds are not remembered, which limits the index to half a megabyte. */
@@ -60,6 +66,7 @@ final class DeadRangeIndex {
     }
   }
 
+  private final int minRows;
   private final TreeSet<Long> inFlight = new TreeSet<>();
   private volatile long lastWrite;
   private volatile long horizon;
@@ -67,25 +74,59 @@ final class DeadRangeIndex {
   /** Sorted and disjoint. */
   private volatile List<Entry> entries = List.of();
 
+  /**
+   * @param minRows the fewest deleted rows that scans report as a range
+   */
+  public DeadRangeIndex(int minRows) {
+    this.minRows = minRows;
+  }
+
+  /** Deleting write records revives no row, because GC removes a Delete last. */
+  @Override
+  public Pending beginWrite(EncodedBatch batch) {
+    if (!batch.touches(Cf.WRITE)) {
+      return Pending.NONE;
+    }
+    long write = numberWrite();
+    if (!entries.isEmpty()) {
+      batch.forEachInPlace((cf, buffer, keyFrom, keyTo, valueFrom, valueTo) -> {
+        if (cf == Cf.WRITE
+            && keyFrom < keyTo
+            && buffer[keyFrom] == KeyCodec.DATA_PREFIX
+            && valueFrom < valueTo
+            && buffer[valueFrom] == PUT) {
+          onPut(Arrays.copyOfRange(buffer, keyFrom + 1, keyTo));
+        }
+      });
+    }
+    return succeeded -> endWrite(write);
+  }
+
+  @Override
+  public Pending beginFileChange(Cf cf, boolean onlyAdds) {
+    if (cf != Cf.WRITE) {
+      return Pending.NONE;
+    }
+    long write = numberWrite();
+    clear();
+    return succeeded -> endWrite(write);
+  }
+
   /** Numbers a write, which then calls {@link #onPut} or {@link #clear} before it is visible. */
-  synchronized long beginWrite() {
+  private synchronized long numberWrite() {
     long write = lastWrite + 1;
     lastWrite = write;
     inFlight.add(write);
     return write;
   }
 
-  synchronized void endWrite(long write) {
+  private synchronized void endWrite(long write) {
     inFlight.remove(write);
     horizon = inFlight.isEmpty() ? lastWrite : inFlight.first() - 1;
   }
 
-  boolean isEmpty() {
-    return entries.isEmpty();
-  }
-
   /** A Put is written under this key, so a range that contains it now ends before its row. */
-  void onPut(byte[] version) {
+  private void onPut(byte[] version) {
     if (find(version) != null) {
       cut(version);
     }
@@ -102,12 +143,12 @@ final class DeadRangeIndex {
     }
   }
 
-  synchronized void clear() {
+  private synchronized void clear() {
     entries = List.of();
   }
 
   /** The ranges for a snapshot that is taken after this call. */
-  DeadRanges forNextSnapshot() {
+  public DeadRanges forNextSnapshot() {
     long snapshotHorizon = horizon;
     return new DeadRanges() {
       @Override
@@ -118,6 +159,11 @@ final class DeadRangeIndex {
         }
         entry.usedAt = lastWrite;
         return entry.range;
+      }
+
+      @Override
+      public int minRows() {
+        return minRows;
       }
 
       @Override
