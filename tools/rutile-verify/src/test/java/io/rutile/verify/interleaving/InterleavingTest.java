@@ -20,7 +20,8 @@ class InterleavingTest {
   private static final int FAST = 500;
 
   /** Scales with the time that the open-ended simulations get. */
-  private static final int NIGHT = 20_000 * Integer.getInteger("rutile.night.seconds", 600) / 600;
+  private static final int NIGHT =
+      Math.max(4_000, 20_000 * Integer.getInteger("rutile.night.seconds", 600) / 600);
 
   /** Enough for each fault; a run ends with the first interleaving that shows it. */
   private static final int PLANTED = 5_000;

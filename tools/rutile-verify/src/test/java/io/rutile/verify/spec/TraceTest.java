@@ -86,15 +86,15 @@ class TraceTest {
     accepted("PercolatorTrace", List.of(transactions(167), transactions(294)));
   }
 
-  /** Checks ranges of seeds for a third of the nightly time. */
+  /** Checks ranges of seeds for a third of the nightly time, and at least one range. */
   private static void inBatches(int size, BiConsumer<Long, Long> check) {
     Duration time = Duration.ofSeconds(Long.getLong("rutile.night.seconds", 1_800)).dividedBy(3);
     long began = System.nanoTime();
-    for (long from = 100 + FirstSeed.get();
-        System.nanoTime() - began < time.toNanos();
-        from += size) {
+    long from = 100 + FirstSeed.get();
+    do {
       check.accept(from, from + size - 1);
-    }
+      from += size;
+    } while (System.nanoTime() - began < time.toNanos());
   }
 
   @Test
