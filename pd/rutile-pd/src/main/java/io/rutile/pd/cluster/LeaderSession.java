@@ -75,13 +75,14 @@ public final class LeaderSession implements AutoCloseable {
     this.oracle = oracle;
     KeyDigits.putRight(meta, paths);
     this.ids = new IdAllocator(meta, paths.allocId());
-    ids.rebase();
+    boolean exists = Cluster.exists(meta, paths);
+    ids.rebase(exists ? oracle.downtimeMillis() : 0);
     this.config = new ConfigStore(clock, meta, paths, initialConfig);
     this.keyspaces = new Keyspaces(clock, meta, paths);
     this.gc = new GcStates(clock, meta, paths, keyspaces);
     this.resourceGroups = new ResourceGroups(clock, meta);
     ControllerSettings.establish(meta);
-    if (Cluster.exists(meta, paths)) {
+    if (exists) {
       startCluster();
     }
     config.guard((before, after) -> {

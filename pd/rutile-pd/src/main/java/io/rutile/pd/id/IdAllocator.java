@@ -1,21 +1,50 @@
 package io.rutile.pd.id;
 
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.meta.MetaKv;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Ids for stores, regions, peers and operators, from 1 upwards. Blocks of {@link #STEP} are made
+ * IDs for stores, regions, peers and operators, from 1 upwards. Blocks of {@link #STEP} are made
  * durable ahead, so that most calls touch no disk; what is left of a block is lost with the
  * leadership.
+ *
+ * <p>The stored counter may come from an old copy of PD's data, and an ID that is given twice makes
+ * stores destroy a region. Waiting for every region's heartbeat would stop splits whenever stores
+ * are down, and would still miss removed regions and peers. So there are two defenses that wait for
+ * nothing. A leader skips {@link #IDS_PER_DOWNTIME_MILLI} for the time since its data last saw a
+ * leader, which for a copy is its age. And when a store reports an ID that this history never gave,
+ * the counter moves {@link #MARGIN} beyond it, which covers bursts above that rate.
+ *
+ * <p>Thread-safe.
  */
 public final class IdAllocator {
-  /** Ids reserved by one write. */
+  private static final Logger LOG = LoggerFactory.getLogger(IdAllocator.class);
+
+  /** IDs reserved by one write. */
   static final long STEP = 1000;
+
+  /** A thousand IDs a second, which is 250 splits. */
+  static final long IDS_PER_DOWNTIME_MILLI = 1;
+
+  static final long MARGIN = 10_000_000;
+
+  /** No allocator gets this far. Following such an ID could exhaust the counter. */
+  private static final long MAX_CREDIBLE = 1L << 62;
 
   private final MetaKv meta;
   private final String path;
   private final ReentrantLock lock = new ReentrantLock();
-  private long lastGiven;
+  private final AtomicLong floor = new AtomicLong();
+
+  // Written under the lock.
+  private volatile long inheritedEnd;
+  private volatile long skippedEnd;
+  private volatile long lastGiven;
   private long durableEnd;
 
   public IdAllocator(MetaKv meta, String path) {
@@ -23,15 +52,51 @@ public final class IdAllocator {
     this.path = path;
   }
 
-  /** Starts behind everything that was ever reserved. Call when leadership begins. */
-  public void rebase() {
+  /**
+   * Starts behind everything that was ever reserved. Call when leadership begins.
+   *
+   * @param downtimeMillis since the stored data last had a leader
+   */
+  public void rebase(long downtimeMillis) {
     lock.lock();
     try {
       durableEnd = stored();
-      lastGiven = durableEnd;
+      inheritedEnd = durableEnd;
+      skippedEnd = durableEnd + downtimeMillis * IDS_PER_DOWNTIME_MILLI;
+      lastGiven = skippedEnd;
     } finally {
       lock.unlock();
     }
+  }
+
+  /** Notes an ID that a store uses. Never blocks. */
+  public void observe(long id) {
+    boolean given = id <= inheritedEnd || (id > skippedEnd && id <= lastGiven);
+    if (given || id > MAX_CREDIBLE) {
+      return;
+    }
+    if (floor.getAndAccumulate(Math.max(id, skippedEnd) + MARGIN, Math::max) == 0) {
+      LOG.atWarn()
+          .addKeyValue("id", id)
+          .addKeyValue("stored_alloc_id", inheritedEnd)
+          .log(
+              "a store uses an ID that this PD never allocated, skipping ahead; if PD was restored"
+                  + " from an older copy, check its settings, keyspaces and access rules");
+    }
+  }
+
+  /** Notes the IDs of a region and its peers. */
+  public void observe(Region region) {
+    long highest = region.getId();
+    for (Peer peer : region.getPeersList()) {
+      highest = Math.max(highest, Math.max(peer.getId(), peer.getStoreId()));
+    }
+    observe(highest);
+  }
+
+  /** Whether an ID that was allocated in advance may turn out to be in use. */
+  public boolean isSuspect(long id) {
+    return id <= floor.get();
   }
 
   private long stored() {
@@ -50,11 +115,12 @@ public final class IdAllocator {
     }
     lock.lock();
     try {
-      if (lastGiven + count > durableEnd) {
-        reserve(lastGiven + count + STEP - 1);
+      long last = Math.max(lastGiven, floor.get()) + count;
+      if (last > durableEnd) {
+        reserve(last + STEP - 1);
       }
-      lastGiven += count;
-      return lastGiven;
+      lastGiven = last;
+      return last;
     } finally {
       lock.unlock();
     }

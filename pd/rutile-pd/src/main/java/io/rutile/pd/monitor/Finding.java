@@ -42,6 +42,7 @@ public record Finding(
     STORE_NO_HEARTBEAT,
     LOG_BACKUP,
     GC_STALLED,
+    CLOCK_SKEW,
     STATUS_PORT_UNREACHABLE,
     UNKNOWN;
 

@@ -74,6 +74,7 @@ final class HealthCheck {
   void tick() {
     long now = clock.wallMillis();
     List<Finding> findings = members.tick();
+    checkClock().ifPresent(findings::add);
     Map<Long, StoreCondition> conditions = new TreeMap<>();
     int regions = 0;
     if (session.isBootstrapped()) {
@@ -97,6 +98,22 @@ final class HealthCheck {
               "Start one with `rutile tikv-server --pd` and this PD's address."));
     }
     diagnosis = Diagnosis.of(now, open.update(findings, now), conditions, regions);
+  }
+
+  private Optional<Finding> checkClock() {
+    long skewMillis = session.oracle().skewMillis();
+    if (skewMillis == 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Finding.of(
+            Kind.CLOCK_SKEW,
+            Severity.WARNING,
+            "",
+            "Timestamps are " + Words.duration(skewMillis) + " ahead of the PD leader's clock",
+            "Transactions work, but a date does not select the data of that time. Check the clocks"
+                + " of all PD members. Timestamps never go back; they run 10% slow until the clock"
+                + " has caught up."));
   }
 
   private List<Finding> checkStores(ClusterImage image, Map<Long, StoreCondition> conditions) {

@@ -35,6 +35,9 @@ public final class PeerIds implements LongSupplier {
   @Override
   public long getAsLong() {
     Long id = ready.poll();
+    while (id != null && ids.isSuspect(id)) {
+      id = ready.poll();
+    }
     if (ready.size() < LOW) {
       fetch();
     }

@@ -51,6 +51,7 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
                 .build());
         return;
       }
+      session.ids().observe(request.getRegion());
       accept(session.cluster(), request);
     } catch (RuntimeException e) {
       fail(e);

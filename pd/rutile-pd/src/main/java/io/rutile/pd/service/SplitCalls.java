@@ -84,6 +84,7 @@ public final class SplitCalls {
   }
 
   private static SplitID newRegion(LeaderSession session, Region region) {
+    session.ids().observe(region);
     int peers = region.getPeersCount();
     long last = session.ids().allocate(peers + 1L);
     session.cluster().noteSplit(region.getId(), last - peers);

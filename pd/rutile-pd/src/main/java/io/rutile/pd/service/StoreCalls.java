@@ -34,6 +34,7 @@ public final class StoreCalls {
 
   public static PutStoreResponse put(LeaderSession session, PutStoreRequest request) {
     session.cluster().putStore(request.getStore());
+    session.ids().observe(request.getStore().getId());
     return PutStoreResponse.newBuilder()
         .setHeader(header(session))
         .setReplicationStatus(session.cluster().replicationMode().status())
@@ -59,6 +60,7 @@ public final class StoreCalls {
           .asRuntimeException();
     }
     Cluster cluster = session.cluster();
+    session.ids().observe(request.getStats().getStoreId());
     StoreInfo store =
         request.hasStoreReport()
             ? cluster.reportingStore(request.getStats().getStoreId())

@@ -1,5 +1,8 @@
 package io.rutile.pd.tso;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.concurrent.TimeUnit;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * the whole batch. {@link #start}, {@link #stop}, {@link #update} and {@link #reset} move the
  * durable window, one of them at a time.
  *
- * <p>The clock is a hint only. Time follows it forward, never back; when it stands still or jumps
- * back, the counter and then the physical part go on by themselves, within the window. A jump
- * forward is followed only after a window beyond it is durable.
+ * <p>The clock is a hint only. Time follows it forward, never back. A jump forward is followed
+ * only after a window beyond it is durable. While timestamps are more than a window ahead of the
+ * clock, they advance by the monotonic clock, so that locks still expire, and a little more slowly,
+ * so that the clock catches up in the end.
  *
  * <p>Over members: a new leader starts at the bound that the old one saved, hence above all that it
  * gave; and each reservation is followed by a look at the lease of the term in which it was made,
@@ -34,6 +38,14 @@ public final class TimestampOracle {
   /** Answer of {@link #allocate} when the caller should ask again after the next update. */
   public static final long RETRY = 0;
 
+  /** A difference from the wall clock that no change of leader explains. */
+  private static final long SKEW_MILLIS = 30_000;
+
+  /** The pace of timestamps that are ahead of the wall clock. */
+  private static final long SLOW_PERCENT = 90;
+
+  private static final Logger LOG = LoggerFactory.getLogger(TimestampOracle.class);
+
   private final Clock clock;
   private final TimestampWindow window;
   private final long saveIntervalMillis;
@@ -46,6 +58,13 @@ public final class TimestampOracle {
 
   /** Null while not serving. Written under the window lock. */
   private volatile @Nullable Window serving;
+
+  /** When the physical part last moved with a clock. Guarded by the window lock. */
+  private long movedNanos;
+
+  // Written under the window lock.
+  private volatile long downtimeMillis;
+  private volatile long skewMillis;
 
   /** Physical parts given out in {@code term} are below the bound. */
   private record Window(long term, long boundMillis) {}
@@ -84,7 +103,11 @@ public final class TimestampOracle {
     windowLock.lock();
     try {
       serving = null;
-      long next = Math.max(clock.wallMillis(), window.load() + 1);
+      long saved = window.load();
+      long now = clock.wallMillis();
+      downtimeMillis = saved == 0 ? 0 : Math.max(0, now - saved + saveIntervalMillis);
+      movedNanos = clock.monotonicNanos();
+      long next = Math.max(now, saved + 1);
       next = Math.max(next, physical(last.get()) + 1);
       long bound = next + saveIntervalMillis;
       window.save(bound);
@@ -125,23 +148,57 @@ public final class TimestampOracle {
     long given = last.get();
     long physical = physical(given);
     long now = clock.wallMillis();
-    long next;
+    long nanos = clock.monotonicNanos();
+    long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(nanos - movedNanos);
+    long next = physical;
     if (now - physical > GUARD_MILLIS) {
       next = now;
-    } else if (logical(given) > MAX_LOGICAL / 2) {
-      next = physical + 1;
-    } else {
-      next = physical;
-      if (now < physical) {
-        metrics.clockBehind();
-      }
+    } else if (physical - now > saveIntervalMillis) {
+      next = physical + elapsedMillis * SLOW_PERCENT / 100;
     }
+    if (next > physical || physical - now <= saveIntervalMillis) {
+      movedNanos = nanos;
+    }
+    if (next == physical && logical(given) > MAX_LOGICAL / 2) {
+      next++;
+    }
+    report(next - physical - elapsedMillis, next - now);
     if (current.boundMillis - next <= GUARD_MILLIS) {
       extend(current.term, next + saveIntervalMillis);
     }
     if (next > physical) {
       advance(compose(next, 0));
     }
+  }
+
+  private void report(long jumpMillis, long aheadMillis) {
+    if (jumpMillis > SKEW_MILLIS) {
+      LOG.atWarn()
+          .addKeyValue("jump_ms", jumpMillis)
+          .log("the system clock jumped ahead, and timestamps follow it");
+    }
+    if (aheadMillis > GUARD_MILLIS) {
+      metrics.clockBehind();
+    }
+    boolean skewed = aheadMillis > saveIntervalMillis + (skewMillis == 0 ? SKEW_MILLIS : 0);
+    if (skewed && skewMillis == 0) {
+      LOG.atWarn()
+          .addKeyValue("ahead_ms", aheadMillis)
+          .log("timestamps are ahead of the system clock, advancing them by the monotonic clock");
+    } else if (!skewed && skewMillis != 0) {
+      LOG.info("the system clock has caught up with the timestamps");
+    }
+    skewMillis = skewed ? aheadMillis : 0;
+  }
+
+  /** At most how long before {@link #start} the stored window was in use; 0 if there was none. */
+  public long downtimeMillis() {
+    return downtimeMillis;
+  }
+
+  /** How far timestamps are ahead of the wall clock; 0 if that is too little to matter. */
+  public long skewMillis() {
+    return skewMillis;
   }
 
   private void extend(long term, long bound) {

@@ -78,7 +78,7 @@ class ClusterTakeoverTest {
   /** Another member leads from now on. */
   private void takeOver() {
     IdAllocator ids = new IdAllocator(meta, PATHS.allocId());
-    ids.rebase();
+    ids.rebase(0);
     cluster =
         Cluster.load(
             new Surroundings(

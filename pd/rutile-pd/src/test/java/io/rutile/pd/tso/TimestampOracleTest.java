@@ -71,6 +71,43 @@ class TimestampOracleTest {
   }
 
   @Test
+  void keepsAdvancingAfterAClockJumpIsCorrected() {
+    TimestampOracle oracle = oracle();
+    oracle.start(1);
+    clock.jumpWallMillis(600_000);
+    oracle.update();
+    clock.jumpWallMillis(-600_000);
+    long before = TimestampOracle.physical(oracle.allocate(1));
+
+    run(oracle, 10_000);
+    assertThat(TimestampOracle.physical(oracle.allocate(1)) - before).isEqualTo(9_000);
+    assertThat(oracle.skewMillis()).isEqualTo(599_000);
+
+    run(oracle, 6_000_000);
+    assertThat(TimestampOracle.physical(oracle.allocate(1))).isEqualTo(clock.wallMillis());
+    assertThat(oracle.skewMillis()).isZero();
+  }
+
+  @Test
+  void knowsTheAgeOfTheWindowThatItStartsFrom() {
+    TimestampOracle first = oracle();
+    first.start(1);
+    assertThat(first.downtimeMillis()).isZero();
+    clock.advanceMillis(60_000);
+
+    TimestampOracle next = oracle();
+    next.start(1);
+    assertThat(next.downtimeMillis()).isEqualTo(60_000);
+  }
+
+  private void run(TimestampOracle oracle, long millis) {
+    for (long passed = 0; passed < millis; passed += 50) {
+      clock.advanceMillis(50);
+      oracle.update();
+    }
+  }
+
+  @Test
   void givesNothingOnceAnotherLeads() {
     TimestampOracle old = oracle();
     old.start(1);

@@ -1,0 +1,66 @@
+package io.rutile.pd.id;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.clock.ManualClock;
+import io.rutile.meta.MemoryMetaStore;
+import io.rutile.meta.MetaKv;
+import io.rutile.pd.schedule.PeerIds;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import org.junit.jupiter.api.Test;
+
+class IdAllocatorTest {
+  private static final String PATH = "/alloc_id";
+
+  private final MetaKv meta = new MetaKv(new MemoryMetaStore(new ManualClock(0)));
+
+  @Test
+  void aRestoredCopySkipsWhatCanHaveBeenGivenSince() {
+    leader(0).allocate();
+    byte[] copy = meta.get(PATH);
+    leader(5_000).allocate(20_000);
+    long highest = leader(5_000).allocate(20_000);
+    meta.put(PATH, copy);
+
+    assertThat(leader(60_000).allocate()).isGreaterThan(highest);
+  }
+
+  @Test
+  void oneHeartbeatRevealsABurstThatTheCopyMissed() {
+    leader(0).allocate();
+    byte[] copy = meta.get(PATH);
+    IdAllocator lost = leader(0);
+    long first = lost.allocate();
+    long highest = lost.allocate(500_000);
+    meta.put(PATH, copy);
+    IdAllocator restored = leader(10_000);
+    PeerIds prefetched = new PeerIds(restored, Runnable::run);
+
+    restored.observe(Region.newBuilder().setId(1).addPeers(Peer.newBuilder().setId(first)).build());
+
+    assertThat(prefetched.getAsLong()).as("none is left, so the plan waits").isZero();
+    assertThat(prefetched.getAsLong()).isGreaterThan(highest);
+    assertThat(restored.allocate()).isGreaterThan(highest);
+    assertThat(leader(0).allocate()).as("the next leader").isGreaterThan(highest);
+  }
+
+  @Test
+  void ownAndAbsurdIdsMoveNothing() {
+    long earlier = leader(0).allocate();
+    IdAllocator ids = leader(3_000);
+    long own = ids.allocate();
+
+    for (long id : new long[] {0, earlier, own, Long.MAX_VALUE, -1}) {
+      ids.observe(id);
+    }
+
+    assertThat(ids.allocate()).isEqualTo(own + 1);
+  }
+
+  private IdAllocator leader(long downtimeMillis) {
+    IdAllocator ids = new IdAllocator(meta, PATH);
+    ids.rebase(downtimeMillis);
+    return ids;
+  }
+}
