@@ -1,5 +1,10 @@
 package io.rutile.embedded;
 
+import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.proto.kvrpcpb.FlushResponse;
+import io.rutile.proto.kvrpcpb.FlushRequest;
+import io.rutile.client.internal.route.Route;
+import io.rutile.base.codec.TimeStamp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,6 +55,9 @@ class RetentionTest {
       db.update(txn -> txn.put(Bytes.of("kept"), Bytes.of("value")));
       long abandoned = db.timestamp();
       assertThat(prewrite("abandoned", abandoned, 1).getErrorsList()).isEmpty();
+      long twoDays = TimeStamp.compose(Duration.ofDays(2).toMillis(), 0);
+      long month = Duration.ofDays(30).toMillis();
+      assertThat(prewrite("overdue", abandoned - twoDays, month).getErrorsList()).isEmpty();
       long running = db.timestamp();
       assertThat(prewrite("running", running, Duration.ofHours(1).toMillis()).getErrorsList())
           .isEmpty();
@@ -62,6 +70,9 @@ class RetentionTest {
       assertThat(get("kept", abandoned).getError().getAbort()).contains("below the GC safe point");
       assertThat(prewrite("late", abandoned, 1).getErrors(0).getAbort())
           .contains("below the GC safe point");
+      assertThat(flush(channels, cluster, abandoned).getErrors(0).getAbort())
+          .contains("below the GC safe point");
+      assertThat(get("overdue", db.timestamp()).getNotFound()).isTrue();
       assertThat(get("kept", running).getValue().toStringUtf8()).isEqualTo("value");
       assertThat(get("abandoned", db.timestamp()).getNotFound()).isTrue();
       assertThat(get("running", db.timestamp()).getError().hasLocked()).isTrue();
@@ -96,6 +107,22 @@ class RetentionTest {
             Rpc.PREWRITE,
             context -> request.setContext(context).build(),
             router.backoff(PATIENCE)));
+  }
+
+  private FlushResponse flush(ChannelPool channels, RutileCluster cluster, long startTs) {
+    ByteString key = ByteString.copyFromUtf8("late");
+    Route route =
+        Futures.await(router.regions().locate(key.toByteArray(), router.backoff(PATIENCE)));
+    return TikvGrpc.newBlockingStub(channels.channel(cluster.storeAddresses().getFirst()))
+        .kvFlush(
+            FlushRequest.newBuilder()
+                .setContext(route.context())
+                .addMutations(Mutation.newBuilder().setKey(key).setValue(key))
+                .setPrimaryKey(key)
+                .setStartTs(startTs)
+                .setMinCommitTs(startTs + 1)
+                .setGeneration(1)
+                .build());
   }
 
   private static int setRetention(RutileCluster cluster, String retention)

@@ -63,6 +63,7 @@ public final class Cluster implements AutoCloseable {
   private final UnsafeRecovery recovery;
   private final HotRecorder hotRecorder;
   private final HeatHistory heat;
+  private final ClusterUsage usage;
   private final ReplicationMode replicationMode;
   private final StoreProgress storeProgress = new StoreProgress();
 
@@ -92,6 +93,7 @@ public final class Cluster implements AutoCloseable {
     this.minResolvedTs = new MinResolvedTs(meta, paths.minResolvedTs());
     this.hotRecorder = new HotRecorder(clock, this, hotHistory);
     this.heat = new HeatHistory(clock, loop::image);
+    this.usage = new ClusterUsage(loop::image);
     this.recovery = new UnsafeRecovery(clock, new Recovered(ids));
     this.replicationMode =
         new ReplicationMode(
@@ -410,6 +412,7 @@ public final class Cluster implements AutoCloseable {
   /** Takes in a store's report; the store as it was before. */
   public StoreInfo heartbeat(StoreStats stats) {
     StoreInfo store = reportingStore(stats.getStoreId());
+    usage.onHeartbeat(stats);
     loop.offer(new ClusterCommand.StoreReport(stats, clock.wallMillis() * 1_000_000L));
     if (clock.monotonicNanos() - store.persistedNanos() > PERSIST_NANOS) {
       stores.persistHeartbeat(store.id());
@@ -441,6 +444,10 @@ public final class Cluster implements AutoCloseable {
   /** Where traffic was while this member led. */
   public HeatHistory heat() {
     return heat;
+  }
+
+  public ClusterUsage usage() {
+    return usage;
   }
 
   /** Brings back regions that lost their majority. */

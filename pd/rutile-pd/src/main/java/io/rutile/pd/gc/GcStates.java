@@ -1,5 +1,6 @@
 package io.rutile.pd.gc;
 
+import java.util.concurrent.TimeUnit;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.CorruptionException;
@@ -40,6 +41,8 @@ public final class GcStates {
   private final MetaKv meta;
   private final MetaPaths paths;
   private final Keyspaces keyspaces;
+  private final long startMillis;
+  private final long startNanos;
   private final ReentrantLock lock = new ReentrantLock();
 
   public GcStates(Clock clock, MetaKv meta, MetaPaths paths, Keyspaces keyspaces) {
@@ -47,6 +50,8 @@ public final class GcStates {
     this.meta = meta;
     this.paths = paths;
     this.keyspaces = keyspaces;
+    this.startMillis = clock.wallMillis();
+    this.startNanos = clock.monotonicNanos();
   }
 
   /** One scope at one moment; expired barriers are left out. */
@@ -65,6 +70,13 @@ public final class GcStates {
     return clock.wallMillis() / 1000;
   }
 
+  /** A wall clock that jumps ahead must not expire the barrier of a backup or changefeed. */
+  private boolean isExpired(GcBarrier barrier) {
+    long steadyMillis =
+        startMillis + TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - startNanos);
+    return barrier.isExpired(Math.min(nowSeconds(), steadyMillis / 1000));
+  }
+
   /** The scope that a user's call for this keyspace means. */
   public GcScope userScope(long keyspaceId) {
     GcScope scope = GcScope.of(keyspaceId);
@@ -76,8 +88,7 @@ public final class GcStates {
       return false;
     }
     KeyspaceMeta keyspace = keyspaces.byId((int) scope.keyspaceId());
-    return keyspace != null
-        && "keyspace_level".equals(keyspace.getConfigMap().get("gc_management_type"));
+    return keyspace != null && Keyspaces.hasOwnGc(keyspace);
   }
 
   /** The scope that an administrative call names. */
@@ -141,7 +152,7 @@ public final class GcStates {
     List<GcBarrier> found = new ArrayList<>();
     for (KeyValue pair : meta.prefix(prefix)) {
       GcBarrier barrier = parseBarrier(pair);
-      if (!barrier.isExpired(nowSeconds())) {
+      if (!isExpired(barrier)) {
         found.add(barrier);
       }
     }
@@ -254,7 +265,7 @@ public final class GcStates {
 
   private void dropExpired(String prefix) {
     for (KeyValue pair : meta.prefix(prefix)) {
-      if (parseBarrier(pair).isExpired(nowSeconds())) {
+      if (isExpired(parseBarrier(pair))) {
         meta.delete(pair.getKey().toStringUtf8());
       }
     }

@@ -1,37 +1,45 @@
 package io.rutile.pd.gc;
 
-import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.clock.Clock;
 import io.rutile.client.pd.RetentionKey;
 import io.rutile.meta.MetaKv;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.LongUnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Does for {@code gc.retention} what TiDB's GC worker does for its tables, in every scope that has
- * no TiDB. It raises the txn safe point as far as barriers allow, has the locks below it resolved,
- * and only then raises the GC safe point: a lock whose primary has been collected could no longer
- * be resolved. Owned by one virtual thread.
+ * no TiDB. It first has the old locks resolved, because a lock whose primary has been collected
+ * could no longer be. Then it raises both safe points, as far as barriers and the scope's running
+ * transactions allow. A lock that is written after the pass commits above the new safe point.
+ *
+ * <p>Owned by: the retention worker, during one leadership.
  */
 public final class RetentionRound {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionRound.class);
 
+  /** Resolves old locks. */
+  @FunctionalInterface
+  public interface Locks {
+    /**
+     * @param targets the timestamp below which to resolve, for every scope; 0 if none is due
+     * @return for every scope, its target or the start ts of an older running transaction
+     */
+    Map<GcScope, Long> resolve(Map<GcScope, Long> targets);
+  }
+
   private final GcStates gc;
   private final MetaKv meta;
-  private final LongUnaryOperator resolveLocks;
+  private final RetentionClock time;
+  private final Locks locks;
 
-  /**
-   * @param resolveLocks resolves the locks below a timestamp, and returns that timestamp or the
-   *     start ts of an older transaction that is still running
-   */
-  public RetentionRound(GcStates gc, MetaKv meta, LongUnaryOperator resolveLocks) {
+  public RetentionRound(Clock clock, GcStates gc, MetaKv meta, Locks locks) {
     this.gc = gc;
     this.meta = meta;
-    this.resolveLocks = resolveLocks;
+    this.time = new RetentionClock(clock, meta);
+    this.locks = locks;
   }
 
   /** Tells the stores whether to refuse reads below the safe point; zero for no. */
@@ -39,6 +47,7 @@ public final class RetentionRound {
     String published = meta.text(RetentionKey.PATH);
     String wanted = Long.toString(retention.toMillis());
     if (retention.isZero() && published != null) {
+      time.reset();
       meta.delete(RetentionKey.PATH);
     } else if (!retention.isZero() && !wanted.equals(published)) {
       meta.put(RetentionKey.PATH, wanted);
@@ -48,28 +57,35 @@ public final class RetentionRound {
   /** Moves the safe points toward {@code retention} before the timestamp {@code now}. */
   public void advance(Duration retention, long now) {
     publish(retention);
-    long target =
-        TimeStamp.compose(Math.max(0, TimeStamp.physicalMillis(now) - retention.toMillis()), 0);
-    Map<GcScope, Long> due = new LinkedHashMap<>();
+    long target = time.before(now, retention);
+    Map<GcScope, Long> targets = new LinkedHashMap<>();
     for (GcStates.State state : gc.allStates()) {
-      if (!gc.hasTidb(state.scope())) {
-        long allowed =
-            target > state.txnSafePoint()
-                ? gc.advanceTxnSafePoint(state.scope().keyspaceId(), target).now()
-                : Math.min(target, state.txnSafePoint());
-        if (allowed > state.gcSafePoint()) {
-          due.put(state.scope(), allowed);
-        }
-      }
+      long allowed = gc.hasTidb(state.scope()) ? 0 : allowed(state, target);
+      targets.put(state.scope(), allowed > state.gcSafePoint() ? allowed : 0);
     }
-    if (due.isEmpty()) {
-      return;
+    if (targets.values().stream().anyMatch(allowed -> allowed > 0)) {
+      locks.resolve(targets).forEach(this::raise);
     }
-    long resolved = resolveLocks.applyAsLong(Collections.max(due.values()));
-    due.forEach((scope, allowed) -> raise(scope, Math.min(allowed, resolved)));
   }
 
-  private void raise(GcScope scope, long safePoint) {
+  private long allowed(GcStates.State state, long target) {
+    long held =
+        gc.oldestHold(state.scope())
+            .map(GcStates.Hold::ts)
+            .filter(ts -> Long.compareUnsigned(ts, target) < 0)
+            .orElse(target);
+    return Math.min(target, Math.max(held, state.txnSafePoint()));
+  }
+
+  /** A barrier may have been set, or TiDB started, while the locks were being resolved. */
+  private void raise(GcScope scope, long resolved) {
+    if (resolved == 0 || gc.hasTidb(scope)) {
+      return;
+    }
+    long safePoint =
+        resolved > gc.txnSafePoint(scope)
+            ? gc.advanceTxnSafePoint(scope.keyspaceId(), resolved).now()
+            : resolved;
     if (safePoint > gc.gcSafePoint(scope)) {
       gc.advanceGcSafePoint(scope.keyspaceId(), safePoint);
       LOG.atInfo()

@@ -27,6 +27,8 @@ public final class Keyspaces {
   /** Ids have 24 bits; the highest one is reserved. */
   public static final int MAX_ID = (1 << 24) - 2;
 
+  private static final String GC_TYPE = "gc_management_type";
+
   private static final Pattern NAME = Pattern.compile("[-A-Za-z0-9_]{1,20}");
 
   private final Clock clock;
@@ -38,6 +40,11 @@ public final class Keyspaces {
     this.clock = clock;
     this.meta = meta;
     this.paths = paths;
+  }
+
+  /** Whether a keyspace has safe points and barriers of its own. This is fixed at its creation. */
+  public static boolean hasOwnGc(KeyspaceMeta keyspace) {
+    return "keyspace_level".equals(keyspace.getConfigMap().get(GC_TYPE));
   }
 
   /** Makes sure that the default keyspace exists. */
@@ -185,12 +192,14 @@ public final class Keyspaces {
    *
    * @param expected what items must have before; null stands for one that must not be there
    * @throws ConfigConflictException when one has another value; nothing is changed then
+   * @throws ClusterException when the keyspace would move to other safe points
    */
   public KeyspaceMeta changeConfig(
       String name, Map<String, @Nullable String> changes, Map<String, @Nullable String> expected) {
     lock.lock();
     try {
-      KeyspaceMeta.Builder changed = load(name).toBuilder();
+      KeyspaceMeta before = load(name);
+      KeyspaceMeta.Builder changed = before.toBuilder();
       expected.forEach((key, value) -> {
         String actual = changed.getConfigMap().get(key);
         if (!Objects.equals(actual, value)) {
@@ -204,6 +213,14 @@ public final class Keyspaces {
           changed.putConfig(key, value);
         }
       });
+      if (hasOwnGc(changed.build()) != hasOwnGc(before)) {
+        throw new ClusterException(
+            ErrorType.INVALID_VALUE,
+            Texts.format(
+                "cannot change %s of keyspace %s: it would lose its safe points and GC barriers;"
+                    + " set it when you create a keyspace",
+                GC_TYPE, name));
+      }
       save(changed.build(), false);
       return changed.build();
     } finally {

@@ -1,5 +1,16 @@
 package io.rutile.pd.retention;
 
+import org.slf4j.spi.LoggingEventBuilder;
+import java.nio.ByteBuffer;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import java.util.Collections;
+import io.rutile.pd.gc.GcScope;
+import io.rutile.base.log.Redaction;
+import io.rutile.base.codec.TimeStamp;
+import com.google.protobuf.ByteString;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
@@ -24,28 +35,43 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over all regions that resolves the locks below a timestamp. Transactions that still send
- * heartbeats are left alone. Owned by one virtual thread.
+ * One pass over all regions that resolves the locks below each scope's target. A transaction whose
+ * TTL has not passed is left alone, and holds back only its own scope. Owned by one virtual thread.
  */
 final class OldLocks {
+  private static final Logger LOG = LoggerFactory.getLogger(OldLocks.class);
   private static final int PAGE_LOCKS = 256;
   private static final Duration REGION_TIMEOUT = Duration.ofSeconds(30);
 
+  /** How long a transaction may hold GC back, whatever its TTL. TiDB's default is the same. */
+  private static final Duration MAX_WAIT = Duration.ofHours(24);
+
+  private record Owner(long startTs, ByteString primary) {}
+
   private final Router router;
   private final LockResolver resolver;
+  private final LockResolver aborter;
+  private final Map<GcScope, Long> targets;
+  private final Set<Owner> running = new HashSet<>();
 
-  /** No lock is left below this, as far as the pass has come. */
-  private long clearUpTo;
+  /** No lock of a scope is left below its value, as far as the pass has come. */
+  private final Map<GcScope, Long> clearUpTo;
 
-  OldLocks(Cluster cluster, long upTo) {
+  /** The highest of those values. */
+  private long scanUpTo;
+
+  OldLocks(Cluster cluster, Map<GcScope, Long> targets) {
     // Stores check only the API version of these requests, and V2 stores accept V1.
     this.router = new Router(cluster, Keyspace.TXN_V1);
     this.resolver = new LockResolver(router);
-    this.clearUpTo = upTo;
+    this.aborter = LockResolver.ignoringTtls(router);
+    this.targets = targets;
+    this.clearUpTo = new LinkedHashMap<>(targets);
+    this.scanUpTo = Collections.max(targets.values());
   }
 
-  /** Returns the timestamp, or the start ts of an older transaction that is still running. */
-  long resolve() {
+  /** Returns each scope's target, or the start ts of an older transaction that is still running. */
+  Map<GcScope, Long> resolve() {
     byte[] from = Bytes.EMPTY;
     Backoff backoff = router.backoff(REGION_TIMEOUT);
     List<LockInfo> previous = List.of();
@@ -60,7 +86,10 @@ final class OldLocks {
           backoff = router.backoff(REGION_TIMEOUT);
         }
         previous = locks;
-        from = resolve(route, from, locks, backoff);
+        // The region may have split before all locks were resolved, so the page is scanned again.
+        if (!resolveEnded(locks, backoff)) {
+          from = after(route, locks);
+        }
       }
     }
     return clearUpTo;
@@ -71,7 +100,7 @@ final class OldLocks {
         ScanLockRequest.newBuilder()
             .setStartKey(unsafeWrap(from))
             .setEndKey(unsafeWrap(route.end()))
-            .setMaxVersion(clearUpTo - 1)
+            .setMaxVersion(scanUpTo - 1)
             .setLimit(PAGE_LOCKS);
     return Futures.await(
         router.attempt(
@@ -90,27 +119,72 @@ final class OldLocks {
         .toList();
   }
 
-  /**
-   * Returns where to scan next, or null at the end. A page with locks is scanned again, because the
-   * region may have split before they were all resolved.
-   */
-  private byte @Nullable [] resolve(
-      Route route, byte[] from, List<LockInfo> locks, Backoff backoff) {
-    Set<Long> resolved = new HashSet<>();
-    boolean found = false;
-    for (LockInfo lock : locks) {
-      long startTs = lock.getLockVersion();
-      if (startTs < clearUpTo
-          && (resolved.add(startTs) || lock.getLockType() == Op.PessimisticLock)) {
-        found = true;
-        if (!Futures.await(resolver.resolveRegion(lock, backoff))) {
-          clearUpTo = startTs;
-        }
-      }
-    }
-    if (found) {
-      return from;
+  /** Where the next page starts, or null at the end. */
+  private static byte @Nullable [] after(Route route, List<LockInfo> page) {
+    if (!page.isEmpty()) {
+      return Bytes.next(page.getLast().getKey().toByteArray());
     }
     return route.end().length == 0 ? null : route.end();
+  }
+
+  /** Returns whether any of the locks belonged to a transaction that has ended. */
+  private boolean resolveEnded(List<LockInfo> locks, Backoff backoff) {
+    Set<Owner> ended = new HashSet<>();
+    for (LockInfo lock : locks) {
+      Owner owner = new Owner(lock.getLockVersion(), lock.getPrimaryLock());
+      if (owner.startTs >= scanUpTo
+          || (ended.contains(owner) && lock.getLockType() != Op.PessimisticLock)) {
+        continue;
+      }
+      if (!running.contains(owner) && tryResolve(lock, backoff)) {
+        ended.add(owner);
+      } else {
+        running.add(owner);
+        hold(scopeOf(lock.getKey()), lock);
+        hold(scopeOf(lock.getPrimaryLock()), lock);
+      }
+    }
+    return !ended.isEmpty();
+  }
+
+  private boolean tryResolve(LockInfo lock, Backoff backoff) {
+    if (Futures.await(resolver.resolveRegion(lock, backoff))) {
+      return true;
+    }
+    long heldMillis =
+        TimeStamp.physicalMillis(targets.getOrDefault(scopeOf(lock.getKey()), 0L))
+            - TimeStamp.physicalMillis(lock.getLockVersion());
+    if (heldMillis <= MAX_WAIT.toMillis()) {
+      return false;
+    }
+    about(LOG.atWarn(), lock).log("ending a transaction that has held GC back for over 24 hours");
+    return Futures.await(aborter.resolveRegion(lock, backoff));
+  }
+
+  private void hold(GcScope scope, LockInfo lock) {
+    if (lock.getLockVersion() < clearUpTo.getOrDefault(scope, 0L)) {
+      clearUpTo.put(scope, lock.getLockVersion());
+      scanUpTo = Collections.max(clearUpTo.values());
+      about(LOG.atInfo(), lock)
+          .addKeyValue("keyspace_id", scope.keyspaceId())
+          .log("a running transaction holds the GC safe point back");
+    }
+  }
+
+  private GcScope scopeOf(ByteString key) {
+    if (key.size() >= Integer.BYTES && key.byteAt(0) == 'x') {
+      GcScope keyspace = GcScope.of(ByteBuffer.wrap(key.toByteArray()).getInt() & 0xFFFFFF);
+      if (targets.containsKey(keyspace)) {
+        return keyspace;
+      }
+    }
+    return GcScope.of(GcScope.UNIFIED);
+  }
+
+  private static LoggingEventBuilder about(LoggingEventBuilder event, LockInfo lock) {
+    return event
+        .addKeyValue("start_ts", lock.getLockVersion())
+        .addKeyValue("key", Redaction.key(lock.getKey().toByteArray()))
+        .addKeyValue("ttl_ms", lock.getLockTtl());
   }
 }

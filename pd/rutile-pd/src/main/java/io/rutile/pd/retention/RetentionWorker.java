@@ -1,5 +1,7 @@
 package io.rutile.pd.retention;
 
+import io.rutile.pd.gc.GcScope;
+import java.util.Map;
 import io.rutile.base.clock.Clock;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.pd.GrpcPdClient;
@@ -25,6 +27,8 @@ public final class RetentionWorker implements AutoCloseable {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
+  private record Term(long number, RetentionRound round) {}
+
   private final Supplier<@Nullable LeaderSession> leadership;
   private final ChannelPool channels;
   private final String ownUrl;
@@ -32,6 +36,7 @@ public final class RetentionWorker implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Thread thread = Thread.ofVirtual().name("gc-retention").unstarted(this::run);
   private @Nullable Long lastRoundNanos;
+  private @Nullable Term term;
 
   public RetentionWorker(
       Supplier<@Nullable LeaderSession> leadership,
@@ -63,10 +68,16 @@ public final class RetentionWorker implements AutoCloseable {
 
   private void work(LeaderSession session) {
     Duration retention = session.config().current().gc().retention().duration();
-    RetentionRound round = new RetentionRound(session.gc(), session.meta(), this::resolveLocks);
+    if (term == null || term.number != session.term()) {
+      term =
+          new Term(
+              session.term(),
+              new RetentionRound(clock, session.gc(), session.meta(), this::resolveLocks));
+    }
+    RetentionRound round = term.round;
     try {
       round.publish(retention);
-      if (!retention.isZero() && isDue(retention)) {
+      if (!retention.isZero() && isDue(retention) && isInUse(session)) {
         lastRoundNanos = clock.monotonicNanos();
         round.advance(retention, session.oracle().current());
       }
@@ -84,10 +95,19 @@ public final class RetentionWorker implements AutoCloseable {
     return lastRoundNanos == null || clock.monotonicNanos() - lastRoundNanos >= intervalNanos;
   }
 
-  private long resolveLocks(long upTo) {
+  /**
+   * An empty cluster has no garbage, and may be waiting for the restore of an incremental backup or
+   * a log, which needs the safe point to be below the full backup.
+   */
+  private static boolean isInUse(LeaderSession session) {
+    return session.cluster().usage().hasData()
+        || session.gc().allStates().stream().anyMatch(state -> state.gcSafePoint() != 0);
+  }
+
+  private Map<GcScope, Long> resolveLocks(Map<GcScope, Long> targets) {
     List<String> self = List.of(ChannelPool.withoutScheme(ownUrl));
     try (PdClient pd = GrpcPdClient.connect(channels, self, clock, CONNECT_TIMEOUT)) {
-      return new OldLocks(new Cluster(channels, pd, clock), upTo).resolve();
+      return new OldLocks(new Cluster(channels, pd, clock), targets).resolve();
     }
   }
 

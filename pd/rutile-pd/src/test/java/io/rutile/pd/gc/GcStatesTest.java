@@ -56,6 +56,32 @@ class GcStatesTest {
   }
 
   @Test
+  void aKeyspaceCannotMoveToOtherSafePoints() {
+    Map<String, String> own = Map.of("gc_management_type", "keyspace_level");
+    Map<String, String> unified = Map.of("gc_management_type", "unified");
+    keyspaces.create("own", own);
+    keyspaces.create("shared", Map.of());
+
+    assertThatThrownBy(() -> keyspaces.changeConfig("shared", own, Map.of()))
+        .hasMessageContaining("cannot change gc_management_type");
+    assertThatThrownBy(() -> keyspaces.changeConfig("own", unified, Map.of()))
+        .hasMessageContaining("cannot change gc_management_type");
+    assertThat(keyspaces.changeConfig("shared", unified, Map.of()).getConfigMap()).isEqualTo(unified);
+    assertThat(keyspaces.load("own").getConfigMap()).isEqualTo(own);
+  }
+
+  @Test
+  void aClockJumpExpiresNoBarrier() {
+    gc.setBarrier(ALL, "cdc-1", 1000, 3600);
+
+    clock.jumpWallMillis(86_400_000);
+    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(1000);
+
+    clock.advanceMillis(3_601_000);
+    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(2000);
+  }
+
+  @Test
   void aMinimumStartTimestampOfZeroHoldsNothing() {
     meta.put("/tidb/server/minstartts/a", "0");
     assertThat(gc.advanceTxnSafePoint(ALL, 2000).now()).isEqualTo(2000);

@@ -1,5 +1,10 @@
 package io.rutile.pd.gc;
 
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.NavigableMap;
+import java.util.HashMap;
+import io.rutile.base.testing.FirstSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class RetentionRoundTest {
   private static final long NOW_MILLIS = 1_700_000_000_000L;
+  private static final Duration RETENTION = Duration.ofMinutes(10);
   private static final GcScope ALL = GcScope.of(GcScope.UNIFIED);
 
   private final ManualClock clock = new ManualClock(NOW_MILLIS);
@@ -32,15 +38,73 @@ class RetentionRoundTest {
   }
 
   @Test
-  void locksAreResolvedBetweenTheTwoSafePoints() {
+  void locksAreResolvedBeforeEitherSafePointMoves() {
     advance(upTo -> {
       assertThat(meta.text(RetentionKey.PATH)).isEqualTo("600000");
-      assertThat(gc.txnSafePoint(ALL)).isEqualTo(upTo);
+      assertThat(gc.txnSafePoint(ALL)).isZero();
       assertThat(gc.gcSafePoint(ALL)).isZero();
       return upTo;
     });
 
+    assertThat(gc.txnSafePoint(ALL)).isEqualTo(minutesAgo(10));
     assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(10));
+  }
+
+  @Test
+  void aBarrierThatIsSetDuringThePassHolds() {
+    advance(upTo -> {
+      gc.setBarrier(GcScope.UNIFIED, "cdc", minutesAgo(40), 3600);
+      return upTo;
+    });
+
+    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(40));
+  }
+
+  @Test
+  void aRunningTransactionHoldsBothSafePointsOfItsScopeOnly() {
+    GcScope own =
+        GcScope.of(keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId());
+
+    new RetentionRound(
+            clock, gc, meta, targets -> Map.of(own, minutesAgo(20), ALL, targets.get(ALL)))
+        .advance(RETENTION, minutesAgo(0));
+
+    assertThat(gc.txnSafePoint(own)).isEqualTo(minutesAgo(20));
+    assertThat(gc.gcSafePoint(own)).isEqualTo(minutesAgo(20));
+    assertThat(gc.gcSafePoint(ALL)).isEqualTo(minutesAgo(10));
+  }
+
+  @Test
+  void historyOutlivesTheRetentionThroughClockJumpsAndLeaderChanges() {
+    long seed = FirstSeed.get();
+    SplittableRandom random = new SplittableRandom(seed);
+    NavigableMap<Long, Long> timestampsByNanos = new TreeMap<>();
+    RetentionRound round = new RetentionRound(clock, gc, meta, targets -> targets);
+    for (int i = 0; i < 1_000; i++) {
+      if (random.nextInt(5) == 0) {
+        clock.jumpWallMillis(random.nextLong(2_000, Duration.ofDays(30).toMillis()));
+      }
+      if (random.nextInt(5) == 0) {
+        round = new RetentionRound(clock, gc, meta, targets -> targets);
+      }
+      timestampsByNanos.put(clock.monotonicNanos(), now());
+      round.advance(RETENTION, now());
+      long oldestKept =
+          timestampsByNanos.ceilingEntry(clock.monotonicNanos() - RETENTION.toNanos()).getValue();
+      assertThat(gc.gcSafePoint(ALL)).as("seed %d, round %d", seed, i).isLessThanOrEqualTo(oldestKept);
+      clock.advanceMillis(random.nextLong(2_000, 60_000));
+    }
+
+    round.advance(RETENTION, now());
+    clock.advanceNanos(RETENTION.toNanos());
+    round.advance(RETENTION, now());
+    assertThat(TimeStamp.physicalMillis(gc.gcSafePoint(ALL)))
+        .as("seed %d: GC catches up", seed)
+        .isEqualTo(clock.wallMillis() - RETENTION.toMillis());
+  }
+
+  private long now() {
+    return TimeStamp.compose(clock.wallMillis(), 0);
   }
 
   @Test
@@ -84,7 +148,13 @@ class RetentionRoundTest {
   }
 
   private void advance(LongUnaryOperator resolveLocks) {
-    new RetentionRound(gc, meta, resolveLocks).advance(Duration.ofMinutes(10), minutesAgo(0));
+    RetentionRound.Locks locks =
+        targets -> {
+          Map<GcScope, Long> resolved = new HashMap<>(targets);
+          resolved.replaceAll((scope, target) -> resolveLocks.applyAsLong(target));
+          return resolved;
+        };
+    new RetentionRound(clock, gc, meta, locks).advance(RETENTION, minutesAgo(0));
   }
 
   private static long minutesAgo(int minutes) {

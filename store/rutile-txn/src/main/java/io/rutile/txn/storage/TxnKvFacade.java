@@ -359,9 +359,7 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<FlushResponse> flush(FlushRequest request) {
     Flush command = new Flush(request);
-    return run(
-        command,
-        parts.checks().mutations(command.tag(), command.context(), request.getMutationsList()));
+    return run(command, refusal(command, request.getStartTs(), request.getMutationsList()));
   }
 
   @Override

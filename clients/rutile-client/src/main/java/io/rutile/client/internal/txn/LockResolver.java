@@ -35,8 +35,17 @@ public final class LockResolver {
   private final Map<Long, Long> committing = new ConcurrentHashMap<>();
 
   public LockResolver(Router router) {
+    this(router, new StatusCheck(router));
+  }
+
+  private LockResolver(Router router, StatusCheck statusCheck) {
     this.router = router;
-    this.statusCheck = new StatusCheck(router);
+    this.statusCheck = statusCheck;
+  }
+
+  /** For GC: a resolver that takes every transaction for expired. */
+  public static LockResolver ignoringTtls(Router router) {
+    return new LockResolver(router, new StatusCheck(router, true));
   }
 
   /**

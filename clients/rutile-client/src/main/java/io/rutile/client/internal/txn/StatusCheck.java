@@ -27,7 +27,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * passed is decided here: it is rolled back, unless it used async commit and all its prewrites have
  * succeeded. Stateless.
  */
-record StatusCheck(Router router) {
+record StatusCheck(Router router, boolean ignoresTtls) {
+  StatusCheck(Router router) {
+    this(router, false);
+  }
+
   /**
    * @param readTs the timestamp to push a live transaction past; 0 for a writer
    */
@@ -40,6 +44,7 @@ record StatusCheck(Router router) {
     return router
         .cluster()
         .timestamp(backoff)
+        .thenApply(now -> ignoresTtls ? TimeStamp.MAX : now)
         .thenCompose(now -> {
           CheckTxnStatusRequest.Builder request =
               CheckTxnStatusRequest.newBuilder()
