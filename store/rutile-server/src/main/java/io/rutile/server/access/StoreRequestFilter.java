@@ -1,12 +1,10 @@
 package io.rutile.server.access;
 
 import static io.rutile.server.access.TenantKeys.readable;
-import static io.rutile.server.access.TenantKeys.related;
 import static io.rutile.server.access.TenantKeys.writable;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
@@ -60,22 +58,29 @@ import java.util.function.LongFunction;
 public final class StoreRequestFilter implements RequestFilter {
   private final TenantScans scans;
   private final TenantLocks locks;
+  private final TenantTimestamps timestamps;
 
   /**
    * @param regions this store's regions by id
    */
-  public StoreRequestFilter(Clock clock, LongFunction<Optional<Region>> regions) {
+  public StoreRequestFilter(Transactions transactions, LongFunction<Optional<Region>> regions) {
     this.scans = new TenantScans(regions);
-    this.locks = new TenantLocks(clock);
+    this.locks = new TenantLocks(transactions);
+    this.timestamps = new TenantTimestamps(transactions::tsoMillis);
   }
 
   @Override
   public Message confine(Caller tenant, Message request) {
+    return timestamps.confine(confineKeys(tenant, request));
+  }
+
+  private Message confineKeys(Caller tenant, Message request) {
     return switch (request) {
       case ScanRequest scan -> scans.confine(tenant, scan);
       case ScanLockRequest scan -> scans.confine(tenant, scan);
       case RawScanRequest scan -> scans.confine(tenant, scan);
       case CheckTxnStatusRequest check -> locks.confine(tenant, check);
+      case CheckSecondaryLocksRequest check -> locks.confine(tenant, check);
       case ResolveLockRequest resolve -> locks.confine(tenant, resolve);
       case PessimisticRollbackRequest rollback -> locks.confine(tenant, rollback);
       // A pipelined transaction sends this hint. It names no keys, so it cannot be verified.
@@ -104,7 +109,6 @@ public final class StoreRequestFilter implements RequestFilter {
       case TxnHeartBeatRequest beat -> writable(tenant).require(beat.getPrimaryLock());
       case BatchRollbackRequest rollback -> writable(tenant).require(rollback.getKeysList());
       case CleanupRequest cleanup -> writable(tenant).require(cleanup.getKey());
-      case CheckSecondaryLocksRequest check -> related(tenant).require(check.getKeysList());
       case DeleteRangeRequest delete ->
           writable(tenant).require(delete.getStartKey(), delete.getEndKey());
       case MvccGetByKeyRequest history -> readable(tenant).require(history.getKey());

@@ -1,7 +1,7 @@
 package io.rutile.server.access;
 
+import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
 import com.google.protobuf.ByteString;
-import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.KeyRange;
@@ -21,29 +21,52 @@ import java.util.List;
  * instead, and the lock stays for its owner, the next writer or GC.
  */
 final class TenantLocks {
-  private final Clock clock;
+  /** The shortest TTL that clients give a lock by default. */
+  private static final long USUAL_TTL_MILLIS = 3_000;
 
-  TenantLocks(Clock clock) {
-    this.clock = clock;
+  private static final long ESTIMATE_ERROR_MILLIS = 500;
+
+  private final Transactions transactions;
+
+  TenantLocks(Transactions transactions) {
+    this.transactions = transactions;
   }
 
-  /** Without write access, it rolls back only a primary lock that has really expired. */
+  /** Without write access, it rolls back only a transaction that has really expired. */
   CheckTxnStatusRequest confine(Caller tenant, CheckTxnStatusRequest check) {
-    TenantKeys writable = TenantKeys.writable(tenant);
-    if (writable.contains(check.getPrimaryKey())) {
+    if (TenantKeys.writable(tenant).contains(check.getPrimaryKey())) {
       return check;
     }
     TenantKeys.related(tenant).require(check.getPrimaryKey());
     if (check.getForceSyncCommit()) {
-      // This would roll back an async commit that has already succeeded.
-      writable.require(check.getPrimaryKey());
+      // The claim that an async commit fell back to 2PC could roll back one that has succeeded.
+      // The store checks the secondaries itself, and the reader finds the outcome when it retries.
+      transactions.resolve(check.getPrimaryKey(), check.getLockTs());
     }
-    long now = TimeStamp.compose(clock.wallMillis(), 0);
+    long now = TimeStamp.compose(transactions.tsoMillis(), 0);
     return check.toBuilder()
         .setVerifyIsPrimary(true)
+        .setForceSyncCommit(false)
+        .setRollbackIfNotExist(check.getRollbackIfNotExist() && isOld(check.getLockTs()))
         .setCurrentTs(
             Long.compareUnsigned(check.getCurrentTs(), now) < 0 ? check.getCurrentTs() : now)
         .build();
+  }
+
+  /** This rolls back a transaction that has yet to lock a key. Clients wait for its TTL first. */
+  CheckSecondaryLocksRequest confine(Caller tenant, CheckSecondaryLocksRequest check) {
+    TenantKeys.related(tenant).require(check.getKeysList());
+    if (!isOld(check.getStartVersion())) {
+      new TenantKeys(tenant, tenant.privileges().readable(), "abort a running transaction on")
+          .require(check.getKeysList());
+    }
+    return check;
+  }
+
+  /** The estimate of the TSO may be a little behind what a client has just been given. */
+  private boolean isOld(long startTs) {
+    long ageMillis = transactions.tsoMillis() - TimeStamp.physicalMillis(startTs);
+    return ageMillis >= USUAL_TTL_MILLIS - ESTIMATE_ERROR_MILLIS;
   }
 
   ResolveLockRequest confine(Caller tenant, ResolveLockRequest resolve) {

@@ -1,5 +1,7 @@
 package io.rutile.server.node;
 
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.server.access.StoreTransactions;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
@@ -108,9 +110,10 @@ public final class StoreNode implements AutoCloseable {
   private final SlowLog slowLog = new SlowLog(clock);
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
   private final AtomicReference<@Nullable Store> serving = new AtomicReference<>();
+  private final StoreTransactions transactions = new StoreTransactions();
   private final AccessControl access =
       new AccessControl(
-          clock, new StoreRequestFilter(clock, id -> region(id).map(RegionStatus::region)));
+          clock, new StoreRequestFilter(transactions, id -> region(id).map(RegionStatus::region)));
   private String address = "";
   private String statusAddress = "";
   private String version = TIKV_VERSION;
@@ -204,6 +207,7 @@ public final class StoreNode implements AutoCloseable {
                   pd::resourceGroups, storage.resourceGroups(), clock, wire.timers()))
           .look();
     }
+    transactions.bind(storage.concurrency(), new Cluster(wire.channels(), pd, clock));
     hooks.bind(storage);
     leadership.bind(storage);
     resolvedTs.start(

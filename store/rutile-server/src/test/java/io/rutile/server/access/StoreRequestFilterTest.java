@@ -1,5 +1,7 @@
 package io.rutile.server.access;
 
+import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,10 +34,25 @@ class StoreRequestFilterTest {
   private static final Map<Long, Region> REGIONS =
       Map.of(1L, region("", "b"), 2L, region("b", "e"), 3L, region("e", ""));
 
+  private static final long TSO_MILLIS = 4_000_000_000_000L;
+
   private final Clock clock = Clock.system();
+  private final List<Long> resolved = new ArrayList<>();
+  private final Transactions transactions =
+      new Transactions() {
+        @Override
+        public long tsoMillis() {
+          return TSO_MILLIS;
+        }
+
+        @Override
+        public void resolve(ByteString primary, long startTs) {
+          resolved.add(startTs);
+        }
+      };
   private final AccessControl control =
       new AccessControl(
-          clock, new StoreRequestFilter(clock, id -> Optional.ofNullable(REGIONS.get(id))));
+          clock, new StoreRequestFilter(transactions, id -> Optional.ofNullable(REGIONS.get(id))));
 
   @BeforeEach
   void loadPolicy() {
@@ -121,9 +138,28 @@ class StoreRequestFilterTest {
     CheckTxnStatusRequest confined = confine("reader", check);
     assertThat(confined.getVerifyIsPrimary()).isTrue();
     assertThat(TimeStamp.physicalMillis(confined.getCurrentTs()))
-        .isLessThanOrEqualTo(clock.wallMillis());
-    assertRefused("reader", check.toBuilder().setForceSyncCommit(true).build(), "may not write");
+        .isEqualTo(TSO_MILLIS);
+    assertThat(confine("reader", check.toBuilder().setForceSyncCommit(true).build()))
+        .isEqualTo(confined);
+    assertThat(resolved).containsExactly(check.getLockTs());
     assertRefused("other", check, "may not check the transaction");
+  }
+
+  @Test
+  void aReaderAbortsNoYoungTransactionOnKeysThatItCannotRead() {
+    long young = TimeStamp.compose(TSO_MILLIS - 1_000, 0);
+    long expired = TimeStamp.compose(TSO_MILLIS - 3_000, 0);
+    var secondaries = CheckSecondaryLocksRequest.newBuilder().addKeys(key("d/1"));
+    assertRefused("reader", secondaries.setStartVersion(young).build(), "may not abort");
+    assertThat(confine("writer", secondaries.build())).isEqualTo(secondaries.build());
+    assertThat(confine("reader", secondaries.setStartVersion(expired).build()))
+        .isEqualTo(secondaries.build());
+
+    var status =
+        CheckTxnStatusRequest.newBuilder().setPrimaryKey(key("d/1")).setRollbackIfNotExist(true);
+    assertThat(confine("reader", status.setLockTs(young).build()).getRollbackIfNotExist()).isFalse();
+    assertThat(confine("reader", status.setLockTs(expired).build()).getRollbackIfNotExist())
+        .isTrue();
   }
 
   private <Q extends Message> Q confine(String tenant, Q request) {

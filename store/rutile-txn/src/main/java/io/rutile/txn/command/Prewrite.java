@@ -56,6 +56,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
 
   @Override
   public WriteResult<PrewriteResponse> process(CommandEnv env) {
+    Requests.checkTenantTs(env.concurrency(), context(), request.getStartVersion());
     List<PrewriteMutation> mutations = mutations();
     TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {

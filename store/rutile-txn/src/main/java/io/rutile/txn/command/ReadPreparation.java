@@ -75,7 +75,7 @@ public final class ReadPreparation {
       }
       return false;
     }
-    concurrency.updateMaxTs(spec.readTs(), false);
+    concurrency.updateMaxTs(spec.readTs(), Requests.isTenantOrigin(context));
     return LockCheck.appliesToMemoryLocks(spec.isolation());
   }
 }

@@ -82,6 +82,11 @@ public final class ConcurrencyManager implements ConcurrencyView {
     return limit.beginLook();
   }
 
+  /** The physical time that PD's TSO should have reached by now; 0 if it is not known yet. */
+  public long estimatedTsoMillis() {
+    return limit.estimateMillis();
+  }
+
   /** Says how to have the oracle looked at when a request's timestamp is above the limit. */
   public void onDoubtfulTimestamp(Runnable look) {
     limit.onDoubt(look);

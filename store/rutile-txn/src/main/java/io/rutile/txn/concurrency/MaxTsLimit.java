@@ -74,6 +74,15 @@ final class MaxTsLimit {
     };
   }
 
+  /** The physical time that the TSO should have reached by now; 0 before the first look. */
+  long estimateMillis() {
+    Seen last = seen;
+    return last == null
+        ? 0
+        : last.physicalMillis()
+            + TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - last.atNanos());
+  }
+
   void check(long timestamp, boolean exact) {
     Seen last = seen;
     if (last == null) {

@@ -1,5 +1,7 @@
 package io.rutile.verify.server;
 
+import io.rutile.proto.kvrpcpb.RequestOrigin;
+import io.rutile.base.codec.TimeStamp;
 import static io.rutile.verify.server.SecuredCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -263,10 +265,8 @@ class AccessControlTest {
 
   @Test
   void theJavaClientWorksAsATenant() throws Exception {
-    TlsFiles files = cluster.as("bob").identity().files();
-    ClientOptions options = ClientOptions.DEFAULT.withTls(files.ca(), files.cert(), files.key());
     Bytes own = Bytes.of("b/java/1");
-    try (Rutile db = Rutile.connect(pd.clientUrl(), options)) {
+    try (Rutile db = connect("bob")) {
       db.update(txn -> txn.put(own, own));
       assertThat(db.snapshot().scan(Range.prefix(Bytes.of("b/java/")))).hasSize(1);
       assertThatThrownBy(() -> db.update(txn -> txn.put(Bytes.of("a/java"), own)))
@@ -274,6 +274,44 @@ class AccessControlTest {
           .hasMessageContaining("\"bob\" may not write key");
       assertThatThrownBy(() -> db.raw().getAll(List.of(Bytes.of("a/java"))))
           .isInstanceOf(PermissionDeniedException.class);
+    }
+  }
+
+  @Test
+  void noRequestOfATenantMovesOthersCommitsIntoTheFuture() throws Exception {
+    Context asTidb = context.toBuilder().setRequestOrigin(RequestOrigin.RequestOriginTiDB).build();
+    try (Rutile db = connect("bob")) {
+      for (var rpc : rpcs.entrySet()) {
+        if (RpcRights.of(rpc.getKey()) != Right.KEYS || !rpc.getKey().contains("Tikv/Kv")) {
+          continue;
+        }
+        long ahead = db.timestamp() + TimeStamp.compose(50_000, 0);
+        Message.Builder request =
+            AllRpcs.request(rpc.getValue(), f -> keyFor(f, "a/ahead/" + rpc.getKey())).toBuilder();
+        for (FieldDescriptor field : rpc.getValue().getFields()) {
+          if (field.getName().equals("context")) {
+            request.setField(field, asTidb);
+          } else if (field.getName().matches("(start_|max_)?version|.*(start|lock|update)_ts")) {
+            request.setField(field, ahead);
+          }
+        }
+        assertThat(call("alice", store.address(), rpc.getKey(), request.build()).isOk()).isTrue();
+
+        long startTs = db.timestamp();
+        long minCommitTs = prewriteAsync("bob", "b/ahead/" + rpc.getKey(), startTs, List.of());
+        assertThat(minCommitTs).as(rpc.getKey()).isBetween(startTs, db.timestamp() + 1);
+      }
+    }
+  }
+
+  @Test
+  void aReaderPassesAnAbandonedAsyncCommitThatFellBack() throws Exception {
+    try (Rutile db = connect("reader")) {
+      long startTs = db.timestamp();
+      assertThat(prewriteAsync("alice", "a/fell", startTs, List.of(key("a/fell2")))).isPositive();
+      prewrite("alice", "a/fell2", startTs);
+
+      assertThat(db.snapshot().get(Bytes.of("a/fell"))).isEmpty();
     }
   }
 
@@ -457,6 +495,27 @@ class AccessControlTest {
             .setStartVersion(startTs)
             .build();
     assertThat(kv(caller).kvPrewrite(request).getErrorsList()).isEmpty();
+  }
+
+  /** Returns the least commit ts. */
+  private static long prewriteAsync(
+      String caller, String key, long startTs, List<ByteString> secondaries) throws Exception {
+    PrewriteRequest request =
+        PrewriteRequest.newBuilder()
+            .setContext(context)
+            .addMutations(Mutation.newBuilder().setKey(key(key)).setValue(key("value")))
+            .setPrimaryLock(key(key))
+            .setStartVersion(startTs)
+            .setUseAsyncCommit(true)
+            .addAllSecondaries(secondaries)
+            .build();
+    return kv(caller).kvPrewrite(request).getMinCommitTs();
+  }
+
+  private static Rutile connect(String caller) throws Exception {
+    TlsFiles files = cluster.as(caller).identity().files();
+    return Rutile.connect(
+        pd.clientUrl(), ClientOptions.DEFAULT.withTls(files.ca(), files.cert(), files.key()));
   }
 
   private static List<String> lockedKeys(String caller, long startTs) throws Exception {

@@ -1,5 +1,6 @@
 package io.rutile.txn.command.action;
 
+import io.rutile.txn.concurrency.ConcurrencyView;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
@@ -13,7 +14,24 @@ import java.util.List;
 
 /** Checks that every request has to pass, whoever sent it. */
 public final class Requests {
+  /**
+   * The request origin with which access control marks a tenant's request, outside the range that
+   * kvproto uses. Its timestamps are granted no drift.
+   */
+  public static final int TENANT_ORIGIN = 10_000;
+
   private Requests() {}
+
+  public static boolean isTenantOrigin(Context context) {
+    return context.getRequestOriginValue() == TENANT_ORIGIN;
+  }
+
+  /** For commands that otherwise grant the drift to every origin. */
+  public static void checkTenantTs(ConcurrencyView concurrency, Context context, long timestamp) {
+    if (isTenantOrigin(context)) {
+      concurrency.updateMaxTs(timestamp, true);
+    }
+  }
 
   /** Refuses a start_ts that the oracle never gives. */
   public static void checkStartTs(long startTs) {

@@ -1,0 +1,71 @@
+package io.rutile.server.access;
+
+import com.google.protobuf.ByteString;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.txn.LockResolver;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.txn.concurrency.ConcurrencyManager;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** {@link Transactions} of a running store, which resolves locks as a client of its cluster. */
+public final class StoreTransactions implements Transactions {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreTransactions.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /** Further requests are dropped. Their readers ask again. */
+  private static final int MAX_IN_FLIGHT = 64;
+
+  /** So that a primary whose prewrite is still in flight is not rolled back. */
+  private static final long UNEXPIRED_TTL_MILLIS = Long.MAX_VALUE / 2;
+
+  private record Bound(ConcurrencyManager concurrency, Cluster cluster) {}
+
+  private final Set<LockInfo> inFlight = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Bound bound;
+
+  /** Call before the store serves. */
+  public void bind(ConcurrencyManager concurrency, Cluster cluster) {
+    bound = new Bound(concurrency, cluster);
+  }
+
+  @Override
+  public long tsoMillis() {
+    Bound parts = bound;
+    return parts == null ? 0 : parts.concurrency.estimatedTsoMillis();
+  }
+
+  @Override
+  public void resolve(ByteString primary, long startTs) {
+    Bound parts = bound;
+    LockInfo lock =
+        LockInfo.newBuilder()
+            .setKey(primary)
+            .setPrimaryLock(primary)
+            .setLockVersion(startTs)
+            .setLockTtl(UNEXPIRED_TTL_MILLIS)
+            .build();
+    if (parts == null || inFlight.size() >= MAX_IN_FLIGHT || !inFlight.add(lock)) {
+      return;
+    }
+    // Stores check only the API version of these requests, and V2 stores accept V1.
+    Router router = new Router(parts.cluster, Keyspace.TXN_V1);
+    new LockResolver(router)
+        .resolveRegion(lock, router.backoff(TIMEOUT))
+        .whenComplete((ended, failure) -> {
+          inFlight.remove(lock);
+          if (failure != null) {
+            LOG.atDebug()
+                .addKeyValue("start_ts", startTs)
+                .addKeyValue("error", failure.getMessage())
+                .log("failed to resolve a transaction for a read-only tenant");
+          }
+        });
+  }
+}

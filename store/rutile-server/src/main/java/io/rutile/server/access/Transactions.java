@@ -1,0 +1,12 @@
+package io.rutile.server.access;
+
+import com.google.protobuf.ByteString;
+
+/** What access control needs from the store's transaction layer. Any thread; nothing blocks. */
+public interface Transactions {
+  /** The physical time that PD's TSO should have reached by now; 0 if it is not known yet. */
+  long tsoMillis();
+
+  /** Starts to decide a transaction, with the store's own rights, if its TTL has passed. */
+  void resolve(ByteString primary, long startTs);
+}
