@@ -1,29 +1,29 @@
 package io.rutile.embedded;
 
-import io.rutile.proto.tikvpb.TikvGrpc;
-import io.rutile.proto.kvrpcpb.FlushResponse;
-import io.rutile.proto.kvrpcpb.FlushRequest;
-import io.rutile.client.internal.route.Route;
-import io.rutile.base.codec.TimeStamp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
+import io.rutile.proto.kvrpcpb.FlushRequest;
+import io.rutile.proto.kvrpcpb.FlushResponse;
 import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.io.IOException;

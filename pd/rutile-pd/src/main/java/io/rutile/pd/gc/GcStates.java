@@ -1,6 +1,5 @@
 package io.rutile.pd.gc;
 
-import java.util.concurrent.TimeUnit;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.CorruptionException;
@@ -16,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;

@@ -1,8 +1,8 @@
 package io.rutile.pd.id;
 
-import io.rutile.proto.metapb.Region;
-import io.rutile.proto.metapb.Peer;
 import io.rutile.meta.MetaKv;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;

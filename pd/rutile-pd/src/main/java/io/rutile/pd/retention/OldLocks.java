@@ -1,19 +1,11 @@
 package io.rutile.pd.retention;
 
-import org.slf4j.spi.LoggingEventBuilder;
-import java.nio.ByteBuffer;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.Collections;
-import io.rutile.pd.gc.GcScope;
-import io.rutile.base.log.Redaction;
-import io.rutile.base.codec.TimeStamp;
-import com.google.protobuf.ByteString;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.log.Redaction;
 import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.internal.route.Futures;
@@ -22,17 +14,25 @@ import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.client.internal.txn.LockResolver;
+import io.rutile.pd.gc.GcScope;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.ScanLockResponse;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * One pass over all regions that resolves the locks below each scope's target. A transaction whose

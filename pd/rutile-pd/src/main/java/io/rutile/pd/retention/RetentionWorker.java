@@ -1,16 +1,16 @@
 package io.rutile.pd.retention;
 
-import io.rutile.pd.gc.GcScope;
-import java.util.Map;
 import io.rutile.base.clock.Clock;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.gc.GcScope;
 import io.rutile.pd.gc.RetentionRound;
 import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

@@ -1,13 +1,13 @@
 package io.rutile.pd.tso;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.concurrent.TimeUnit;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Strictly increasing timestamps: milliseconds in the upper 46 bits, a counter in the lower 18.
@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * the whole batch. {@link #start}, {@link #stop}, {@link #update} and {@link #reset} move the
  * durable window, one of them at a time.
  *
- * <p>The clock is a hint only. Time follows it forward, never back. A jump forward is followed
- * only after a window beyond it is durable. While timestamps are more than a window ahead of the
- * clock, they advance by the monotonic clock, so that locks still expire, and a little more slowly,
- * so that the clock catches up in the end.
+ * <p>The clock is a hint only. Time follows it forward, never back. A jump forward is followed only
+ * after a window beyond it is durable. While timestamps are more than a window ahead of the clock,
+ * they advance by the monotonic clock, so that locks still expire, and a little more slowly, so
+ * that the clock catches up in the end.
  *
  * <p>Over members: a new leader starts at the bound that the old one saved, hence above all that it
  * gave; and each reservation is followed by a look at the lease of the term in which it was made,

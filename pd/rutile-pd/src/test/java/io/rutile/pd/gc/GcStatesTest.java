@@ -66,7 +66,8 @@ class GcStatesTest {
         .hasMessageContaining("cannot change gc_management_type");
     assertThatThrownBy(() -> keyspaces.changeConfig("own", unified, Map.of()))
         .hasMessageContaining("cannot change gc_management_type");
-    assertThat(keyspaces.changeConfig("shared", unified, Map.of()).getConfigMap()).isEqualTo(unified);
+    assertThat(keyspaces.changeConfig("shared", unified, Map.of()).getConfigMap())
+        .isEqualTo(unified);
     assertThat(keyspaces.load("own").getConfigMap()).isEqualTo(own);
   }
 

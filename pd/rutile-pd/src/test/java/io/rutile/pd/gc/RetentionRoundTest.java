@@ -1,22 +1,22 @@
 package io.rutile.pd.gc;
 
-import java.util.SplittableRandom;
-import java.util.TreeMap;
-import java.util.NavigableMap;
-import java.util.HashMap;
-import io.rutile.base.testing.FirstSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.clock.ManualClock;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.client.pd.RetentionKey;
 import io.rutile.meta.MemoryMetaStore;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.keyspace.Keyspaces;
 import io.rutile.pd.meta.MetaPaths;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,7 +91,9 @@ class RetentionRoundTest {
       round.advance(RETENTION, now());
       long oldestKept =
           timestampsByNanos.ceilingEntry(clock.monotonicNanos() - RETENTION.toNanos()).getValue();
-      assertThat(gc.gcSafePoint(ALL)).as("seed %d, round %d", seed, i).isLessThanOrEqualTo(oldestKept);
+      assertThat(gc.gcSafePoint(ALL))
+          .as("seed %d, round %d", seed, i)
+          .isLessThanOrEqualTo(oldestKept);
       clock.advanceMillis(random.nextLong(2_000, 60_000));
     }
 

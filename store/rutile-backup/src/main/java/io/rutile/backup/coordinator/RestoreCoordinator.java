@@ -67,7 +67,7 @@ public final class RestoreCoordinator {
             plan.first().span(),
             plan.historyStartTs(),
             "incremental backups and logs need a target cluster whose GC has not run past the full backup;"
- + " use a new cluster, and start TiDB or set gc.retention only after the restore");
+                + " use a new cluster, and start TiDB or set gc.retention only after the restore");
     try (Lease _ = guard.acquire(context)) {
       return run(spec, plan, guard::renew);
     }

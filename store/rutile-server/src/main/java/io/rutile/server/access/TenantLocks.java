@@ -1,8 +1,8 @@
 package io.rutile.server.access;
 
-import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.KeyRanges;

@@ -1,7 +1,5 @@
 package io.rutile.server.node;
 
-import io.rutile.client.internal.route.Cluster;
-import io.rutile.server.access.StoreTransactions;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
@@ -13,6 +11,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.release.Build;
 import io.rutile.base.release.ReleaseVersion;
 import io.rutile.base.thread.Fatal;
+import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;
 import io.rutile.coprocessor.request.Coprocessor;
@@ -29,6 +28,7 @@ import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.access.PolicyWatch;
 import io.rutile.server.access.StoreRequestFilter;
+import io.rutile.server.access.StoreTransactions;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.join.JoinCheck;

@@ -1,7 +1,5 @@
 package io.rutile.server.access;
 
-import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +12,7 @@ import io.rutile.proto.accesspb.Grant;
 import io.rutile.proto.accesspb.Policy;
 import io.rutile.proto.accesspb.Rule;
 import io.rutile.proto.kvrpcpb.BroadcastTxnStatusRequest;
+import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.RawDeleteRangeRequest;
@@ -22,6 +21,7 @@ import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.proto.metapb.Region;
 import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.access.AccessDeniedException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -137,8 +137,7 @@ class StoreRequestFilterTest {
 
     CheckTxnStatusRequest confined = confine("reader", check);
     assertThat(confined.getVerifyIsPrimary()).isTrue();
-    assertThat(TimeStamp.physicalMillis(confined.getCurrentTs()))
-        .isEqualTo(TSO_MILLIS);
+    assertThat(TimeStamp.physicalMillis(confined.getCurrentTs())).isEqualTo(TSO_MILLIS);
     assertThat(confine("reader", check.toBuilder().setForceSyncCommit(true).build()))
         .isEqualTo(confined);
     assertThat(resolved).containsExactly(check.getLockTs());
@@ -157,7 +156,8 @@ class StoreRequestFilterTest {
 
     var status =
         CheckTxnStatusRequest.newBuilder().setPrimaryKey(key("d/1")).setRollbackIfNotExist(true);
-    assertThat(confine("reader", status.setLockTs(young).build()).getRollbackIfNotExist()).isFalse();
+    assertThat(confine("reader", status.setLockTs(young).build()).getRollbackIfNotExist())
+        .isFalse();
     assertThat(confine("reader", status.setLockTs(expired).build()).getRollbackIfNotExist())
         .isTrue();
   }

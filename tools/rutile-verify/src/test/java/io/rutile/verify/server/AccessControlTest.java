@@ -1,7 +1,5 @@
 package io.rutile.verify.server;
 
-import io.rutile.proto.kvrpcpb.RequestOrigin;
-import io.rutile.base.codec.TimeStamp;
 import static io.rutile.verify.server.SecuredCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,6 +14,7 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.tls.TlsFiles;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
@@ -33,6 +32,7 @@ import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
+import io.rutile.proto.kvrpcpb.RequestOrigin;
 import io.rutile.proto.kvrpcpb.ResolveLockRequest;
 import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.pdpb.GetRegionRequest;

@@ -1,12 +1,12 @@
 package io.rutile.txn.command.action;
 
-import io.rutile.txn.concurrency.ConcurrencyView;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.RequestOrigin;
+import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import java.util.ArrayList;
