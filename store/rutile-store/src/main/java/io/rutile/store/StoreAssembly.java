@@ -9,6 +9,7 @@ import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.liveness.StoreLiveness;
+import io.rutile.store.loop.PeerBurial;
 import io.rutile.store.loop.PeerStarts;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.pd.PdAnswers;
@@ -41,6 +42,7 @@ public record StoreAssembly(
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    EngineLossCheck.run(options.engine(), options.raftLog());
     long storeId = new StoreIdentity(options).establish();
     RegionDirectory directory = new RegionDirectory();
     AtomicReference<RaftstoreConfig> settings = new AtomicReference<>(options.config());
@@ -81,6 +83,7 @@ public record StoreAssembly(
             workers,
             options.imports());
     PeerStarts starts = new PeerStarts(storeId, options.engine(), options.raftLog(), directory);
+    PeerBurial.finishInterrupted(options.engine(), storeId);
     new SnapshotRecovery(options).run();
     StoreAgents agents = new StoreAgents(context, starts, options.transport(), options.fatal());
     for (RegionLocalState state : starts.stored()) {

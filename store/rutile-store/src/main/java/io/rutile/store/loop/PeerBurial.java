@@ -8,9 +8,12 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionImage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Removes a peer's data and leaves a tombstone, which tells late messages from those for a peer
@@ -18,8 +21,35 @@ import io.rutile.store.region.RegionImage;
  * the whole peer or the tombstone. It may wait for a flush, so it runs on a background worker. The
  * engine frees the space later. Stateless.
  */
-final class PeerBurial {
+public final class PeerBurial {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerBurial.class);
+
   private PeerBurial() {}
+
+  /**
+   * Buries the peers that had applied their own removal when the store stopped. No other region can
+   * have taken their ranges, which stay reserved until the tombstone is durable. Runs before any
+   * peer is loaded.
+   */
+  public static void finishInterrupted(KvEngine engine, long storeId) {
+    for (RegionLocalState state : LocalRecords.regionStates(engine)) {
+      Region region = state.getRegion();
+      if (state.getState() != PeerState.Tombstone
+          && region.getPeersList().stream().noneMatch(peer -> peer.getStoreId() == storeId)
+          && wasRemoved(region)) {
+        LOG.atInfo()
+            .addKeyValue("region_id", region.getId())
+            .log("finishing interrupted peer removal");
+        bury(engine, region);
+      }
+    }
+  }
+
+  /** A removal leaves other peers and raises conf_ver; any other record without us is corrupt. */
+  private static boolean wasRemoved(Region region) {
+    return region.getPeersCount() > 0
+        && region.getRegionEpoch().getConfVer() > InitialStates.EPOCH.getConfVer();
+  }
 
   /** Reserves the peer's range at once; returns the task that buries it and frees the range. */
   static Runnable prepare(StoreContext store, RegionImage image) {
@@ -38,17 +68,20 @@ final class PeerBurial {
    *     other parts keep their data
    */
   static void bury(KvEngine engine, RegionImage image) {
-    Region region = newest(engine, image);
+    bury(engine, newest(engine, image));
+  }
+
+  private static void bury(KvEngine engine, Region region) {
     byte[] start = DataKeys.of(region.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (Cf cf : Cf.data()) {
         batch.deleteRange(cf, start, end);
       }
-      batch.delete(Cf.RAFT, LocalKeys.applyState(image.id()));
+      batch.delete(Cf.RAFT, LocalKeys.applyState(region.getId()));
       batch.put(
           Cf.RAFT,
-          LocalKeys.regionState(image.id()),
+          LocalKeys.regionState(region.getId()),
           RegionLocalState.newBuilder()
               .setState(PeerState.Tombstone)
               .setRegion(region)
