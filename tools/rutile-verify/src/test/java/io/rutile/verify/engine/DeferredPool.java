@@ -1,0 +1,40 @@
+package io.rutile.verify.engine;
+
+import io.rutile.txn.pool.TaskPool;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import io.rutile.txn.pool.Priority;
+
+/** A pool that any thread may offer tasks to, and whose tasks run when the test drains it. */
+final class DeferredPool implements TaskPool {
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+  void drain() {
+    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+      task.run();
+    }
+  }
+
+  @Override
+  public boolean offer(Priority priority, Runnable task) {
+    return tasks.add(task);
+  }
+
+  @Override
+  public void resume(Priority priority, Runnable task) {
+    tasks.add(task);
+  }
+
+  @Override
+  public long estimatedWaitNanos() {
+    return 0;
+  }
+
+  @Override
+  public int queued() {
+    return tasks.size();
+  }
+
+  @Override
+  public void close() {}
+}
