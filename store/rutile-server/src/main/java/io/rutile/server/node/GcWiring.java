@@ -15,10 +15,11 @@ import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.txn.gc.GcWorker;
 import io.rutile.txn.gc.LocalRegions;
-import io.rutile.txn.gc.OrphanSweep;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
+import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.storage.TxnStorage;
+import io.rutile.txn.upgrade.OrphanSweep;
 import java.util.List;
 
 /**
@@ -49,13 +50,15 @@ final class GcWiring {
             () -> local(store),
             withRetention(safePoints(pd, api), pd),
             filter,
-            live.current().gc());
-    worker.pauseWhile(() -> imports.admission().mode() == SwitchMode.Import);
-    worker.startOrphanSweep(
-        new OrphanSweep.Host(
-            api,
-            LocalKeys.orphanSweep(),
-            data -> imports.files().hasStaged() || isApplyingSnapshot(data)));
+            live.current().gc(),
+            () -> imports.admission().mode() == SwitchMode.Import);
+    new OrphanSweep(
+            worker.runtime(),
+            new OrphanSweep.Host(
+                api,
+                LocalKeys.orphanSweep(),
+                data -> imports.files().hasStaged() || isApplyingSnapshot(data)))
+        .start();
     live.onChange(config -> worker.setSettings(config.gc()));
     storage
         .startTtlChecker(() -> local(store), live.current().storage().ttlCheckPollInterval())
@@ -94,11 +97,11 @@ final class GcWiring {
         .toList();
   }
 
-  private static List<GcWorker.LedRegion> led(Store store) {
+  private static List<RawCollector.LedRegion> led(Store store) {
     return store.regions().stream()
         .filter(RegionStatus::isLeader)
         .map(region ->
-            new GcWorker.LedRegion(
+            new RawCollector.LedRegion(
                 region.context(),
                 region.region().getStartKey().toByteArray(),
                 region.region().getEndKey().toByteArray(),

@@ -6,28 +6,28 @@ import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 
 /** What garbage collection counts. Names and labels are TiKV's. */
-final class GcMetrics {
+public final class GcMetrics {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0005, 2.0, 20);
 
   private static final String MODE = "txn";
 
   final Gauge safePoint;
   final Gauge.Child working;
-  final Gauge.Child processed;
-  final Gauge.Child skipped;
-  final CompatCounter.Child tasks;
-  final CompatCounter.Child failures;
-  final CompatCounter.Child scannedRecords;
-  final CompatCounter.Child removedRecords;
-  final Histogram.Child regionSeconds;
+  public final Gauge.Child processed;
+  public final Gauge.Child skipped;
+  public final CompatCounter.Child tasks;
+  public final CompatCounter.Child failures;
+  public final CompatCounter.Child scannedRecords;
+  public final CompatCounter.Child removedRecords;
+  public final Histogram.Child regionSeconds;
   final CompatCounter.Child filterRuns;
   final CompatCounter.Child filtered;
   final CompatCounter.Child filteredLocks;
   final CompatCounter.Child reportedRows;
   final CompatCounter.Child reportedRowsHandled;
   final CompatCounter.Child reportedRowsWasted;
-  final CompatCounter.Child orphansFound;
-  final CompatCounter.Child orphansCleaned;
+  public final CompatCounter.Child orphansFound;
+  public final CompatCounter.Child orphansCleaned;
   final Histogram.Child compactions;
 
   GcMetrics(MetricRegistry registry) {

@@ -42,6 +42,13 @@ public record GcSettings(
             byDefault = "true",
             online = true)
         boolean sweepOrphanValues,
+    @Setting(
+            about =
+                "Whether an API V1 cluster holds no RawKV data. The orphan value sweep runs in API"
+                    + " V1 only then, because it cannot tell raw entries from orphans.",
+            byDefault = "false",
+            online = true)
+        boolean assumeNoRawData,
     CompactAt compactAt,
     @Setting(
             about = "How often the safe point is fetched from PD.",
@@ -93,7 +100,7 @@ public record GcSettings(
     }
 
     /** The same where sizes are known instead of counts. */
-    boolean isReachedByBytes(long garbageBytes, long totalBytes) {
+    public boolean isReachedByBytes(long garbageBytes, long totalBytes) {
       return garbageBytes > 0
           && (garbageBytes >= bytes || garbageBytes * 100.0 >= (double) totalBytes * percent);
     }

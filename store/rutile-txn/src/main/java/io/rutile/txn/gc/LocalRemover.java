@@ -28,9 +28,9 @@ import java.util.function.Function;
  *
  * <p>Threads: the GC worker.
  */
-final class LocalRemover {
+public final class LocalRemover {
   /** The outcome of a decision: keys to delete, as they are on disk. */
-  interface Removal {
+  public interface Removal {
     List<Modify> modifies();
   }
 
@@ -47,7 +47,7 @@ final class LocalRemover {
   }
 
   /** Decides on a snapshot what to delete, and deletes it. Blocks on the disk. */
-  <R extends Removal> R remove(Function<EngineSnapshot, R> decision) {
+  public <R extends Removal> R remove(Function<EngineSnapshot, R> decision) {
     AtomicReference<R> decided = new AtomicReference<>();
     engine.betweenIngestions(() -> {
       try (EngineSnapshot snapshot = engine.snapshot()) {
@@ -75,12 +75,12 @@ final class LocalRemover {
   }
 
   /** Runs {@code next} on the worker once the write limit has allowed for {@code bytes}. */
-  void afterWriting(long bytes, Runnable next) {
+  public void afterWriting(long bytes, Runnable next) {
     after(bytes == 0 ? 0 : limiter.reserveOnCredit(bytes), next);
   }
 
   /** Runs {@code next} on the worker after a delay, which may be zero. */
-  void after(long nanos, Runnable next) {
+  public void after(long nanos, Runnable next) {
     if (nanos <= 0) {
       worker.resume(Priority.LOW, next);
     } else {

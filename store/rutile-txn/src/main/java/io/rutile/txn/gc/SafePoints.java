@@ -54,7 +54,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
   }
 
   /** The largest of them all. */
-  long newest() {
+  public long newest() {
     long most = cluster;
     for (long safePoint : keyspaces.values()) {
       most = Long.compareUnsigned(safePoint, most) > 0 ? safePoint : most;
@@ -63,7 +63,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
   }
 
   /** The safe point for one encoded key, given as on disk, behind the prefix byte. */
-  long withinRow(byte[] row) {
+  public long withinRow(byte[] row) {
     if (keyspaces.isEmpty()) {
       return cluster;
     }

@@ -90,7 +90,7 @@ public final class VersionFilter implements CompactionFilter {
   }
 
   /** Whether a key in the write family has the form of a version, as raw keys there have not. */
-  static boolean isVersion(byte[] key, int rowLength) {
+  public static boolean isVersion(byte[] key, int rowLength) {
     return rowLength > GROUP && (rowLength - 1) % GROUP == 0 && key[0] == KeyCodec.DATA_PREFIX;
   }
 
@@ -104,7 +104,7 @@ public final class VersionFilter implements CompactionFilter {
   }
 
   /** Whether the record refers to a value in the default CF. */
-  static boolean hasLongValue(WriteRef write) {
+  public static boolean hasLongValue(WriteRef write) {
     return write.type() == WriteType.PUT && !write.hasShortValue();
   }
 

@@ -1,7 +1,19 @@
 /**
- * Removal of data that nobody can see any more, and of whole ranges on request. Owns the thread
+ * Removal of data that no reader can see any more, and of whole ranges on request. Owns the thread
  * {@code gc-worker-0}, where blocking engine work runs. Invariant: no version that a reader at or
  * above the safe point can see is removed.
+ *
+ * <ol>
+ *   <li>{@code GcWorker} polls the safe point and starts a round.
+ *   <li>{@code VersionFilter} drops old versions during compactions, and passes the rows that it
+ *       cannot finish to {@code ReportedRows}.
+ *   <li>{@code LocalCollection} visits the regions that {@code SurveySchedule} picks. It counts
+ *       their garbage ({@code VersionSurvey}), deletes it ({@code VersionSweep}) and compacts them.
+ *   <li>{@code LocalRemover} writes all those deletions, without Raft.
+ * </ol>
+ *
+ * <p>Two other jobs share the thread through {@code GcRuntime}: {@code raw.RawCollector} for RawKV
+ * in API V2, and the one-time {@code upgrade.OrphanSweep}.
  */
 @NullMarked
 package io.rutile.txn.gc;

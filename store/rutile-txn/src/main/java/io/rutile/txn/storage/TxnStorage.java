@@ -12,7 +12,7 @@ import io.rutile.region.observe.TxnHooks;
 import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.deadlock.DeadlockDetector;
-import io.rutile.txn.gc.GarbageSweep;
+import io.rutile.txn.gc.GcJob;
 import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.gc.GcWorker;
 import io.rutile.txn.gc.LocalRegions;
@@ -28,6 +28,7 @@ import io.rutile.txn.pool.PoolMetrics;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.raw.BatchedCausalTimestamps;
+import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.raw.RawService;
 import io.rutile.txn.raw.RawVersionSweep;
 import io.rutile.txn.raw.TtlChecker;
@@ -46,6 +47,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -255,25 +257,20 @@ public final class TxnStorage implements AutoCloseable {
    * @param led the regions that this store leads
    * @param local those of which it has a peer
    * @param filter which the engine was opened with
+   * @param restoring whether a restore is running, which pauses GC
    * @return the collector, for changes of its settings; it ends with this layer
    */
   public GcWorker startGc(
-      GcWorker.LedRegions led,
+      RawCollector.LedRegions led,
       LocalRegions local,
       SafePoints.Source safePoints,
       VersionFilter filter,
-      GcSettings settings) {
-    List<GarbageSweep> sweeps =
-        options.settings().apiVersion() == APIVersion.V2
-            ? List.of(new RawVersionSweep())
-            : List.of();
+      GcSettings settings,
+      BooleanSupplier restoring) {
     GcWorker started =
         new GcWorker(
             new GcWorker.Parts(
-                options.gate(),
-                led,
                 retention.watching(safePoints),
-                sweeps,
                 local,
                 options.engine(),
                 filter,
@@ -281,10 +278,14 @@ public final class TxnStorage implements AutoCloseable {
                 options.clock(),
                 options.timers(),
                 options.metrics()),
-            settings);
+            settings,
+            restoring);
     gc = started;
     started.protectWith(retention);
-    started.start();
+    started.start(
+        options.settings().apiVersion() == APIVersion.V2
+            ? new RawCollector(started.runtime(), options.gate(), led, new RawVersionSweep())
+            : GcJob.NONE);
     return started;
   }
 

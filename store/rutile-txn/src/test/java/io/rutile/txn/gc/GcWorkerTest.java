@@ -10,6 +10,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.testing.QueuePool;
 import io.rutile.txn.testing.SingleEngineGate;
 import java.nio.charset.StandardCharsets;
@@ -133,7 +134,14 @@ class GcWorkerTest {
   private static GcSettings settings(int batchKeys, long bytesPerSecond) {
     GcSettings defaults = GcSettings.defaults();
     return new GcSettings(
-        batchKeys, bytesPerSecond, false, 1.1, true, defaults.compactAt(), defaults.pollInterval());
+        batchKeys,
+        bytesPerSecond,
+        false,
+        1.1,
+        true,
+        false,
+        defaults.compactAt(),
+        defaults.pollInterval());
   }
 
   private GcWorker start(GcSettings settings) {
@@ -145,10 +153,7 @@ class GcWorkerTest {
     GcWorker worker =
         new GcWorker(
             new GcWorker.Parts(
-                history.gate,
-                this::led,
                 () -> CompletableFuture.completedFuture(SafePoints.ofCluster(safePoint)),
-                List.of(counting),
                 List::of,
                 history.engine,
                 new VersionFilter(),
@@ -156,15 +161,16 @@ class GcWorkerTest {
                 timers,
                 timers,
                 metrics),
-            settings);
-    worker.start();
+            settings,
+            () -> false);
+    worker.start(new RawCollector(worker.runtime(), history.gate, this::led, counting));
     return worker;
   }
 
-  private List<GcWorker.LedRegion> led() {
+  private List<RawCollector.LedRegion> led() {
     try (RegionSnapshot snapshot = history.snapshot()) {
       return List.of(
-          new GcWorker.LedRegion(
+          new RawCollector.LedRegion(
               Context.newBuilder().setRegionId(regionId).build(),
               Bytes.EMPTY,
               Bytes.EMPTY,

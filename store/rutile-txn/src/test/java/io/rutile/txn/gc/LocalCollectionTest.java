@@ -36,6 +36,7 @@ class LocalCollectionTest {
   private final VersionHistory history = new VersionHistory(memory, new SingleEngineGate(engine));
   private final ManualTimers timers = new ManualTimers(1_700_000_000_000L);
   private MetricRegistry metrics = new MetricRegistry();
+  private boolean restoring;
   private long safePoint;
   private long appliedIndex = 100;
 
@@ -48,17 +49,14 @@ class LocalCollectionTest {
   }
 
   private static GcSettings settings(boolean filter, GcSettings.CompactAt compactAt) {
-    return new GcSettings(4, 0, filter, 1.1, true, compactAt, POLL);
+    return new GcSettings(4, 0, filter, 1.1, true, false, compactAt, POLL);
   }
 
   private GcWorker start(GcSettings settings) {
     GcWorker worker =
         new GcWorker(
             new GcWorker.Parts(
-                history.gate,
-                List::of,
                 () -> CompletableFuture.completedFuture(SafePoints.ofCluster(safePoint)),
-                List.of(),
                 this::regions,
                 engine,
                 filter,
@@ -66,8 +64,9 @@ class LocalCollectionTest {
                 timers,
                 timers,
                 metrics),
-            settings);
-    worker.start();
+            settings,
+            () -> restoring);
+    worker.start(GcJob.NONE);
     return worker;
   }
 
@@ -222,15 +221,15 @@ class LocalCollectionTest {
   void aRestorePausesGcByImportModeOrByANegativeRatio() {
     history.addKeys(new Random(3), 30);
     long garbage = history.garbageAt(200);
-    GcWorker worker = start(new GcSettings(4, 0, true, -1, true, SOON, POLL));
+    GcWorker worker = start(new GcSettings(4, 0, true, -1, true, false, SOON, POLL));
     poll(200);
     engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
     assertThat(history.garbageAt(200)).isEqualTo(garbage);
-    worker.pauseWhile(() -> true);
+    restoring = true;
     worker.setSettings(settings(true, SOON));
     poll(200);
     assertThat(history.garbageAt(200)).isEqualTo(garbage);
-    worker.pauseWhile(() -> false);
+    restoring = false;
     poll(200);
     assertThat(history.garbageAt(200)).isZero();
     worker.close();
@@ -241,11 +240,11 @@ class LocalCollectionTest {
     history.addKeys(new Random(4), 30);
     GcWorker worker = start(settings(true, NEVER));
     poll(200);
-    worker.pauseWhile(() -> true);
+    restoring = true;
     engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
     history.checkNoOrphans();
     assertThat(history.garbageAt(200)).isPositive();
-    worker.pauseWhile(() -> false);
+    restoring = false;
     poll(200);
     assertThat(history.garbageAt(200)).isZero();
     history.checkNoOrphans();
@@ -272,13 +271,10 @@ class LocalCollectionTest {
     GcWorker worker =
         new GcWorker(
             new GcWorker.Parts(
-                history.gate,
-                List::of,
                 () -> {
                   answers.add(new CompletableFuture<>());
                   return answers.getLast();
                 },
-                List.of(),
                 List::of,
                 engine,
                 filter,
@@ -286,8 +282,9 @@ class LocalCollectionTest {
                 timers,
                 timers,
                 metrics),
-            GcSettings.defaults());
-    worker.start();
+            GcSettings.defaults(),
+            () -> restoring);
+    worker.start(GcJob.NONE);
     assertThat(worker.collectedUpTo()).isEqualTo(OptionalLong.empty());
     answers.getLast().complete(SafePoints.ofCluster(50));
     assertThat(worker.collectedUpTo()).hasValue(50);

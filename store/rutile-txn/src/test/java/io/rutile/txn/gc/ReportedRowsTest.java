@@ -1,7 +1,7 @@
 package io.rutile.txn.gc;
 
-import static io.rutile.txn.gc.GcFixture.T0;
-import static io.rutile.txn.gc.GcFixture.row;
+import static io.rutile.txn.testing.GcFixture.T0;
+import static io.rutile.txn.testing.GcFixture.row;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
@@ -14,6 +14,7 @@ import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
+import io.rutile.txn.testing.GcFixture;
 import io.rutile.txn.testing.QueuePool;
 import java.util.ArrayList;
 import java.util.List;

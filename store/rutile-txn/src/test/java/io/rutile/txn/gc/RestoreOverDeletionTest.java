@@ -14,6 +14,7 @@ import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import io.rutile.txn.testing.GcFixture;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

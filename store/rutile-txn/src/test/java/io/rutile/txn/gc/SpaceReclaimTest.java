@@ -1,6 +1,6 @@
 package io.rutile.txn.gc;
 
-import static io.rutile.txn.gc.GcFixture.T0;
+import static io.rutile.txn.testing.GcFixture.T0;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,6 +18,8 @@ import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.pool.TaskPools;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import io.rutile.txn.testing.GcFixture;
+import io.rutile.txn.upgrade.OrphanSweep;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,11 +73,12 @@ class SpaceReclaimTest {
   private void collectThinnedRows(boolean withFilter) throws IOException {
     GcSettings usual = GcSettings.defaults();
     worker.setSettings(
-        new GcSettings(512, 0, withFilter, 1.1, true, usual.compactAt(), usual.pollInterval()));
+        new GcSettings(
+            512, 0, withFilter, 1.1, true, false, usual.compactAt(), usual.pollInterval()));
     fillTwiceAndThin(5000, 400);
     long before = sstBytes();
     store.safePoint = T0 + 100;
-    worker.start();
+    worker.start(GcJob.NONE);
     // Without the filter only the default CF is compacted; the write CF keeps its tombstones.
     awaitSpace(500, withFilter ? before / 10 : before / 5);
   }
@@ -84,11 +87,12 @@ class SpaceReclaimTest {
   void aFewLargeRowsAmongManySmallOnesAreCollectedByBytes() throws IOException {
     GcSettings usual = GcSettings.defaults();
     GcSettings.CompactAt oneMegabyte = new GcSettings.CompactAt(50_000, 20, 1 << 20);
-    worker.setSettings(new GcSettings(512, 0, true, 1.1, true, oneMegabyte, usual.pollInterval()));
+    worker.setSettings(
+        new GcSettings(512, 0, true, 1.1, true, false, oneMegabyte, usual.pollInterval()));
     write(1000, (batch, i) -> GcFixture.put(batch, row(i), T0, value(i < 10 ? 300_000 : 300)));
     write(10, (batch, i) -> delete(batch, i));
     store.safePoint = T0 + 100;
-    worker.start();
+    worker.start(GcJob.NONE);
     awaitSpace(990, 600_000);
   }
 
@@ -100,7 +104,11 @@ class SpaceReclaimTest {
         (batch, i) -> batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row(i), T0), value(400)));
     long before = sstBytes();
     store.safePoint = T0 + 100;
-    worker.startOrphanSweep(new OrphanSweep.Host(APIVersion.V1, new byte[] {1}, data -> false));
+    GcSettings usual = GcSettings.defaults();
+    worker.setSettings(new GcSettings(512, 0, true, 1.1, true, true, usual.compactAt(), usual.pollInterval()));
+    new OrphanSweep(
+            worker.runtime(), new OrphanSweep.Host(APIVersion.V1, new byte[] {1}, data -> false))
+        .start();
     awaitSpace(500, before / 5);
   }
 
@@ -108,7 +116,7 @@ class SpaceReclaimTest {
   @Test
   @Tag("night")
   void aCompactionThatOverflowsTheQueueLeaksNothing() throws IOException {
-    worker.start();
+    worker.start(GcJob.NONE);
     int rows = 600_000;
     fillTwiceAndThin(rows, 40);
     long before = sstBytes();

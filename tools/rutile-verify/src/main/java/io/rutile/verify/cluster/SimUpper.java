@@ -155,8 +155,8 @@ final class SimUpper implements SimCluster.Upper {
               () -> local(store),
               () -> CompletableFuture.completedFuture(garbage.inForce()),
               filter,
-              garbage.settings(index));
-      worker.pauseWhile(extension::isRestoring);
+              garbage.settings(index),
+              extension::isRestoring);
       hooks.bindCollection(worker);
       compactLater(compacting);
     } else {

@@ -1,9 +1,9 @@
 package io.rutile.verify.engine;
 
+import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import io.rutile.txn.pool.Priority;
 
 /** A pool that any thread may offer tasks to, and whose tasks run when the test drains it. */
 final class DeferredPool implements TaskPool {

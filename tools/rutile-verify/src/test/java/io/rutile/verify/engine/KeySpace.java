@@ -11,7 +11,8 @@ import java.util.stream.IntStream;
 
 /** The keys of a history: few enough that its operations meet. */
 final class KeySpace {
-  static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+  static final Context CONTEXT =
+      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
   static final KeySpace TXN = new KeySpace("k", 80);
   static final KeySpace RAW = new KeySpace("r", 40);
 
@@ -27,7 +28,9 @@ final class KeySpace {
   /** The keys differ in length, so that they encode to one group or two. */
   private KeySpace(String prefix, int size) {
     keys =
-        IntStream.rangeClosed(0, size).mapToObj(i -> prefix + (100 + i) + "-".repeat(i % 7)).toList();
+        IntStream.rangeClosed(0, size)
+            .mapToObj(i -> prefix + (100 + i) + "-".repeat(i % 7))
+            .toList();
   }
 
   Run all() {

@@ -102,7 +102,8 @@ final class RandomHistory implements AutoCloseable {
       if (!model.locks.containsKey(key)) {
         Op op = random.nextInt(30) == 0 ? Op.Put : usual;
         String value = op == Op.Put ? newValue() : "";
-        request.addMutations(Mutation.newBuilder().setOp(op).setKey(wire(key)).setValue(wire(value)));
+        request.addMutations(
+            Mutation.newBuilder().setOp(op).setKey(wire(key)).setValue(wire(value)));
         model.locks.put(key, new Intent(startTs, op, value));
       }
     }
@@ -122,7 +123,9 @@ final class RandomHistory implements AutoCloseable {
 
   private void resolve(long startTs) {
     List<String> keys =
-        model.locks.keySet().stream().filter(key -> model.locks.get(key).startTs() == startTs).toList();
+        model.locks.keySet().stream()
+            .filter(key -> model.locks.get(key).startTs() == startTs)
+            .toList();
     if (random.nextInt(6) == 0) {
       BatchRollbackRequest.Builder request = BatchRollbackRequest.newBuilder().setContext(CONTEXT);
       keys.forEach(key -> request.addKeys(wire(key)));
@@ -133,7 +136,8 @@ final class RandomHistory implements AutoCloseable {
     long commitTs = model.nextTs();
     CommitRequest.Builder request = CommitRequest.newBuilder().setContext(CONTEXT);
     keys.forEach(key -> request.addKeys(wire(key)));
-    succeed(stack.txn().commit(request.setStartVersion(startTs).setCommitVersion(commitTs).build()));
+    succeed(
+        stack.txn().commit(request.setStartVersion(startTs).setCommitVersion(commitTs).build()));
     keys.forEach(key -> model.commit(key, commitTs));
   }
 
@@ -151,10 +155,12 @@ final class RandomHistory implements AutoCloseable {
         continue;
       }
       if (deletes) {
-        records.put(version(key, deleteTs), new Write(WriteType.DELETE, deleteStartTs, null).encode());
+        records.put(
+            version(key, deleteTs), new Write(WriteType.DELETE, deleteStartTs, null).encode());
         model.versions(key).put(deleteTs, new Version(deleteStartTs, null));
       }
-      records.put(version(key, rollbackTs), Write.rollback(rollbackTs, random.nextBoolean()).encode());
+      records.put(
+          version(key, rollbackTs), Write.rollback(rollbackTs, random.nextBoolean()).encode());
       Map.Entry<Long, Version> last = model.versions(key).lastEntry();
       boolean absent = last == null || last.getValue().value() == null;
       Write write;
@@ -165,7 +171,9 @@ final class RandomHistory implements AutoCloseable {
       } else {
         // TiKV says "does not exist" above a Delete too, and the distance is only an estimate.
         LastChange hint =
-            absent ? LastChange.NOT_EXIST : new LastChange.Exist(last.getKey(), 1 + random.nextInt(16));
+            absent
+                ? LastChange.NOT_EXIST
+                : new LastChange.Exist(last.getKey(), 1 + random.nextInt(16));
         write = new Write(WriteType.LOCK, startTs, null).withLastChange(hint);
       }
       records.put(version(key, commitTs), write.encode());
@@ -177,8 +185,13 @@ final class RandomHistory implements AutoCloseable {
     Run run = KeySpace.RAW.run(random, 20);
     int kind = random.nextInt(10);
     if (kind == 0) {
-      RawDeleteRangeRequest.Builder request = RawDeleteRangeRequest.newBuilder().setContext(CONTEXT);
-      succeed(stack.raw().deleteRange(request.setStartKey(wire(run.start())).setEndKey(wire(run.end())).build()));
+      RawDeleteRangeRequest.Builder request =
+          RawDeleteRangeRequest.newBuilder().setContext(CONTEXT);
+      succeed(
+          stack
+              .raw()
+              .deleteRange(
+                  request.setStartKey(wire(run.start())).setEndKey(wire(run.end())).build()));
       model.raw.subMap(run.start(), run.end()).clear();
     } else if (kind == 1) {
       TreeMap<byte[], byte[]> entries = new TreeMap<>(Bytes.ORDER);
@@ -194,22 +207,35 @@ final class RandomHistory implements AutoCloseable {
 
   private void writeRawKey(String key) {
     if (random.nextInt(4) == 0) {
-      succeed(stack.raw().delete(RawDeleteRequest.newBuilder().setContext(CONTEXT).setKey(wire(key)).build()));
+      succeed(
+          stack
+              .raw()
+              .delete(RawDeleteRequest.newBuilder().setContext(CONTEXT).setKey(wire(key)).build()));
       model.raw.remove(key);
     } else {
       model.raw.put(key, newValue());
-      RawPutRequest.Builder request = RawPutRequest.newBuilder().setContext(CONTEXT).setKey(wire(key));
+      RawPutRequest.Builder request =
+          RawPutRequest.newBuilder().setContext(CONTEXT).setKey(wire(key));
       succeed(stack.raw().put(request.setValue(wire(model.raw.get(key))).build()));
     }
   }
 
   private void deleteRange(Run run) {
     if (random.nextInt(3) == 0) {
-      UnsafeDestroyRangeRequest.Builder request = UnsafeDestroyRangeRequest.newBuilder().setContext(CONTEXT);
-      succeed(stack.txn().unsafeDestroyRange(request.setStartKey(wire(run.start())).setEndKey(wire(run.end())).build()));
+      UnsafeDestroyRangeRequest.Builder request =
+          UnsafeDestroyRangeRequest.newBuilder().setContext(CONTEXT);
+      succeed(
+          stack
+              .txn()
+              .unsafeDestroyRange(
+                  request.setStartKey(wire(run.start())).setEndKey(wire(run.end())).build()));
     } else {
       DeleteRangeRequest.Builder request = DeleteRangeRequest.newBuilder().setContext(CONTEXT);
-      succeed(stack.txn().deleteRange(request.setStartKey(wire(run.start())).setEndKey(wire(run.end())).build()));
+      succeed(
+          stack
+              .txn()
+              .deleteRange(
+                  request.setStartKey(wire(run.start())).setEndKey(wire(run.end())).build()));
     }
     model.deleteRange(run.start(), run.end());
   }
@@ -232,19 +258,23 @@ final class RandomHistory implements AutoCloseable {
     boolean newestOnly = random.nextBoolean();
     TreeMap<byte[], byte[]> values = new TreeMap<>(Bytes.ORDER);
     TreeMap<byte[], byte[]> records = new TreeMap<>(Bytes.ORDER);
-    backup.subMap(run.start(), run.end()).forEach((key, versions) ->
-        versions.forEach((commitTs, old) -> {
-          if (!newestOnly || commitTs.equals(versions.lastKey())) {
-            byte[] value = old.value() == null ? null : bytes(old.value());
-            boolean isLong = value != null && value.length > Lock.SHORT_VALUE_MAX;
-            if (isLong) {
-              values.put(version(key, old.startTs()), value);
-            }
-            WriteType type = value == null ? WriteType.DELETE : WriteType.PUT;
-            records.put(version(key, commitTs), new Write(type, old.startTs(), isLong ? null : value).encode());
-            model.versions(key).put(commitTs, old);
-          }
-        }));
+    backup
+        .subMap(run.start(), run.end())
+        .forEach((key, versions) ->
+            versions.forEach((commitTs, old) -> {
+              if (!newestOnly || commitTs.equals(versions.lastKey())) {
+                byte[] value = old.value() == null ? null : bytes(old.value());
+                boolean isLong = value != null && value.length > Lock.SHORT_VALUE_MAX;
+                if (isLong) {
+                  values.put(version(key, old.startTs()), value);
+                }
+                WriteType type = value == null ? WriteType.DELETE : WriteType.PUT;
+                records.put(
+                    version(key, commitTs),
+                    new Write(type, old.startTs(), isLong ? null : value).encode());
+                model.versions(key).put(commitTs, old);
+              }
+            }));
     boolean ingests = random.nextBoolean();
     load(Cf.DEFAULT, values, ingests);
     load(Cf.WRITE, records, ingests);
@@ -311,7 +341,8 @@ final class RandomHistory implements AutoCloseable {
   }
 
   private void succeed(CompletionStage<? extends Message> response) {
-    assertThat(stack.await(response).getAllFields().keySet()).noneMatch(field -> field.getName().contains("error"));
+    assertThat(stack.await(response).getAllFields().keySet())
+        .noneMatch(field -> field.getName().contains("error"));
   }
 
   @Override

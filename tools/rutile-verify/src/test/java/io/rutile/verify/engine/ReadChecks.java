@@ -64,9 +64,14 @@ record ReadChecks(StackUnderTest stack, StoreModel model, SplittableRandom rando
   private void batchGet(Run run, long readTs) {
     BatchGetRequest.Builder request = BatchGetRequest.newBuilder().setContext(context());
     run.keys().forEach(key -> request.addKeys(wire(key)));
-    assertThat(text(stack.await(stack.txn().batchGet(request.setVersion(readTs).build())).getPairsList()))
+    assertThat(
+            text(
+                stack
+                    .await(stack.txn().batchGet(request.setVersion(readTs).build()))
+                    .getPairsList()))
         .as("batch get at %s", readTs)
-        .containsExactlyInAnyOrderElementsOf(expected(run.keys(), key -> model.read(key, readTs), 999));
+        .containsExactlyInAnyOrderElementsOf(
+            expected(run.keys(), key -> model.read(key, readTs), 999));
   }
 
   private void scan(Run run, long readTs) {
@@ -90,7 +95,9 @@ record ReadChecks(StackUnderTest stack, StoreModel model, SplittableRandom rando
   private void rawGet(String key) {
     RawGetResponse response =
         stack.await(
-            stack.raw().get(RawGetRequest.newBuilder().setContext(context()).setKey(wire(key)).build()));
+            stack
+                .raw()
+                .get(RawGetRequest.newBuilder().setContext(context()).setKey(wire(key)).build()));
     assertThat(response.getNotFound() ? null : response.getValue().toStringUtf8())
         .as("raw get of %s", key)
         .isEqualTo(model.raw.get(key));

@@ -3,6 +3,7 @@ package io.rutile.verify.engine;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.config.ConfigRecords;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.index.IndexOptions;
@@ -12,6 +13,7 @@ import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
+import io.rutile.raft.core.LeaderLease;
 import io.rutile.region.Applied;
 import io.rutile.region.HotRows;
 import io.rutile.region.ReadGuard;
@@ -21,11 +23,11 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
 import io.rutile.store.read.ClampedSnapshot;
 import io.rutile.store.read.SharedSnapshots;
-import io.rutile.raft.core.LeaderLease;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.region.SafeTs;
+import io.rutile.txn.deadlock.DeadlockTransport;
 import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.gc.SafePoints;
@@ -43,8 +45,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import io.rutile.base.memory.MemoryQuota;
-import io.rutile.txn.deadlock.DeadlockTransport;
 
 /**
  * A store without Raft: the transaction layer and GC over one region, on RocksDB and its indexes,
@@ -95,7 +95,8 @@ final class StackUnderTest implements AutoCloseable {
         () -> List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, engine.changes())),
         () -> CompletableFuture.completedFuture(SafePoints.ofCluster(model.safePoint())),
         filter,
-        ConfigRecords.with(GcSettings.defaults(), gc));
+        ConfigRecords.with(GcSettings.defaults(), gc),
+        () -> false);
   }
 
   private static Map<String, String> rocksSettings(SplittableRandom random) {
@@ -169,7 +170,16 @@ final class StackUnderTest implements AutoCloseable {
       long term = writes.term();
       ReadView view =
           new ReadView(
-              new RegionImage(region, self), true, false, term, 1, term, true, 0, new LeaderLease(0, 0), new SafeTs(handle::appliedIndex));
+              new RegionImage(region, self),
+              true,
+              false,
+              term,
+              1,
+              term,
+              true,
+              0,
+              new LeaderLease(0, 0),
+              new SafeTs(handle::appliedIndex));
       return CompletableFuture.completedFuture(
           new ClampedSnapshot(snapshots.acquire(), handle, view, engine.changes()));
     }

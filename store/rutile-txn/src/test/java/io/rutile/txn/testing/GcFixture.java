@@ -1,4 +1,4 @@
-package io.rutile.txn.gc;
+package io.rutile.txn.testing;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.ManualTimers;
@@ -10,37 +10,39 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.txn.gc.GcSettings;
+import io.rutile.txn.gc.GcWorker;
+import io.rutile.txn.gc.LocalRegions;
+import io.rutile.txn.gc.SafePoints;
+import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
-import io.rutile.txn.testing.SingleEngineGate;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** One region on an engine, rows with long values, and a GC worker on manual timers. */
-final class GcFixture {
+public final class GcFixture {
   private static final long NOW_MILLIS = 1_700_000_000_000L;
 
   /** A timestamp that PD could have issued. */
-  static final long T0 = TimeStamp.compose(NOW_MILLIS, 0);
+  public static final long T0 = TimeStamp.compose(NOW_MILLIS, 0);
 
-  final ManualTimers timers = new ManualTimers(NOW_MILLIS);
-  volatile long safePoint;
-  volatile long appliedIndex;
+  public final ManualTimers timers = new ManualTimers(NOW_MILLIS);
+  public volatile boolean restoring;
+  public volatile long safePoint;
+  public volatile long appliedIndex;
   private final KvEngine engine;
 
-  GcFixture(KvEngine engine) {
+  public GcFixture(KvEngine engine) {
     this.engine = engine;
   }
 
-  GcWorker newWorker(VersionFilter filter, TaskPool pool) {
+  public GcWorker newWorker(VersionFilter filter, TaskPool pool) {
     return new GcWorker(
         new GcWorker.Parts(
-            new SingleEngineGate(engine),
-            List::of,
             () -> CompletableFuture.completedFuture(SafePoints.ofCluster(safePoint)),
-            List.of(),
             () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, appliedIndex)),
             engine,
             filter,
@@ -48,29 +50,30 @@ final class GcFixture {
             timers,
             timers,
             new MetricRegistry()),
-        GcSettings.defaults());
+        GcSettings.defaults(),
+        () -> restoring);
   }
 
-  void advanceOnePoll() {
+  public void advanceOnePoll() {
     timers.advanceNanos(GcSettings.defaults().pollInterval().toNanos());
   }
 
   /** The on-disk key of a row, without timestamp. */
-  static byte[] row(String key) {
+  public static byte[] row(String key) {
     return KeyCodec.dataKey(KeyCodec.encode(key.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** A Put with a long value that commits at {@code startTs + 1}. */
-  static void put(WriteBatch batch, byte[] row, long startTs, byte[] value) {
+  public static void put(WriteBatch batch, byte[] row, long startTs, byte[] value) {
     batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row, startTs), value);
     commit(batch, row, new Write(WriteType.PUT, startTs, null));
   }
 
-  static void commit(WriteBatch batch, byte[] row, Write write) {
+  public static void commit(WriteBatch batch, byte[] row, Write write) {
     batch.put(Cf.WRITE, KeyCodec.appendTimestamp(row, write.startTs() + 1), write.encode());
   }
 
-  long count(Cf cf) {
+  public long count(Cf cf) {
     long count = 0;
     try (EngineIterator it = engine.iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
       for (boolean valid = it.seekToFirst(); valid; valid = it.next()) {

@@ -1,4 +1,4 @@
-package io.rutile.txn.gc;
+package io.rutile.txn.upgrade;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
@@ -11,6 +11,8 @@ import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.Modify;
+import io.rutile.txn.gc.LocalRemover;
+import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.WriteRef;

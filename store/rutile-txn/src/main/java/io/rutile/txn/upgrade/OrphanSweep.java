@@ -1,4 +1,4 @@
-package io.rutile.txn.gc;
+package io.rutile.txn.upgrade;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
@@ -9,6 +9,11 @@ import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.txn.gc.GcMetrics;
+import io.rutile.txn.gc.GcRuntime;
+import io.rutile.txn.gc.GcSettings;
+import io.rutile.txn.gc.LocalRemover;
+import io.rutile.txn.gc.SafePoints;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -27,10 +32,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A bulk load writes old values before their write records, which makes them look orphaned for a
  * while. So nothing is deleted while an SST import or a Raft snapshot is incomplete ({@link
- * Host#isLoading}), or while a restore has paused GC ({@link GcWorker#pauseWhile}, {@link
- * GcSettings#isPaused}). Both are checked after the batch's engine snapshot is taken and while
- * ingestion is locked out: a load that the snapshot shows in part is detected, and one that starts
- * later is not in the batch.
+ * Host#isLoading}), or while a restore has paused GC ({@link GcRuntime#stopped}). Both are checked
+ * after the batch's engine snapshot is taken and while ingestion is locked out: a load that the
+ * snapshot shows in part is detected, and one that starts later is not in the batch.
+ *
+ * <p>API V1 does not mark raw keys, and a raw entry can equal an orphan in every byte. There the
+ * sweep runs only if the operator states that there is no raw data.
  *
  * <p>Owned by: the GC worker.
  */
@@ -84,7 +91,7 @@ public final class OrphanSweep {
   private final GcMetrics metrics;
   private final Supplier<GcSettings> settings;
   private final BooleanSupplier stopped;
-  private BooleanSupplier closed = () -> false;
+  private final BooleanSupplier closed;
   private boolean waiting;
 
   // Since the last checkpoint.
@@ -92,26 +99,19 @@ public final class OrphanSweep {
   private long readBytes;
   private long deletedBytes;
 
-  OrphanSweep(
-      KvEngine engine,
-      SafePoints.Source safePoints,
-      Host host,
-      LocalRemover remover,
-      GcMetrics metrics,
-      Supplier<GcSettings> settings,
-      BooleanSupplier stopped) {
-    this.engine = engine;
-    this.safePoints = safePoints;
+  public OrphanSweep(GcRuntime gc, Host host) {
+    this.engine = gc.engine();
+    this.safePoints = gc.safePoints();
     this.host = host;
-    this.remover = remover;
-    this.metrics = metrics;
-    this.settings = settings;
-    this.stopped = stopped;
+    this.remover = gc.remover();
+    this.metrics = gc.metrics();
+    this.settings = gc.settings();
+    this.stopped = gc.stopped();
+    this.closed = gc.closed();
   }
 
-  /** Runs until {@code isClosed}. */
-  void start(BooleanSupplier isClosed) {
-    closed = isClosed;
+  /** Starts or resumes the sweep, which ends with the GC worker. */
+  public void start() {
     byte[] stored = engine.get(Cf.RAFT, host.progressKey());
     boolean resumes = stored != null && !Checkpoint.decode(stored).isFinished();
     remover.after(resumes ? RESUME_DELAY.toNanos() : 0, () -> run(this::poll));
@@ -140,7 +140,7 @@ public final class OrphanSweep {
         forgetProgress();
       }
       pollLater();
-    } else if (stored != null && Checkpoint.decode(stored).isFinished()) {
+    } else if (mayMeetRawData() || (stored != null && Checkpoint.decode(stored).isFinished())) {
       pollLater();
     } else {
       safePoints
@@ -155,8 +155,12 @@ public final class OrphanSweep {
     }
   }
 
+  private boolean mayMeetRawData() {
+    return host.api() == APIVersion.V1 && !settings.get().assumeNoRawData();
+  }
+
   private void step(SafePoints current) {
-    if (!settings.get().sweepOrphanValues() || stopped.getAsBoolean()) {
+    if (!settings.get().sweepOrphanValues() || mayMeetRawData() || stopped.getAsBoolean()) {
       pollLater();
       return;
     }

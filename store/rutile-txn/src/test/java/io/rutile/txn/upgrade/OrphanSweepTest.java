@@ -1,7 +1,7 @@
-package io.rutile.txn.gc;
+package io.rutile.txn.upgrade;
 
-import static io.rutile.txn.gc.GcFixture.T0;
-import static io.rutile.txn.gc.GcFixture.row;
+import static io.rutile.txn.testing.GcFixture.T0;
+import static io.rutile.txn.testing.GcFixture.row;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
@@ -10,10 +10,14 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.txn.gc.GcSettings;
+import io.rutile.txn.gc.GcWorker;
+import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import io.rutile.txn.testing.GcFixture;
 import io.rutile.txn.testing.QueuePool;
 import java.util.List;
 import java.util.function.Consumer;
@@ -28,6 +32,7 @@ class OrphanSweepTest {
   private final MemoryKvEngine engine = new MemoryKvEngine();
   private final GcFixture store = new GcFixture(engine);
   private boolean loading;
+  private boolean assumeNoRawData = true;
 
   @BeforeEach
   void setSafePoint() {
@@ -41,8 +46,16 @@ class OrphanSweepTest {
 
   private GcWorker start(APIVersion api) {
     GcWorker worker = store.newWorker(new VersionFilter(), new QueuePool());
-    worker.startOrphanSweep(new OrphanSweep.Host(api, PROGRESS, snapshot -> loading));
+    worker.setSettings(settings(true));
+    new OrphanSweep(worker.runtime(), new OrphanSweep.Host(api, PROGRESS, snapshot -> loading))
+        .start();
     return worker;
+  }
+
+  private GcSettings settings(boolean sweeps) {
+    GcSettings usual = GcSettings.defaults();
+    return new GcSettings(
+        1, 0, true, 1.1, sweeps, assumeNoRawData, usual.compactAt(), usual.pollInterval());
   }
 
   private void sweep(APIVersion api) {
@@ -127,7 +140,22 @@ class OrphanSweepTest {
   }
 
   @Test
+  void aRawEntryOfApiV1ThatLooksLikeAnOrphanStaysByDefault() {
+    assumeNoRawData = GcSettings.defaults().assumeNoRawData();
+    byte[] entry = value(row("raw"), T0);
+    GcWorker worker = start(APIVersion.V1);
+    store.advanceOnePoll();
+    assertThat(exists(entry)).isTrue();
+
+    assumeNoRawData = true;
+    worker.setSettings(settings(true));
+    store.advanceOnePoll();
+    assertThat(exists(entry)).isFalse();
+  }
+
+  @Test
   void rawKeysOfApiV2Stay() {
+    assumeNoRawData = false;
     byte[] raw = value(row("r\0\0\1key"), T0);
     byte[] orphan = value(row("x\0\0\1key"), T0);
     sweep(APIVersion.V2);
@@ -140,15 +168,15 @@ class OrphanSweepTest {
     byte[] orphan = value(row("a"), T0);
     byte[] loaded = value(row("b"), T0);
     loading = true;
-    GcWorker worker = start(APIVersion.V1);
+    start(APIVersion.V1);
     store.advanceOnePoll();
-    worker.pauseWhile(() -> true);
+    store.restoring = true;
     loading = false;
     store.advanceOnePoll();
     assertThat(List.of(orphan, loaded)).allMatch(this::exists);
 
     write(batch -> GcFixture.commit(batch, row("b"), new Write(WriteType.PUT, T0, null)));
-    worker.pauseWhile(() -> false);
+    store.restoring = false;
     store.advanceOnePoll();
     assertThat(exists(orphan)).isFalse();
     assertThat(exists(loaded)).isTrue();
@@ -175,11 +203,10 @@ class OrphanSweepTest {
     store.timers.advanceNanos(2 * OrphanSweep.RESUME_DELAY.toNanos());
     assertThat(exists(orphan)).isTrue();
 
-    GcSettings on = GcSettings.defaults();
-    worker.setSettings(new GcSettings(1, 0, true, 1.1, false, on.compactAt(), on.pollInterval()));
+    worker.setSettings(settings(false));
     store.advanceOnePoll();
     assertThat(exists(orphan)).isTrue();
-    worker.setSettings(on);
+    worker.setSettings(settings(true));
     store.advanceOnePoll();
     assertThat(exists(orphan)).isFalse();
   }

@@ -1,0 +1,258 @@
+package io.rutile.txn.raw;
+
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.Applied;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionGate;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.region.WriteBatchData;
+import io.rutile.region.WriteBatchData.DiskFull;
+import io.rutile.txn.gc.GarbageSweep;
+import io.rutile.txn.gc.GcJob;
+import io.rutile.txn.gc.GcMetrics;
+import io.rutile.txn.gc.GcRuntime;
+import io.rutile.txn.gc.SafePoints;
+import io.rutile.txn.read.ReadExecutor;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects old RawKV versions in API V2, through Raft. It goes through the regions that this store
+ * leads, one batch at a time: a snapshot, a sweep, and the deletions as an ordinary write. The
+ * write carries the snapshot's term, so it fails if another peer has led in between.
+ *
+ * <p>A region is skipped if it has not changed since its last sweep and the safe point has not
+ * reached the first timestamp at which one of its versions becomes garbage. A region that could not
+ * be finished, because it split or its leader moved, is tried again in the next round.
+ *
+ * <p>Owned by: the GC thread, which never waits for replication or for the write limit.
+ */
+public final class RawCollector implements GcJob {
+  private static final Logger LOG = LoggerFactory.getLogger(RawCollector.class);
+  private static final long MAX_BATCH_SCANNED = 200_000;
+
+  /** The regions that this store leads now, in any order. */
+  @FunctionalInterface
+  public interface LedRegions {
+    List<LedRegion> led();
+  }
+
+  /**
+   * A region that this store leads.
+   *
+   * @param context addresses it
+   * @param start encoded first key
+   * @param end encoded end, empty for no bound
+   * @param appliedIndex versions its data
+   */
+  public record LedRegion(Context context, byte[] start, byte[] end, long appliedIndex) {
+    long id() {
+      return context.getRegionId();
+    }
+  }
+
+  /**
+   * What was learnt when a region was last walked over completely.
+   *
+   * @param unchangedIndex applied index at which this is the whole truth, -1 for none
+   * @param dueAt as in {@link GarbageSweep.Batch}
+   */
+  private record Mark(long safePoint, long unchangedIndex, long dueAt) {}
+
+  private final GcRuntime gc;
+  private final GcMetrics metrics;
+  private final RegionGate gate;
+  private final LedRegions leaders;
+  private final GarbageSweep sweep;
+  private final Map<Long, Mark> marks = new HashMap<>();
+  private Runnable onDone = () -> {};
+
+  public RawCollector(GcRuntime gc, RegionGate gate, LedRegions leaders, GarbageSweep sweep) {
+    this.gc = gc;
+    this.metrics = gc.metrics();
+    this.gate = gate;
+    this.leaders = leaders;
+    this.sweep = sweep;
+  }
+
+  @Override
+  public void round(SafePoints safePoints, Runnable done) {
+    onDone = done;
+    Deque<RegionRun> due = new ArrayDeque<>();
+    Set<Long> led = new HashSet<>();
+    List<LedRegion> regions = leaders.led();
+    for (LedRegion region : regions) {
+      led.add(region.id());
+      long safePoint = safePoints.within(region.start(), region.end());
+      if (safePoint != 0 && isDue(region, safePoint)) {
+        due.add(new RegionRun(region, safePoint));
+      }
+    }
+    marks.keySet().retainAll(led);
+    metrics.skipped.add(regions.size() - due.size());
+    nextRegion(due);
+  }
+
+  private boolean isDue(LedRegion region, long safePoint) {
+    Mark mark = marks.get(region.id());
+    if (mark == null) {
+      return true;
+    }
+    if (Long.compareUnsigned(safePoint, mark.safePoint()) <= 0) {
+      return false;
+    }
+    return mark.unchangedIndex() != region.appliedIndex()
+        || Long.compareUnsigned(safePoint, mark.dueAt()) >= 0;
+  }
+
+  private void nextRegion(Deque<RegionRun> due) {
+    RegionRun run = gc.closed().getAsBoolean() ? null : due.poll();
+    if (run == null) {
+      onDone.run();
+      return;
+    }
+    metrics.tasks.increment();
+    run.begin(due);
+  }
+
+  /** One region's part of a round. Owned by the task that runs it. */
+  private final class RegionRun {
+    private final LedRegion region;
+    private final long safePoint;
+    private Deque<RegionRun> rest = new ArrayDeque<>();
+    private byte @Nullable [] from;
+    private long firstVersion = -1;
+    private boolean wrote;
+    private long dueAt = TimeStamp.MAX;
+    private long startedNanos;
+
+    RegionRun(LedRegion region, long safePoint) {
+      this.region = region;
+      this.safePoint = safePoint;
+    }
+
+    void begin(Deque<RegionRun> others) {
+      rest = others;
+      startedNanos = gc.clock().monotonicNanos();
+      takeSnapshot();
+    }
+
+    private void takeSnapshot() {
+      CompletableFuture<RegionSnapshot> taken =
+          gate.snapshot(RegionContext.of(region.context()), ReadGuard.LEADER).toCompletableFuture();
+      taken.whenComplete((snapshot, failure) ->
+          gc.remover()
+              .after(
+                  0,
+                  () -> {
+                    if (snapshot == null) {
+                      fail(failure);
+                    } else {
+                      look(snapshot);
+                    }
+                  }));
+    }
+
+    private void look(RegionSnapshot taken) {
+      GarbageSweep.Batch batch;
+      long term;
+      try (RegionSnapshot snapshot = taken) {
+        if (firstVersion < 0) {
+          firstVersion = snapshot.dataVersion();
+        }
+        term = snapshot.term();
+        byte[] begin = from == null ? snapshot.startKey() : from;
+        batch = sweep.next(snapshot, begin, aim());
+      } catch (RuntimeException e) {
+        fail(e);
+        return;
+      }
+      metrics.scannedRecords.add(batch.scanned());
+      if (Long.compareUnsigned(batch.dueAt(), dueAt) < 0) {
+        dueAt = batch.dueAt();
+      }
+      if (batch.modifies().isEmpty()) {
+        advance(batch);
+        return;
+      }
+      gc.remover().afterWriting(batch.bytes(), () -> write(batch, term));
+    }
+
+    private GarbageSweep.Aim aim() {
+      return new GarbageSweep.Aim(
+          safePoint,
+          TimeUnit.MILLISECONDS.toSeconds(gc.clock().wallMillis()),
+          gc.settings().get().batchKeys(),
+          GarbageSweep.MAX_BATCH_BYTES,
+          MAX_BATCH_SCANNED);
+    }
+
+    private void write(GarbageSweep.Batch batch, long term) {
+      wrote = true;
+      CompletableFuture<Applied> applied =
+          gate.propose(
+                  RegionContext.of(region.context()).withTerm(term),
+                  WriteBatchData.of(batch.modifies()).withDiskFull(DiskFull.ALMOST_FULL))
+              .toCompletableFuture();
+      applied.whenComplete((where, failure) ->
+          gc.remover()
+              .after(
+                  0,
+                  () -> {
+                    if (failure == null) {
+                      metrics.removedRecords.add(batch.removed());
+                      advance(batch);
+                    } else {
+                      fail(failure);
+                    }
+                  }));
+    }
+
+    private void advance(GarbageSweep.Batch batch) {
+      from = batch.next();
+      if (gc.closed().getAsBoolean()) {
+        nextRegion(rest);
+      } else if (from != null) {
+        takeSnapshot();
+      } else {
+        finish();
+      }
+    }
+
+    private void finish() {
+      metrics.processed.add(1);
+      metrics.regionSeconds.observeNanos(gc.clock().monotonicNanos() - startedNanos);
+      marks.put(region.id(), new Mark(safePoint, wrote ? -1 : firstVersion, dueAt));
+      nextRegion(rest);
+    }
+
+    private void fail(Throwable failure) {
+      metrics.failures.increment();
+      Throwable cause = ReadExecutor.cause(failure);
+      if (cause instanceof RegionErrorException) {
+        LOG.atDebug()
+            .addKeyValue("region_id", region.id())
+            .log("GC deferred: {}", cause.getMessage());
+      } else {
+        LOG.atWarn()
+            .addKeyValue("region_id", region.id())
+            .setCause(cause)
+            .log("GC failed, will retry");
+      }
+      nextRegion(rest);
+    }
+  }
+}
