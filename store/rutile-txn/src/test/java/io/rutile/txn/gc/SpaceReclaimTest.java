@@ -105,7 +105,8 @@ class SpaceReclaimTest {
     long before = sstBytes();
     store.safePoint = T0 + 100;
     GcSettings usual = GcSettings.defaults();
-    worker.setSettings(new GcSettings(512, 0, true, 1.1, true, true, usual.compactAt(), usual.pollInterval()));
+    worker.setSettings(
+        new GcSettings(512, 0, true, 1.1, true, true, usual.compactAt(), usual.pollInterval()));
     new OrphanSweep(
             worker.runtime(), new OrphanSweep.Host(APIVersion.V1, new byte[] {1}, data -> false))
         .start();

@@ -8,7 +8,10 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
@@ -83,7 +86,7 @@ import java.util.TreeSet;
  * and no waiting: a request that would wait for a lock is refused with it.
  */
 public final class CommandExecutor implements ScriptExecutor {
-  private final MemoryKvEngine engine = new MemoryKvEngine();
+  private final KvEngine engine = IndexedEngine.over(new MemoryKvEngine(), IndexOptions.SMALL);
   private final SingleEngineGate gate = new SingleEngineGate(engine);
   private final ConcurrencyView concurrency;
   private final Map<Long, Long> committed = new HashMap<>();
@@ -98,7 +101,7 @@ public final class CommandExecutor implements ScriptExecutor {
     this.concurrency = concurrency;
   }
 
-  public MemoryKvEngine engine() {
+  public KvEngine engine() {
     return engine;
   }
 
