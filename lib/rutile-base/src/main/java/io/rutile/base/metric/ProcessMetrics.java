@@ -1,5 +1,6 @@
 package io.rutile.base.metric;
 
+import com.sun.management.ThreadMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,6 +36,10 @@ public final class ProcessMetrics implements Readings {
       sink.put("process_cpu_seconds_total", Map.of(), cpuNanos / TimeUnit.SECONDS.toNanos(1));
       sink.put("process_open_fds", Map.of(), system.getOpenFileDescriptorCount());
       sink.put("process_max_fds", Map.of(), system.getMaxFileDescriptorCount());
+    }
+    if (ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads) {
+      sink.put(
+          "jvm_memory_allocated_bytes_total", Map.of(), threads.getTotalThreadAllocatedBytes());
     }
     if (Files.isReadable(STATUS)) {
       readStatus(sink);

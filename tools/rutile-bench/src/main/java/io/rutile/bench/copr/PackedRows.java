@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /** Writes rows and their values in TiDB's row format 2. */
-final class PackedRows {
+public final class PackedRows {
   private static final int VERSION = 128;
   private static final int HEADER_BYTES = 6;
   private static final int DATE_SHIFT = 41;
@@ -17,7 +17,7 @@ final class PackedRows {
   private PackedRows() {}
 
   /** A row whose columns have consecutive IDs, none of them NULL. */
-  static byte[] row(int firstId, byte[]... values) {
+  public static byte[] row(int firstId, byte[]... values) {
     int valueBytes = Arrays.stream(values).mapToInt(value -> value.length).sum();
     ByteBuffer row =
         ByteBuffer.allocate(HEADER_BYTES + 3 * values.length + valueBytes)
@@ -37,7 +37,7 @@ final class PackedRows {
     return row.array();
   }
 
-  static byte[] integer(long value, int bytes) {
+  public static byte[] integer(long value, int bytes) {
     ByteBuffer all = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).putLong(value);
     return Arrays.copyOf(all.array(), bytes);
   }

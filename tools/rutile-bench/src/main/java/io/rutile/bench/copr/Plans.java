@@ -15,15 +15,15 @@ import io.rutile.proto.tipb.Selection;
 import java.util.List;
 
 /** Builds the executors and expressions of a plan as TiDB sends them. */
-final class Plans {
+public final class Plans {
   private static final int BINARY = 63;
   private static final int UTF8MB4_BIN = -46;
 
-  static final FieldType LONG = type(MysqlType.LONG_LONG, 20, 0, BINARY);
+  public static final FieldType LONG = type(MysqlType.LONG_LONG, 20, 0, BINARY);
   static final FieldType DOUBLE = type(MysqlType.DOUBLE, 22, -1, BINARY);
-  static final FieldType DECIMAL = type(MysqlType.NEW_DECIMAL, 15, 2, BINARY);
+  public static final FieldType DECIMAL = type(MysqlType.NEW_DECIMAL, 15, 2, BINARY);
   static final FieldType DATE = type(MysqlType.DATE, 10, 0, BINARY);
-  static final FieldType TEXT = type(MysqlType.VARCHAR, 44, 0, UTF8MB4_BIN);
+  public static final FieldType TEXT = type(MysqlType.VARCHAR, 44, 0, UTF8MB4_BIN);
 
   private Plans() {}
 
@@ -36,7 +36,7 @@ final class Plans {
         .build();
   }
 
-  static ColumnInfo.Builder columnInfo(int id, FieldType type) {
+  public static ColumnInfo.Builder columnInfo(int id, FieldType type) {
     return ColumnInfo.newBuilder()
         .setColumnId(id)
         .setTp(type.getTp())
@@ -52,7 +52,7 @@ final class Plans {
         .build();
   }
 
-  static Executor aggregation(List<Expr> groups, Expr... functions) {
+  public static Executor aggregation(List<Expr> groups, Expr... functions) {
     return Executor.newBuilder()
         .setTp(ExecType.TypeAggregation)
         .setAggregation(
@@ -68,7 +68,7 @@ final class Plans {
         .build();
   }
 
-  static Expr sum(Expr argument) {
+  public static Expr sum(Expr argument) {
     return Expr.newBuilder()
         .setTp(ExprType.Sum)
         .setFieldType(argument.getFieldType())
@@ -85,7 +85,7 @@ final class Plans {
         .build();
   }
 
-  static Expr column(int offset, FieldType type) {
+  public static Expr column(int offset, FieldType type) {
     return leaf(ExprType.ColumnRef, Numbers.longBytes(offset ^ Long.MIN_VALUE), type);
   }
 

@@ -4,6 +4,7 @@ import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.copr.CoprBench;
 import io.rutile.bench.copr.TidbCalls;
+import io.rutile.bench.oltp.OltpBench;
 import io.rutile.bench.raft.RaftBench;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -25,7 +26,13 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    subcommands = {TsoBench.class, RaftBench.class, CoprBench.class, TidbCalls.class},
+    subcommands = {
+      OltpBench.class,
+      TsoBench.class,
+      RaftBench.class,
+      CoprBench.class,
+      TidbCalls.class
+    },
     description =
         "Benchmarks a cluster against two baselines in the same run: a bare gRPC echo"
             + " of the same messages, and the bare storage engine. With --beside, also"

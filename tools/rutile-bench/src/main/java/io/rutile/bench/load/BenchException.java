@@ -7,11 +7,11 @@ import io.rutile.base.error.RutileException;
 public final class BenchException extends RutileException {
   private static final String CODE = "KV:Bench:Failed";
 
-  BenchException(ErrorCategory category, String message) {
+  public BenchException(ErrorCategory category, String message) {
     super(CODE, category, message);
   }
 
-  BenchException(ErrorCategory category, String message, Throwable cause) {
+  public BenchException(ErrorCategory category, String message, Throwable cause) {
     super(CODE, category, message, cause);
   }
 }

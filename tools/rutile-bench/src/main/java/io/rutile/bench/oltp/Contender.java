@@ -1,0 +1,50 @@
+package io.rutile.bench.oltp;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.proto.metapb.Store;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.URLConnection;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** A cluster under measurement, with the process IDs of its stores if they are known. */
+record Contender(String name, Database database, Sessions sessions, List<Long> storePids) {
+  private static final String ALLOCATED = "jvm_memory_allocated_bytes_total ";
+
+  /** One measurement. */
+  record Round(double perSecond, Cost perTransaction) {}
+
+  /** The metrics are fetched outside the measured interval, since that costs CPU too. */
+  Round measure(Load load, long nanos, int rate) {
+    double allocatedBefore = allocatedBytes();
+    Cost before = Cost.of(storePids).withAllocatedBytes(allocatedBefore);
+    long start = Clock.system().monotonicNanos();
+    long transactions = sessions.run(load, nanos, rate);
+    double seconds = (Clock.system().monotonicNanos() - start) / 1e9;
+    Cost after = Cost.of(storePids).withAllocatedBytes(allocatedBytes());
+    return new Round(transactions / seconds, after.perTransaction(before, transactions));
+  }
+
+  private double allocatedBytes() {
+    return storePids.isEmpty()
+        ? Double.NaN
+        : database.stores().stream().mapToDouble(Contender::allocatedBytes).sum();
+  }
+
+  private static double allocatedBytes(Store store) {
+    try {
+      URLConnection metrics =
+          URI.create("http://" + store.getStatusAddress() + "/metrics").toURL().openConnection();
+      metrics.setConnectTimeout((int) Database.TIMEOUT.toMillis());
+      metrics.setReadTimeout((int) Database.TIMEOUT.toMillis());
+      try (InputStream page = metrics.getInputStream()) {
+        return Cost.field(
+            new String(page.readAllBytes(), StandardCharsets.UTF_8).lines().toList(), ALLOCATED);
+      }
+    } catch (IOException e) {
+      return Double.NaN;
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package io.rutile.bench.oltp;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Resources that processes have used, from Linux's {@code /proc}. An unknown figure is NaN.
+ *
+ * @param cpuMicros without the JIT compiler's threads
+ * @param systemCalls reads and writes only, as the kernel counts no others
+ * @param writtenBytes sent to the disk, in whole pages
+ */
+record Cost(
+    double cpuMicros,
+    double jitMicros,
+    double contextSwitches,
+    double systemCalls,
+    double allocatedBytes,
+    double writtenBytes) {
+  private static final double NONE = Double.NaN;
+  private static final Cost UNKNOWN = new Cost(NONE, NONE, NONE, NONE, NONE, NONE);
+
+  /** Sums over the live threads, so a thread that ends takes its share with it. */
+  static Cost of(List<Long> pids) {
+    double[] micros = new double[2];
+    double switches = 0;
+    double calls = 0;
+    double written = 0;
+    try {
+      for (long pid : pids) {
+        Path process = Path.of("/proc", Long.toString(pid));
+        List<String> io = Files.readAllLines(process.resolve("io"));
+        calls += field(io, "syscr:") + field(io, "syscw:");
+        written += field(io, "write_bytes:");
+        try (Stream<Path> threads = Files.list(process.resolve("task"))) {
+          for (Path thread : threads.toList()) {
+            try {
+              boolean jit = Files.readString(thread.resolve("comm")).contains("CompilerThre");
+              String[] schedule =
+                  Files.readString(thread.resolve("schedstat")).strip().split(" ", -1);
+              micros[jit ? 1 : 0] += Long.parseLong(schedule[0]) / 1e3;
+              switches += jit ? 0 : Long.parseLong(schedule[2]);
+            } catch (NoSuchFileException ended) {
+              // The thread ended after it was listed.
+            }
+          }
+        }
+      }
+    } catch (IOException e) {
+      return UNKNOWN;
+    }
+    return pids.isEmpty()
+        ? UNKNOWN
+        : new Cost(micros[0], micros[1], switches, calls, NONE, written);
+  }
+
+  /** The number on the line that starts with {@code name}. */
+  static double field(List<String> lines, String name) {
+    return lines.stream()
+        .filter(line -> line.startsWith(name))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+        .findFirst()
+        .orElse(NONE);
+  }
+
+  Cost withAllocatedBytes(double bytes) {
+    return new Cost(cpuMicros, jitMicros, contextSwitches, systemCalls, bytes, writtenBytes);
+  }
+
+  /** What each of the transactions since {@code before} has cost. */
+  Cost perTransaction(Cost before, long transactions) {
+    return new Cost(
+        (cpuMicros - before.cpuMicros) / transactions,
+        (jitMicros - before.jitMicros) / transactions,
+        (contextSwitches - before.contextSwitches) / transactions,
+        (systemCalls - before.systemCalls) / transactions,
+        (allocatedBytes - before.allocatedBytes) / transactions,
+        (writtenBytes - before.writtenBytes) / transactions);
+  }
+}

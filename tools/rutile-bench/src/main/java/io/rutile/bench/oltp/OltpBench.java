@@ -1,0 +1,220 @@
+package io.rutile.bench.oltp;
+
+import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
+import io.rutile.bench.oltp.Contender.Round;
+import io.rutile.client.internal.route.Futures;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rutile bench oltp}. All clusters are loaded at once, so that drift affects them alike. */
+@Command(
+    name = "oltp",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description =
+        "Sends the requests that TiDB sends for sysbench to one or more clusters at the same time,"
+            + " and reports what a transaction costs their stores: CPU, JIT compilation, context"
+            + " switches, read and write system calls, and bytes allocated and written. The costs"
+            + " need Linux. The tables are not removed from a running cluster.")
+public final class OltpBench implements Callable<Integer> {
+  @Spec @Nullable CommandSpec spec;
+
+  @Parameters(paramLabel = "LOAD", description = "Loads: ${COMPLETION-CANDIDATES} (default: all).")
+  List<Load> loads = List.of(Load.values());
+
+  @Option(
+      names = "--dist",
+      paramLabel = "NAME=DIR",
+      description =
+          "Starts a temporary cluster from the distribution in DIR. Repeatable; the first cluster"
+              + " is the baseline.")
+  Map<String, Path> distributions = new LinkedHashMap<>();
+
+  @Option(
+      names = "--pd",
+      paramLabel = "NAME=ADDRESS",
+      description = "Uses the running cluster that has this PD endpoint. Repeatable.")
+  Map<String, String> running = new LinkedHashMap<>();
+
+  @Option(
+      names = "--pid",
+      paramLabel = "NAME=PID",
+      description = "Process ID of the store to measure in a running cluster. Repeatable.")
+  Map<String, Long> pids = new LinkedHashMap<>();
+
+  @Option(
+      names = "--stores",
+      description = "Number of stores in a temporary cluster (default: ${DEFAULT-VALUE}).")
+  int stores = 1;
+
+  @Option(
+      names = "--port",
+      description = "First port of the temporary clusters (default: ${DEFAULT-VALUE}).")
+  int port = 31000;
+
+  @Option(
+      names = "--rows",
+      description = "Number of rows in each of the two tables (default: ${DEFAULT-VALUE}).")
+  int rows = 200_000;
+
+  @Option(
+      names = "--threads",
+      description = "Number of concurrent sessions per cluster (default: ${DEFAULT-VALUE}).")
+  int threads = 16;
+
+  @Option(
+      names = "--rate",
+      description =
+          "Transactions per second per cluster; 0 for no limit (default: ${DEFAULT-VALUE}).")
+  int rate;
+
+  @Option(
+      names = "--warmup",
+      description = "Warm-up time of each load in seconds (default: ${DEFAULT-VALUE}).")
+  int warmupSeconds = 30;
+
+  @Option(
+      names = "--duration",
+      description = "Duration of a round in seconds (default: ${DEFAULT-VALUE}).")
+  int durationSeconds = 5;
+
+  @Option(names = "--rounds", description = "Number of rounds (default: ${DEFAULT-VALUE}).")
+  int rounds = 3;
+
+  @Option(names = "--seed", description = "Random seed for keys and values.")
+  long seed = 1;
+
+  @Option(names = "--no-load", description = "Use the rows that an earlier run inserted.")
+  boolean noLoad;
+
+  private final List<LocalCluster> started = new CopyOnWriteArrayList<>();
+  private final List<Contender> contenders = new ArrayList<>();
+
+  @Override
+  public Integer call() throws IOException {
+    validate();
+    Path directory = TempDirectory.create("rutile-oltp");
+    Thread onSignal = Thread.ofPlatform().unstarted(() -> removeClusters(directory));
+    Runtime.getRuntime().addShutdownHook(onSignal);
+    try {
+      startClusters(directory);
+      running.forEach((name, pd) ->
+          connect(name, pd, pids.containsKey(name) ? List.of(pids.get(name)) : List.of()));
+      if (!noLoad) {
+        together(contender -> {
+          contender.sessions().createTables();
+          return contender;
+        });
+      }
+      print(Comparison.HEADER);
+      loads.forEach(this::compare);
+    } finally {
+      contenders.forEach(contender -> contender.database().close());
+      removeClusters(directory);
+    }
+    Runtime.getRuntime().removeShutdownHook(onSignal);
+    return 0;
+  }
+
+  private void validate() {
+    require(!distributions.isEmpty() || !running.isEmpty(), "name a cluster with --dist or --pd");
+    require(running.keySet().containsAll(pids.keySet()), "--pid needs a --pd of the same name");
+    require(!noLoad || distributions.isEmpty(), "--no-load cannot be used with --dist");
+    require(
+        stores > 0 && rows > 0 && threads > 0 && durationSeconds > 0 && rounds > 0,
+        "--stores, --rows, --threads, --duration and --rounds must be positive");
+    require(rate >= 0 && warmupSeconds >= 0, "--rate and --warmup must not be negative");
+    require(
+        port > 0 && port + (long) distributions.size() * LocalCluster.portsFor(stores) <= 1 << 16,
+        "--port is out of range");
+    for (Path home : distributions.values()) {
+      require(Files.isExecutable(home.resolve("bin/rutile")), home + " has no bin/rutile");
+    }
+  }
+
+  private void require(boolean condition, String message) {
+    if (!condition) {
+      throw new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
+    }
+  }
+
+  private void startClusters(Path directory) throws IOException {
+    for (Path home : distributions.values()) {
+      int firstPort = port + started.size() * LocalCluster.portsFor(stores);
+      started.add(new LocalCluster(home, directory.resolve("at" + firstPort), firstPort, stores));
+      started.getLast().start();
+    }
+    for (String name : distributions.keySet()) {
+      LocalCluster cluster = started.get(contenders.size());
+      cluster.awaitStarted();
+      connect(name, cluster.pdAddress(), cluster.storePids());
+    }
+  }
+
+  private synchronized void removeClusters(Path directory) {
+    started.forEach(LocalCluster::close);
+    if (Files.exists(directory)) {
+      Directories.delete(directory);
+    }
+  }
+
+  private void connect(String name, String pd, List<Long> storePids) {
+    Database database = new Database(pd);
+    Sessions sessions = new Sessions(database, threads, rows, seed);
+    contenders.add(new Contender(name, database, sessions, storePids));
+  }
+
+  private void compare(Load load) {
+    together(each -> each.sessions().run(load, TimeUnit.SECONDS.toNanos(warmupSeconds), rate));
+    List<List<Round>> results = new ArrayList<>();
+    for (int round = 0; round < rounds; round++) {
+      results.add(
+          together(each -> each.measure(load, TimeUnit.SECONDS.toNanos(durationSeconds), rate)));
+    }
+    for (int i = 0; i < contenders.size(); i++) {
+      print(Comparison.row(load, contenders.get(i).name(), column(results, i), column(results, 0)));
+    }
+  }
+
+  private static List<Round> column(List<List<Round>> results, int contender) {
+    return results.stream().map(round -> round.get(contender)).toList();
+  }
+
+  private <T> List<T> together(Function<Contender, T> work) {
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<CompletableFuture<T>> results =
+          contenders.stream()
+              .map(each -> CompletableFuture.supplyAsync(() -> work.apply(each), executor))
+              .toList();
+      return results.stream().map(Futures::await).toList();
+    }
+  }
+
+  private void print(String line) {
+    PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
+    out.println(line);
+    out.flush();
+  }
+}

@@ -1,0 +1,134 @@
+package io.rutile.bench.oltp;
+
+import com.google.protobuf.ByteString;
+import io.rutile.bench.oltp.Table.Row;
+import io.rutile.bench.oltp.Transaction.Aborted;
+import io.rutile.proto.kvrpcpb.Assertion;
+import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+
+/** One SQL connection: turns sysbench's statements into reads and writes. Owned by: its thread. */
+final class Session {
+  private static final int POINT_SELECTS = 10;
+  private static final int ROWS_PER_INSERT = 100;
+
+  /** TiDB reads the newest version for an autocommit point query, without asking PD. */
+  private static final long NEWEST_TS = -1;
+
+  private final Database database;
+  private final int rows;
+  private final SplittableRandom random;
+  private final Executor background;
+
+  Session(Database database, int rows, SplittableRandom random, Executor background) {
+    this.database = database;
+    this.rows = rows;
+    this.random = random;
+    this.background = background;
+  }
+
+  /** Inserts one of {@code shares} equal shares of each table's rows. */
+  void insertRows(int share, int shares) {
+    for (Table table : Table.ALL) {
+      for (int first = 1 + share * ROWS_PER_INSERT;
+          first <= rows;
+          first += shares * ROWS_PER_INSERT) {
+        Transaction transaction = begin();
+        for (int id = first; id < first + ROWS_PER_INSERT && id <= rows; id++) {
+          Row row = Row.random(random, rows);
+          transaction.put(table.rowKey(id), row.encode(), Assertion.None);
+          transaction.put(table.indexKey(row, id), Table.INDEX_VALUE, Assertion.None);
+        }
+        try {
+          transaction.commit(background);
+        } catch (Aborted e) {
+          throw new IllegalStateException("only a transaction of one key aborts at commit", e);
+        }
+      }
+    }
+  }
+
+  /** Runs one transaction, and returns false if it was aborted. */
+  boolean run(Load load) {
+    try {
+      switch (load) {
+        case POINT_SELECT -> new Transaction(database, NEWEST_TS).get(table().rowKey(id()));
+        case READ_ONLY -> read(begin());
+        case READ_WRITE -> write(read(begin()));
+        case WRITE_ONLY -> write(begin());
+        case HOT_ROW -> updateHotRow();
+      }
+      return true;
+    } catch (Aborted e) {
+      return false;
+    }
+  }
+
+  private Transaction read(Transaction transaction) {
+    Table selected = table();
+    for (int i = 0; i < POINT_SELECTS; i++) {
+      transaction.get(selected.rowKey(id()));
+    }
+    for (RangeQuery query : RangeQuery.values()) {
+      Table table = table();
+      int first = id();
+      transaction.query(
+          query.plan(table),
+          IntStream.range(first, first + RangeQuery.ROWS).mapToObj(table::rowKey).toList());
+    }
+    return transaction;
+  }
+
+  private void write(Transaction transaction) throws Aborted {
+    Table table = table();
+    int id = id();
+    Row old = Row.decode(transaction.getForUpdate(table.rowKey(id)));
+    replace(transaction, table, id, old, old.withNextK());
+
+    ByteString key = table().rowKey(id());
+    updateC(transaction, key, transaction.getForUpdate(key));
+
+    table = table();
+    id = id();
+    old = Row.decode(transaction.getForUpdate(table.rowKey(id)));
+    replace(transaction, table, id, old, Row.random(random, rows));
+    transaction.commit(background);
+  }
+
+  private static void replace(Transaction transaction, Table table, int id, Row old, Row row) {
+    transaction.put(table.rowKey(id), row.encode(), Assertion.Exist);
+    transaction.delete(table.indexKey(old, id));
+    transaction.put(table.indexKey(row, id), Table.INDEX_VALUE, Assertion.NotExist);
+  }
+
+  private void updateC(Transaction transaction, ByteString key, ByteString value) {
+    transaction.put(key, Row.decode(value).withRandomC(random).encode(), Assertion.Exist);
+  }
+
+  /** TiDB tries an autocommit statement optimistically, and pessimistically after a conflict. */
+  private void updateHotRow() throws Aborted {
+    ByteString key = Table.ALL.getFirst().rowKey(1);
+    try {
+      Transaction optimistic = begin();
+      updateC(optimistic, key, optimistic.get(key));
+      optimistic.commit(background);
+    } catch (Aborted conflict) {
+      Transaction pessimistic = begin();
+      updateC(pessimistic, key, pessimistic.getForUpdate(key));
+      pessimistic.commit(background);
+    }
+  }
+
+  private Transaction begin() {
+    return new Transaction(database, database.timestamp());
+  }
+
+  private Table table() {
+    return Table.ALL.get(random.nextInt(Table.ALL.size()));
+  }
+
+  private int id() {
+    return random.nextInt(rows) + 1;
+  }
+}

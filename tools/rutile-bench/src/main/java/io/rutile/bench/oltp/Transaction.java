@@ -1,0 +1,281 @@
+package io.rutile.bench.oltp;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.clock.Clock;
+import io.rutile.proto.coprocessor.KeyRange;
+import io.rutile.proto.kvrpcpb.Assertion;
+import io.rutile.proto.kvrpcpb.AssertionLevel;
+import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.kvrpcpb.GetResponse;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PessimisticLockKeyResult;
+import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
+import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
+import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.PrewriteRequest.PessimisticAction;
+import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction with TiDB's defaults: fair locking, fast assertions, 1PC within one region and
+ * async commit otherwise. It is pessimistic once it has locked a key. It waits for a lock instead
+ * of resolving it, since every lock belongs to a live session. Owned by: its session's thread.
+ */
+final class Transaction {
+  /** The transaction lost a conflict or a deadlock, holds no locks, and must start over. */
+  static final class Aborted extends Exception {
+    Aborted() {
+      super(null, null, false, false);
+    }
+  }
+
+  private static final int DAG = 103;
+  private static final int FIRST_PAGE_ROWS = 128;
+  private static final long LOCK_TTL_MILLIS = 20_000;
+  private static final long LOCK_WAIT_MILLIS = 1000;
+  private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  private final Database database;
+  private final long startTs;
+  private final long deadlineNanos = Clock.system().monotonicNanos() + Database.TIMEOUT.toNanos();
+  private final NavigableMap<ByteString, Mutation> writes = byKey();
+  private final NavigableMap<ByteString, ByteString> lockedValues = byKey();
+  private @Nullable ByteString primary;
+  private long forUpdateTs;
+
+  Transaction(Database database, long startTs) {
+    this.database = database;
+    this.startTs = startTs;
+  }
+
+  private static <V> NavigableMap<ByteString, V> byKey() {
+    return new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+  }
+
+  /** Reads a key that exists. */
+  ByteString get(ByteString key) {
+    GetRequest.Builder get = GetRequest.newBuilder().setKey(key).setVersion(startTs);
+    while (true) {
+      GetResponse response =
+          database
+              .send(List.of(key), (to, _) -> Request.newBuilder().setGet(get.setContext(to)))
+              .getFirst()
+              .getGet();
+      if (!response.getValue().isEmpty()) {
+        return response.getValue();
+      }
+      backOff(response.getError().hasLocked(), response);
+    }
+  }
+
+  /** Runs a plan over the given row keys, which are consecutive. */
+  void query(ByteString plan, List<ByteString> keys) {
+    for (boolean locked = true; locked; ) {
+      locked = false;
+      for (Response part : database.send(keys, (to, rows) -> query(plan, to, rows))) {
+        if (part.getCoprocessor().getData().isEmpty()) {
+          backOff(part.getCoprocessor().hasLocked(), part);
+          locked = true;
+        }
+      }
+    }
+  }
+
+  private Request.Builder query(ByteString plan, Context context, List<ByteString> keys) {
+    ByteString end = keys.getLast().concat(ByteString.copyFrom(new byte[1]));
+    Request.Builder request = Request.newBuilder();
+    request
+        .getCoprocessorBuilder()
+        .setContext(context)
+        .setTp(DAG)
+        .setStartTs(startTs)
+        .setData(plan)
+        .setIsCacheEnabled(true)
+        .setPagingSize(FIRST_PAGE_ROWS)
+        .addRanges(KeyRange.newBuilder().setStart(keys.getFirst()).setEnd(end));
+    return request;
+  }
+
+  /** Locks a key that exists, and returns its value as this transaction sees it. */
+  ByteString getForUpdate(ByteString key) throws Aborted {
+    Mutation written = writes.get(key);
+    if (written != null) {
+      return written.getValue();
+    }
+    while (true) {
+      forUpdateTs = database.timestamp();
+      PessimisticLockResponse response =
+          database.send(List.of(key), (to, _) -> lock(to, key)).getFirst().getPessimisticLock();
+      if (response.getErrorsCount() == 0) {
+        PessimisticLockKeyResult result = response.getResults(0);
+        if (result.getLockedWithConflictTs() != 0) {
+          forUpdateTs = Math.max(database.timestamp(), result.getLockedWithConflictTs());
+        }
+        primary = Objects.requireNonNullElse(primary, key);
+        lockedValues.put(key, result.getValue());
+        return result.getValue();
+      }
+      KeyError error = response.getErrors(0);
+      if (error.hasDeadlock()) {
+        throw releaseLocks();
+      }
+      backOff(error.hasLocked() || error.hasConflict(), error);
+    }
+  }
+
+  private Request.Builder lock(Context context, ByteString key) {
+    return Request.newBuilder()
+        .setPessimisticLock(
+            PessimisticLockRequest.newBuilder()
+                .setContext(context)
+                .addMutations(Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(key))
+                .setPrimaryLock(Objects.requireNonNullElse(primary, key))
+                .setStartVersion(startTs)
+                .setForUpdateTs(forUpdateTs)
+                .setMinCommitTs(forUpdateTs + 1)
+                .setLockTtl(LOCK_TTL_MILLIS)
+                .setWaitTimeout(LOCK_WAIT_MILLIS)
+                .setIsFirstLock(primary == null)
+                .setReturnValues(true)
+                .setLockOnlyIfExists(primary != null)
+                .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock));
+  }
+
+  private Aborted releaseLocks() {
+    database.send(
+        List.copyOf(lockedValues.keySet()),
+        (context, keys) ->
+            Request.newBuilder()
+                .setPessimisticRollback(
+                    PessimisticRollbackRequest.newBuilder()
+                        .setContext(context)
+                        .setStartVersion(startTs)
+                        .setForUpdateTs(forUpdateTs)
+                        .addAllKeys(keys)));
+    return new Aborted();
+  }
+
+  void put(ByteString key, ByteString value, Assertion assertion) {
+    write(Mutation.newBuilder().setOp(Op.Put).setKey(key).setValue(value), assertion);
+  }
+
+  void delete(ByteString key) {
+    write(Mutation.newBuilder().setOp(Op.Del).setKey(key), Assertion.Exist);
+  }
+
+  /** An assertion is about the state before the transaction, so a key keeps its first one. */
+  private void write(Mutation.Builder mutation, Assertion assertion) {
+    Mutation earlier = writes.get(mutation.getKey());
+    mutation.setAssertion(earlier == null ? assertion : earlier.getAssertion());
+    writes.put(mutation.getKey(), mutation.build());
+  }
+
+  /**
+   * Commits. Only a transaction of one key may be optimistic and conflict with others, because a
+   * failed prewrite is not rolled back.
+   *
+   * @param background sends the commit requests of async commit, which no session waits for
+   */
+  void commit(Executor background) throws Aborted {
+    List<ByteString> keys = List.copyOf(writes.keySet());
+    long minCommitTs = database.timestamp() + 1;
+    long commitTs = 0;
+    for (boolean locked = true; locked; ) {
+      locked = false;
+      for (Response part : database.send(keys, (to, group) -> prewrite(to, group, minCommitTs))) {
+        PrewriteResponse response = part.getPrewrite();
+        if (response.getOnePcCommitTs() != 0) {
+          return;
+        }
+        commitTs = Math.max(commitTs, response.getMinCommitTs());
+        if (response.getErrorsCount() > 0 && primary == null && keys.size() == 1) {
+          KeyError error = response.getErrors(0);
+          if (error.hasLocked() || error.hasConflict()) {
+            throw new Aborted();
+          }
+        }
+        if (response.getMinCommitTs() == 0) {
+          backOff(response.getErrorsList().stream().anyMatch(KeyError::hasLocked), response);
+          locked = true;
+        }
+      }
+    }
+    long decidedTs = commitTs;
+    background.execute(() -> commit(keys, decidedTs));
+  }
+
+  private Request.Builder prewrite(Context context, List<ByteString> keys, long minCommitTs) {
+    ByteString primaryKey = Objects.requireNonNullElse(primary, writes.firstKey());
+    PrewriteRequest.Builder prewrite =
+        PrewriteRequest.newBuilder()
+            .setContext(context)
+            .setPrimaryLock(primaryKey)
+            .setStartVersion(startTs)
+            .setForUpdateTs(forUpdateTs)
+            .setMinCommitTs(minCommitTs)
+            .setLockTtl(LOCK_TTL_MILLIS)
+            .setTxnSize(keys.size())
+            .setAssertionLevel(AssertionLevel.Fast)
+            .setUseAsyncCommit(true)
+            .setTryOnePc(keys.size() == writes.size());
+    for (Map.Entry<ByteString, Mutation> write :
+        writes.subMap(keys.getFirst(), true, keys.getLast(), true).entrySet()) {
+      prewrite.addMutations(write.getValue());
+      if (primary != null) {
+        prewrite.addPessimisticActions(
+            lockedValues.containsKey(write.getKey())
+                ? PessimisticAction.DO_PESSIMISTIC_CHECK
+                : PessimisticAction.SKIP_PESSIMISTIC_CHECK);
+      }
+    }
+    if (keys.contains(primaryKey)) {
+      List<ByteString> secondaries = new ArrayList<>(writes.keySet());
+      secondaries.remove(primaryKey);
+      prewrite.addAllSecondaries(secondaries);
+    }
+    return Request.newBuilder().setPrewrite(prewrite);
+  }
+
+  private void commit(List<ByteString> keys, long commitTs) {
+    CommitRequest commit =
+        CommitRequest.newBuilder()
+            .setStartVersion(startTs)
+            .setCommitVersion(commitTs)
+            .setUseAsyncCommit(true)
+            .build();
+    for (Response part :
+        database.send(
+            keys,
+            (to, group) ->
+                Request.newBuilder()
+                    .setCommit(commit.toBuilder().setContext(to).addAllKeys(group)))) {
+      if (part.getCommit().hasError()) {
+        throw Database.unexpected(part);
+      }
+    }
+  }
+
+  /** Pauses before a retry, or fails with the response if no retry can help. */
+  private void backOff(boolean retryable, Object response) {
+    long now = Clock.system().monotonicNanos();
+    if (!retryable || now > deadlineNanos || !Clock.system().awaitMonotonic(now + BACKOFF_NANOS)) {
+      throw Database.unexpected(response);
+    }
+  }
+}
