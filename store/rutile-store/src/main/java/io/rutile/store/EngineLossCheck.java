@@ -5,6 +5,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.proto.raftserverpb.RaftApplyState;
+import io.rutile.store.region.ApplyStates;
 import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
@@ -26,16 +27,18 @@ final class EngineLossCheck {
       if (!identified) {
         throw lost("the Raft log holds region " + regionId + ", but the engine has no store ID");
       }
-      check(engine, regionId, log.firstIndex(regionId));
+      check(engine, log, regionId);
     });
   }
 
-  private static void check(KvEngine engine, long regionId, long firstIndex) {
+  private static void check(KvEngine engine, RaftLog log, long regionId) {
+    long firstIndex = log.firstIndex(regionId);
     String start = "the Raft log of region " + regionId + " starts at entry " + firstIndex;
     RaftApplyState applied = LocalRecords.applyState(engine, regionId);
     if (applied != null) {
       long expected = applied.getTruncatedState().getIndex() + 1;
-      if (firstIndex > expected) {
+      // A log that ends before the engine's state is the one at fault, which its peer reports.
+      if (firstIndex > expected && log.lastIndex(regionId) >= ApplyStates.durableIndex(applied)) {
         throw lost(start + ", but the engine expects entry " + expected);
       }
     } else if (firstIndex > InitialStates.LOG_INDEX + 1 // otherwise a replayed split creates it
