@@ -1,4 +1,4 @@
-package io.rutile.bench.load;
+package io.rutile.bench.error;
 
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;

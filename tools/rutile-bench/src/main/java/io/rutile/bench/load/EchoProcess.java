@@ -1,6 +1,7 @@
 package io.rutile.bench.load;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.bench.error.BenchException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,6 +2,7 @@ package io.rutile.bench.load;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.bench.error.BenchException;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;

@@ -1,6 +1,7 @@
 package io.rutile.bench.load;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.bench.error.BenchException;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import java.util.ArrayList;

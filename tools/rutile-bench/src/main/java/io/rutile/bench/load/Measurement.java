@@ -1,6 +1,7 @@
 package io.rutile.bench.load;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.bench.error.BenchException;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package io.rutile.bench.oltp;
 
+import io.rutile.base.text.Texts;
 import io.rutile.bench.oltp.Contender.Round;
 import java.util.List;
 import java.util.Locale;
@@ -12,8 +13,7 @@ final class Comparison {
   private static final String COLUMNS = "%-13s %-12s %8s %8s %7s %9s %9s %10s %10s  %s";
 
   static final String HEADER =
-      String.format(
-          Locale.ROOT,
+      Texts.format(
           COLUMNS,
           "load",
           "cluster",
@@ -37,8 +37,7 @@ final class Comparison {
                     / rounds.get(i).perTransaction().cpuMicros())
             .sorted()
             .toArray();
-    return String.format(
-        Locale.ROOT,
+    return Texts.format(
         COLUMNS,
         load.name().toLowerCase(Locale.ROOT),
         name,
@@ -49,8 +48,11 @@ final class Comparison {
         cost(1, rounds, Cost::systemCalls),
         cost(0, rounds, Cost::allocatedBytes),
         cost(0, rounds, Cost::writtenBytes),
-        number(2, median(DoubleStream.of(ratios)))
-            + " (%s to %s)".formatted(number(2, ratios[0]), number(2, ratios[ratios.length - 1])));
+        Texts.format(
+            "%s (%s to %s)",
+            number(2, median(DoubleStream.of(ratios))),
+            number(2, ratios[0]),
+            number(2, ratios[ratios.length - 1])));
   }
 
   private static String cost(int decimals, List<Round> rounds, ToDoubleFunction<Cost> figure) {
@@ -63,6 +65,6 @@ final class Comparison {
   }
 
   private static String number(int decimals, double value) {
-    return Double.isFinite(value) ? String.format(Locale.ROOT, "%." + decimals + "f", value) : "-";
+    return Double.isFinite(value) ? Texts.format("%." + decimals + "f", value) : "-";
   }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
-import io.rutile.bench.load.BenchException;
+import io.rutile.bench.error.BenchException;
 import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.internal.route.Futures;

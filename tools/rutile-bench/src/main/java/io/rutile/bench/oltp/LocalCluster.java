@@ -2,7 +2,7 @@ package io.rutile.bench.oltp;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
-import io.rutile.bench.load.BenchException;
+import io.rutile.bench.error.BenchException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

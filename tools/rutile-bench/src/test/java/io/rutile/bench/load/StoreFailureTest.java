@@ -7,6 +7,7 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.rutile.bench.error.BenchException;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;

@@ -1,0 +1,5 @@
+/** The failure that every benchmark reports. */
+@NullMarked
+package io.rutile.bench.error;
+
+import org.jspecify.annotations.NullMarked;
