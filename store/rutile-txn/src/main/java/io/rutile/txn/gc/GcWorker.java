@@ -190,7 +190,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     pollLater();
   }
 
-  /** Ends the round after the batch that is under way. */
+  /** Ends the round after the batch in flight. */
   @Override
   public void close() {
     closed = true;
