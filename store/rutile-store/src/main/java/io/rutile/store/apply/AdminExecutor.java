@@ -28,12 +28,16 @@ import io.rutile.store.region.RegionImage;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Admin commands of one region. Owned by: the region's apply worker. A refused command leaves the
  * state as it was and says why; the same on every peer.
  */
 final class AdminExecutor {
+  private static final Logger LOG = LoggerFactory.getLogger(AdminExecutor.class);
+
   private final AppliedRegion region;
   private final ApplyContext context;
 
@@ -235,8 +239,23 @@ final class AdminExecutor {
     return true;
   }
 
-  /** Nobody here has the part's data any more: a newer peer gets a snapshot of its own. */
+  /**
+   * Gives up a split region that gets no peer here. If its ID has a record, that is either a newer
+   * peer's or, after PD reused the ID, another region's. The two look alike, and in the second case
+   * no snapshot will bring the data back, so it stays. A snapshot clears its range in any case.
+   */
   private void abandon(Region part) {
+    boolean recorded = context.engine().get(Cf.RAFT, LocalKeys.regionState(part.getId())) != null;
+    LOG.atWarn()
+        .addKeyValue("region_id", region.image().id())
+        .addKeyValue("new_region_id", part.getId())
+        .log(
+            recorded
+                ? "split region not created: its ID is in use on this store; keeping its data"
+                : "split region not created: its peer was removed or replaced; deleting its data");
+    if (recorded) {
+      return;
+    }
     byte[] start = DataKeys.of(part.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(part.getEndKey().toByteArray());
     for (Cf cf : Cf.data()) {

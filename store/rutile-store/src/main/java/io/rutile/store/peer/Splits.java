@@ -20,6 +20,7 @@ import io.rutile.region.RegionErrors;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.SplitPlan;
 import io.rutile.store.pd.RegionReporter;
+import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.region.SplitScan;
 import io.rutile.store.settings.RaftstoreConfig;
@@ -28,6 +29,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Splits of a region, from the look at its size to the parts that come to life. Owned by: store
@@ -37,6 +41,8 @@ import java.util.concurrent.CompletableFuture;
  * placement driver, for the ids of the parts; the log; the apply worker, which stores the parts.
  */
 final class Splits {
+  private static final Logger LOG = LoggerFactory.getLogger(Splits.class);
+
   private final Replica replica;
   private final Leadership leadership;
   private final AdminProposer proposer;
@@ -204,6 +210,11 @@ final class Splits {
           RequestChecks.epochNotMatch(replica.store(), command.epoch().getVersion(), image));
       return;
     }
+    RegionErrorException collision = collision(command.ids());
+    if (collision != null) {
+      done.completeExceptionally(collision);
+      return;
+    }
     if (LockHandover.delays(replica, command)) {
       return;
     }
@@ -221,6 +232,27 @@ final class Splits {
         outcome ->
             outcome instanceof AdminOutcome.Split applied
                 && done.complete(applied.plan().regions()));
+  }
+
+  /**
+   * Refuses a region ID that this store has or had. Only the leader can: replicas know different
+   * regions, and all of them must apply a committed split.
+   */
+  private @Nullable RegionErrorException collision(List<SplitID> ids) {
+    StoreContext store = replica.store();
+    for (SplitID allocated : ids) {
+      long id = allocated.getNewRegionId();
+      if (store.directory().handle(id) != null
+          || LocalRecords.regionState(store.engine(), id) != null) {
+        LOG.atError()
+            .addKeyValue("region_id", replica.regionId())
+            .addKeyValue("new_region_id", id)
+            .log("split refused: PD allocated a region ID that is in use; it may have lost data");
+        return RegionErrors.serverIsBusy(
+            "PD allocated region ID " + id + " for the split, but that ID is in use");
+      }
+    }
+    return null;
   }
 
   private static List<SplitRequest> partsOf(List<byte[]> keys, List<SplitID> ids) {

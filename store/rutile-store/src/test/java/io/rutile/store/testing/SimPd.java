@@ -53,7 +53,7 @@ public final class SimPd implements SimDriver {
   private volatile ReplicationStatus replication = ReplicationStatus.getDefaultInstance();
   private long nextId = 1;
   private long lastTs;
-  private boolean bootstrapped;
+  private @Nullable Region firstRegion;
 
   public SimPd(Clock clock) {
     this.clock = clock;
@@ -66,6 +66,11 @@ public final class SimPd implements SimDriver {
 
   public synchronized long allocId() {
     return nextId++;
+  }
+
+  /** Allocates IDs from here on, as a PD that was restored from an old copy does. */
+  public synchronized void rewindIds(long next) {
+    nextId = next;
   }
 
   /** A timestamp above all before. */
@@ -162,7 +167,7 @@ public final class SimPd implements SimDriver {
 
     @Override
     public CompletionStage<Boolean> isBootstrapped() {
-      return CompletableFuture.completedFuture(bootstrapped);
+      return CompletableFuture.completedFuture(firstRegion != null);
     }
 
     @Override
@@ -172,8 +177,10 @@ public final class SimPd implements SimDriver {
 
     @Override
     public CompletionStage<Boolean> bootstrap(Store store, Region region) {
-      boolean first = !bootstrapped;
-      bootstrapped = true;
+      boolean first = firstRegion == null;
+      if (first) {
+        firstRegion = region;
+      }
       return CompletableFuture.completedFuture(first);
     }
 
@@ -273,8 +280,11 @@ public final class SimPd implements SimDriver {
     @Override
     public CompletionStage<Optional<Region>> regionById(long regionId) {
       RegionHeartbeatRequest report = reports.get(regionId);
+      Optional<Region> unreported =
+          Optional.ofNullable(firstRegion)
+              .filter(first -> first.getId() == regionId && reports.all().isEmpty());
       return CompletableFuture.completedFuture(
-          report == null ? Optional.empty() : Optional.of(report.getRegion()));
+          report == null ? unreported : Optional.of(report.getRegion()));
     }
 
     @Override
