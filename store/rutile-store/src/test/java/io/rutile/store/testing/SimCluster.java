@@ -29,6 +29,7 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,16 @@ public final class SimCluster implements AutoCloseable {
 
     default ImportedFiles imports() {
       return ImportedFiles.NONE;
+    }
+
+    /** What the store uses in place of its simulated engine. */
+    default KvEngine around(KvEngine engine) {
+      return engine;
+    }
+
+    /** What the store uses in place of its simulated Raft log. */
+    default RaftLog around(RaftLog log) {
+      return log;
     }
 
     /** The store has opened. */
@@ -273,6 +284,12 @@ public final class SimCluster implements AutoCloseable {
     throw new IllegalArgumentException("no store " + storeId);
   }
 
+  /** Adds a store with empty disks, not yet started, and returns its index. */
+  public int add(RaftstoreConfig config) {
+    nodes.add(new Node(new DriftingClock(clock, 1), config));
+    return nodes.size() - 1;
+  }
+
   /** Sets a store up in another way, from its next start. */
   public void configure(int index, RaftstoreConfig config) {
     nodes.get(index).config = config;
@@ -296,8 +313,8 @@ public final class SimCluster implements AutoCloseable {
     StoreOptions options =
         new StoreOptions(
             node.config,
-            node.engine,
-            node.log,
+            upper.around(node.engine),
+            upper.around(node.log),
             SimPdLink.over(driver.gateway(), () -> node.cutFromPd),
             network.transport(this),
             node.clock,
@@ -328,12 +345,17 @@ public final class SimCluster implements AutoCloseable {
 
   /** Stops a store as a power cut does: what was not synced may be lost. */
   public void crash(int index) {
+    crash(index, random, random);
+  }
+
+  /** As above; the generators choose how many unsynced writes of each disk survive. */
+  public void crash(int index, RandomGenerator engineWrites, RandomGenerator logWrites) {
     Node node = nodes.get(index);
     node.running = null;
     node.upper = Upper.NONE;
     node.paused = false;
-    node.reopen(node.data.crash(random));
-    node.log = node.log.crash(random);
+    node.reopen(node.data.crash(engineWrites));
+    node.log = node.log.crash(logWrites);
   }
 
   /** Ends a store in good order. */

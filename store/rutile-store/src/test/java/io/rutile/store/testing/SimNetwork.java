@@ -236,11 +236,12 @@ public final class SimNetwork {
           from,
           to,
           () -> {
+            boolean delivered = false;
             try (source) {
-              done.accept(
-                  lost == null
-                      && manners.admits(head)
-                      && cluster.deliverSnapshot(to, head, source));
+              delivered =
+                  lost == null && manners.admits(head) && cluster.deliverSnapshot(to, head, source);
+            } finally {
+              done.accept(delivered); // also if the receiver crashes
             }
           },
           () -> {

@@ -1,0 +1,70 @@
+package io.rutile.store.crash;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.testing.FirstSeed;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Repeats an operation, crashing one point later each time, until it ends before the crash. The
+ * cluster must restart, converge and keep all acknowledged data, also through a later blackout.
+ */
+class CrashAtEveryWriteTest {
+  /** Even the shortest operation has more; fewer would mean that writes bypass the seams. */
+  private static final int MIN_POINTS = 10;
+
+  private final long seed = FirstSeed.get();
+  @TempDir Path directory;
+
+  @Test
+  void aReplicaRemovalSurvivesAKillAtEveryWrite() {
+    sweep(Operation.REMOVE_REPLICA, Outage.KILL);
+  }
+
+  /** The outages rotate over the points, so five consecutive seeds try each at every point. */
+  @Tag("night")
+  @ParameterizedTest
+  @EnumSource
+  void anOperationSurvivesACrashAtEveryWrite(Operation operation) {
+    sweep(operation, Outage.values());
+  }
+
+  private void sweep(Operation operation, Outage... outages) {
+    int point = 1;
+    while (crashAt(operation, point, outages[Math.floorMod(seed + point, outages.length)])) {
+      point++;
+    }
+    assertThat(point).as("crash points of %s", operation).isGreaterThan(MIN_POINTS);
+  }
+
+  /** Returns whether the operation reached the point. */
+  private boolean crashAt(Operation operation, int point, Outage outage) {
+    CrashRun run = new CrashRun(seed, point, outage, directory.resolve("point-" + point));
+    try {
+      Operator operator = new Operator(run);
+      Convergence convergence = new Convergence(run, operator);
+      operation.perform(run, operator);
+      convergence.await();
+      run.blackout();
+      operator.put("c", "recovered");
+      operator.put("x", "recovered");
+      convergence.await();
+    } catch (RuntimeException | AssertionError e) {
+      AssertionError failure =
+          new AssertionError(
+              "%s, %s at point %d, -Drutile.seed=%d: %s"
+                  .formatted(operation, outage, point, seed, e.getMessage()),
+              e);
+      if (run.crash() != null) {
+        failure.addSuppressed(run.crash());
+      }
+      throw failure;
+    }
+    return run.crash() != null;
+  }
+}

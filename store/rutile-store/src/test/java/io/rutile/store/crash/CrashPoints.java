@@ -1,0 +1,113 @@
+package io.rutile.store.crash;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the points at which the stores of a cluster can crash, just before and just after each
+ * write, and crashes a store at a chosen one. Owned by: the simulation's thread.
+ *
+ * <p>Every method of a storage interface is a write unless it is listed as a read, so neither a new
+ * call nor a new method needs a change here.
+ */
+final class CrashPoints {
+  private static final Set<String> READS =
+      Set.of(
+          "approximateKeys",
+          "approximateSize",
+          "cachedRows",
+          "changes",
+          "diskUse",
+          "entries",
+          "entry",
+          "files",
+          "firstIndex",
+          "forEachGroup",
+          "get",
+          "inPlace",
+          "isLevel0Backlogged",
+          "iterator",
+          "lastIndex",
+          "newBatch",
+          "newWriteBatch",
+          "openSst",
+          "readCounters",
+          "snapshot",
+          "state",
+          "statistics",
+          "usedBytes");
+
+  /** Unwinds the store that crashes. An error, so that the store does not handle it. */
+  static final class Crash extends Error {
+    private static final long serialVersionUID = 1;
+
+    final int store;
+
+    Crash(int store, String point) {
+      super("store " + store + " " + point);
+      this.store = store;
+    }
+  }
+
+  /** A write to storage. */
+  interface Write<T, E extends Throwable> {
+    T run() throws E;
+  }
+
+  private int countdown;
+  private @Nullable Crash unwinding;
+
+  /** Crashes at the given point from now, counted from 1. */
+  void arm(int point) {
+    countdown = point;
+  }
+
+  /** No store crashes any more, and one that has crashed may write again. */
+  void disarm() {
+    countdown = 0;
+    unwinding = null;
+  }
+
+  /** Wraps one of a store's storage interfaces. */
+  <T> T around(int store, Class<T> type, T target) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (_, method, arguments) ->
+                READS.contains(method.getName())
+                    ? invoke(target, method, arguments)
+                    : write(
+                        store,
+                        type.getSimpleName() + "." + method.getName(),
+                        () -> invoke(target, method, arguments))));
+  }
+
+  <T, E extends Throwable> T write(int store, String name, Write<T, E> write) throws E {
+    pass(store, "before ", name);
+    T result = write.run();
+    pass(store, "after ", name);
+    return result;
+  }
+
+  private void pass(int store, String side, String name) {
+    if (countdown > 0 && --countdown == 0) {
+      unwinding = new Crash(store, side + name);
+    }
+    Crash crash = unwinding;
+    if (crash != null && crash.store == store) {
+      throw crash; // again in a finally block, which a dead process does not run
+    }
+  }
+
+  private static Object invoke(Object target, Method method, Object[] arguments) throws Throwable {
+    try {
+      return method.invoke(target, arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getCause();
+    }
+  }
+}

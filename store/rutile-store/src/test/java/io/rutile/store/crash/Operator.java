@@ -1,0 +1,248 @@
+package io.rutile.store.crash;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.importsstpb.Range;
+import io.rutile.proto.importsstpb.SSTMeta;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.ChangePeer;
+import io.rutile.proto.pdpb.Merge;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.proto.pdpb.RegionHeartbeatResponse;
+import io.rutile.proto.pdpb.TransferLeader;
+import io.rutile.region.Modify;
+import io.rutile.region.RegionContext;
+import io.rutile.region.WriteBatchData;
+import io.rutile.store.Store;
+import io.rutile.store.testing.SimCluster;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Acts as PD and as a client. Each method returns once it has had its effect, whatever crashes
+ * meanwhile. Every order is surrounded by writes, so that some are in flight at the crash.
+ */
+final class Operator {
+  private final CrashRun run;
+  private final SimCluster cluster;
+  private final Map<String, Optional<String>> acknowledged = new TreeMap<>();
+  private int sequence;
+
+  Operator(CrashRun run) {
+    this.run = run;
+    this.cluster = run.cluster();
+  }
+
+  /** The acknowledged value of each key; empty for a deleted key. */
+  Map<String, Optional<String>> acknowledged() {
+    return acknowledged;
+  }
+
+  void put(String key, String value) {
+    call("a put of " + key, key, (store, at) -> store.propose(at, batch(key, Optional.of(value))));
+    acknowledged.put(key, Optional.of(value));
+  }
+
+  void delete(String key) {
+    call("a delete of " + key, key, (store, at) -> store.propose(at, batch(key, Optional.empty())));
+    acknowledged.put(key, Optional.empty());
+  }
+
+  void ingest(String key, String value) {
+    call(
+        "an ingest of " + key,
+        key,
+        (store, at) -> {
+          ByteString bound = ByteString.copyFromUtf8(key);
+          SSTMeta file =
+              SSTMeta.newBuilder()
+                  .setUuid(ByteString.copyFromUtf8("%016d".formatted(sequence++)))
+                  .setCfName("default")
+                  .setRegionId(at.regionId())
+                  .setRegionEpoch(at.proto().getRegionEpoch())
+                  .setRange(Range.newBuilder().setStart(bound).setEnd(bound))
+                  .build();
+          run.upload(file, value);
+          return store.ingest(at, List.of(file));
+        });
+    acknowledged.put(key, Optional.of(value));
+  }
+
+  /** Prepares a flashback, or with 0 finishes it. */
+  void setFlashback(String key, long startTs) {
+    call("a flashback command", key, (store, at) -> store.setFlashback(at, startTs));
+  }
+
+  void split(String key) {
+    ByteString start = ByteString.copyFromUtf8(key);
+    order(
+        "a region starts at " + key,
+        () -> locate(key).filter(at -> at.getRegion().getStartKey().equals(start)).isPresent(),
+        key,
+        at ->
+            leader(at)
+                .splitRegion(
+                    at.getRegion().getId(), at.getRegion().getRegionEpoch(), List.of(bytes(key))));
+    run.until("PD knows both sides", () -> locate("").isPresent(), () -> {});
+  }
+
+  void merge(String source, String target) {
+    order(
+        source + " and " + target + " are in one region",
+        () -> region(source).isPresent() && region(source).equals(region(target)),
+        source,
+        at ->
+            region(target)
+                .ifPresent(into ->
+                    send(
+                        at,
+                        RegionHeartbeatResponse.newBuilder()
+                            .setMerge(Merge.newBuilder().setTarget(into)))));
+  }
+
+  /** Adds a learner, and promotes it when it has caught up. */
+  void addReplica(String key, int store) {
+    Peer learner =
+        Peer.newBuilder()
+            .setId(cluster.pd().allocId())
+            .setStoreId(cluster.storeId(store))
+            .setRole(PeerRole.Learner)
+            .build();
+    order(
+        "store " + store + " has a peer",
+        () -> peer(key, store).isPresent(),
+        key,
+        at -> change(at, ConfChangeType.AddLearnerNode, learner));
+    run.until(
+        "the learner has caught up",
+        () -> locate(key).filter(at -> at.getPendingPeersCount() == 0).isPresent(),
+        () -> {});
+    order(
+        "store " + store + " has a voter",
+        () -> peer(key, store).filter(peer -> peer.getRole() == PeerRole.Voter).isPresent(),
+        key,
+        at -> change(at, ConfChangeType.AddNode, learner));
+  }
+
+  void removeReplica(String key, int store) {
+    Peer removed = peer(key, store).orElseThrow();
+    Peer successor = peer(key, (store + 1) % cluster.size()).orElseThrow();
+    order(
+        "store " + store + " has no peer",
+        () -> peer(key, store).isEmpty(),
+        key,
+        at -> {
+          if (at.getLeader().getId() == removed.getId()) {
+            send(
+                at,
+                RegionHeartbeatResponse.newBuilder()
+                    .setTransferLeader(TransferLeader.newBuilder().setPeer(successor)));
+          } else {
+            change(at, ConfChangeType.RemoveNode, removed);
+          }
+        });
+  }
+
+  Optional<Region> region(String key) {
+    return locate(key).map(RegionHeartbeatRequest::getRegion);
+  }
+
+  private Optional<Peer> peer(String key, int store) {
+    return region(key).stream()
+        .flatMap(region -> region.getPeersList().stream())
+        .filter(peer -> peer.getStoreId() == cluster.storeId(store))
+        .findFirst();
+  }
+
+  private void order(
+      String goal, BooleanSupplier reached, String key, Consumer<RegionHeartbeatRequest> order) {
+    run.until(
+        goal,
+        reached,
+        () -> {
+          putInBackground("b" + sequence++);
+          locate(key).ifPresent(order);
+          putInBackground("y" + sequence++);
+        });
+  }
+
+  private void putInBackground(String key) {
+    Optional<String> value = Optional.of(key);
+    locate(key)
+        .ifPresent(at ->
+            leader(at)
+                .propose(context(at), batch(key, value))
+                .thenRun(() -> acknowledged.put(key, value)));
+  }
+
+  /** Sends a request to the key's leader until it is acknowledged. */
+  private void call(
+      String what, String key, BiFunction<Store, RegionContext, CompletionStage<?>> request) {
+    AtomicBoolean done = new AtomicBoolean();
+    run.until("PD knows the region of " + key, () -> locate(key).isPresent(), () -> {});
+    run.until(
+        what + " is acknowledged",
+        done::get,
+        () ->
+            locate(key)
+                .ifPresent(
+                    at -> request.apply(leader(at), context(at)).thenRun(() -> done.set(true))));
+  }
+
+  private static WriteBatchData batch(String key, Optional<String> value) {
+    List<Modify> modifies = new ArrayList<>();
+    for (Cf cf : Cf.data()) {
+      modifies.add(
+          value.isPresent()
+              ? new Modify.Put(cf, bytes(key), bytes(value.get()))
+              : new Modify.Delete(cf, bytes(key)));
+    }
+    return WriteBatchData.of(modifies);
+  }
+
+  private void change(RegionHeartbeatRequest at, ConfChangeType type, Peer peer) {
+    send(
+        at,
+        RegionHeartbeatResponse.newBuilder()
+            .setChangePeer(ChangePeer.newBuilder().setChangeType(type).setPeer(peer)));
+  }
+
+  private void send(RegionHeartbeatRequest at, RegionHeartbeatResponse.Builder order) {
+    cluster.pd().order(at.getRegion().getId(), order);
+  }
+
+  private Optional<RegionHeartbeatRequest> locate(String key) {
+    return Optional.ofNullable(cluster.pd().locate(bytes(key)));
+  }
+
+  private Store leader(RegionHeartbeatRequest at) {
+    return cluster.store(cluster.indexOf(at.getLeader().getStoreId()));
+  }
+
+  private static RegionContext context(RegionHeartbeatRequest at) {
+    return RegionContext.of(
+        Context.newBuilder()
+            .setRegionId(at.getRegion().getId())
+            .setRegionEpoch(at.getRegion().getRegionEpoch())
+            .setPeer(at.getLeader())
+            .build());
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}

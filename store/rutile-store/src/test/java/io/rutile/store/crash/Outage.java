@@ -1,0 +1,47 @@
+package io.rutile.store.crash;
+
+import io.rutile.store.testing.SimCluster;
+import java.util.random.RandomGenerator;
+
+/** What a crash takes down, and which unsynced writes it loses. */
+enum Outage {
+  /** The process is killed; the operating system keeps all its writes. */
+  KILL(false, false),
+  /** The machine loses power, and every unsynced write. */
+  POWER_CUT(true, true),
+  /** The machine loses power after the Raft log happened to reach the disk. */
+  POWER_CUT_LOSING_ENGINE_WRITES(true, false),
+  /** The machine loses power after the engine's WAL happened to reach the disk. */
+  POWER_CUT_LOSING_LOG_WRITES(false, true),
+  /** All machines lose power, so no replica can make up for another. */
+  BLACKOUT(true, true);
+
+  private final boolean losesEngineWrites;
+  private final boolean losesLogWrites;
+
+  Outage(boolean losesEngineWrites, boolean losesLogWrites) {
+    this.losesEngineWrites = losesEngineWrites;
+    this.losesLogWrites = losesLogWrites;
+  }
+
+  boolean hits(int store, int crashed) {
+    return this == BLACKOUT || store == crashed;
+  }
+
+  void strike(SimCluster cluster, int store) {
+    cluster.crash(store, new Survivors(losesEngineWrites), new Survivors(losesLogWrites));
+  }
+
+  /** Chooses none or all of the unsynced writes. */
+  private record Survivors(boolean none) implements RandomGenerator {
+    @Override
+    public int nextInt(int bound) {
+      return none ? 0 : bound - 1;
+    }
+
+    @Override
+    public long nextLong() {
+      throw new UnsupportedOperationException("only the number of survivors is chosen");
+    }
+  }
+}
