@@ -269,6 +269,21 @@ class RutileTest {
   }
 
   @Test
+  void heartbeatsDoNotPileUpAtASlowStore() {
+    cluster.script = request -> new CompletableFuture<>();
+    Transaction txn = db.begin(TransactionOptions.OPTIMISTIC.withLockTtl(Duration.ofMillis(30)));
+    txn.put(KEY, KEY);
+    CompletableFuture<Long> commit = txn.commitAsync();
+    await()
+        .atMost(PATIENCE)
+        .until(() -> cluster.received.stream().anyMatch(Request::hasTxnHeartBeat));
+    await().atMost(PATIENCE).until(() -> cluster.regionLookups.get() > 2); // After half a second.
+
+    assertThat(cluster.received).filteredOn(Request::hasTxnHeartBeat).hasSize(1);
+    assertThat(commit).isNotDone();
+  }
+
+  @Test
   void aDenialIsTypedAndNotRetried() {
     once(breakStream(Status.PERMISSION_DENIED));
     assertThatThrownBy(() -> db.raw().put(KEY, KEY)).isInstanceOf(PermissionDeniedException.class);

@@ -4,13 +4,19 @@ import com.google.protobuf.ByteString;
 import io.rutile.client.internal.route.Watchdog;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Extends the TTL of a transaction's primary lock while the transaction lives. The TTL can
- * therefore be short, and a client that crashes blocks others only briefly. Safe for use by any
- * thread.
+ * therefore be short, and a client that crashes blocks others only briefly.
+ *
+ * <p>One heartbeat is in flight at a time. Each is a write that takes the primary's latch, so at a
+ * slow store more of them would queue up ahead of the commit. Safe for use by any thread.
  */
 final class Heartbeat implements Watchdog.Task {
   private static final int BEATS_PER_TTL = 3;
@@ -23,6 +29,7 @@ final class Heartbeat implements Watchdog.Task {
   private @Nullable ByteString primary;
   private long startedNanos;
   private long dueNanos;
+  private CompletableFuture<?> latest = CompletableFuture.completedFuture(null);
   private boolean stopped;
 
   Heartbeat(TxnContext txn) {
@@ -53,16 +60,17 @@ final class Heartbeat implements Watchdog.Task {
     if (stopped || primary == null || txn.cluster().isClosed()) {
       return true;
     }
-    if (now - dueNanos >= 0) {
+    if (now - dueNanos >= 0 && latest.isDone()) {
       dueNanos = now + periodNanos;
-      send(primary);
+      latest = send(primary);
     }
     return now - startedNanos > LIFETIME_NANOS;
   }
 
   /** The result is ignored: the lock may not be written yet, and the commit reports a lost one. */
-  private void send(ByteString key) {
-    txn.router()
+  private CompletableFuture<?> send(ByteString key) {
+    Duration timeout = Collections.max(List.of(txn.settings().lockTtl(), txn.settings().timeout()));
+    return txn.router()
         .send(
             key.toByteArray(),
             Rpc.TXN_HEART_BEAT,
@@ -73,6 +81,6 @@ final class Heartbeat implements Watchdog.Task {
                     .setStartVersion(txn.startTs())
                     .setAdviseLockTtl(txn.lockTtlMillis())
                     .build(),
-            txn.router().backoff(txn.settings().lockTtl()));
+            txn.router().backoff(timeout));
   }
 }
