@@ -1,5 +1,8 @@
 package io.rutile.pd.cluster;
 
+import io.rutile.pd.core.StoreInfo;
+import java.util.HashSet;
+import java.util.Set;
 import io.rutile.base.clock.Clock;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.config.ConfigStore;
@@ -52,6 +55,7 @@ public final class LeaderSession implements AutoCloseable {
   private final GcStates gc;
   private final ResourceGroups resourceGroups;
   private final ReentrantLock bootstrapLock = new ReentrantLock();
+  private final Set<Long> inheritedStores = new HashSet<>();
   private volatile @Nullable Cluster cluster;
 
   /**
@@ -84,6 +88,7 @@ public final class LeaderSession implements AutoCloseable {
     ControllerSettings.establish(meta);
     if (exists) {
       startCluster();
+      cluster().image().storeList().forEach(store -> inheritedStores.add(store.id()));
     }
     config.guard((before, after) -> {
       Cluster running = cluster;
@@ -208,6 +213,11 @@ public final class LeaderSession implements AutoCloseable {
 
   public ResourceGroups resourceGroups() {
     return resourceGroups;
+  }
+
+  /** Whether a store had registered before this leadership began. */
+  public boolean isInherited(StoreInfo store) {
+    return inheritedStores.contains(store.id());
   }
 
   public boolean isBootstrapped() {

@@ -47,10 +47,11 @@ final class StoreWatch {
 
   /**
    * @param statusUrl empty for a store without a status port
+   * @param isNew whether it first registered with this PD leader
    */
-  StoreWatch(StoreInfo store, Fetcher fetcher, String statusUrl) {
+  StoreWatch(StoreInfo store, Fetcher fetcher, String statusUrl, boolean isNew) {
     this.store = store;
-    this.isJoining = store.meta().getLastHeartbeat() == 0;
+    this.isJoining = isNew;
     this.probe = statusUrl.isEmpty() ? null : new Probe(fetcher, statusUrl + Vitals.PATH);
   }
 

@@ -29,7 +29,7 @@ class StoreWatchTest {
 
   private StoreInfo store = StoreInfo.of(Store.newBuilder().setId(ID).build(), 0, 0);
   private Supplier<CompletableFuture<Reply>> port = () -> vitals(ID, 0, 0);
-  private final StoreWatch watch = new StoreWatch(store, _ -> port.get(), "http://store");
+  private final StoreWatch watch = new StoreWatch(store, _ -> port.get(), "http://store", true);
   private boolean heartbeats = true;
   private long ticks;
 
@@ -90,6 +90,18 @@ class StoreWatchTest {
     port = () -> vitals(0, 0, 0);
     heartbeats = false;
     assertThat(run(MINUTE)).containsExactly(StoreCondition.UNKNOWN);
+  }
+
+  @Test
+  void onlyAStoreThatWasKnownBeforeIsMissedWhileItStarts() {
+    // PD sets the last heartbeat when a store registers.
+    StoreInfo registered = StoreInfo.of(Store.newBuilder().setId(ID).setLastHeartbeat(1).build(), 0, 0);
+    for (boolean isNew : List.of(true, false)) {
+      StoreWatch starting = new StoreWatch(registered, _ -> vitals(0, 0, 0), "http://store", isNew);
+      starting.tick(registered);
+      starting.tick(registered);
+      assertThat(starting.condition(true).isLost()).isEqualTo(!isNew);
+    }
   }
 
   @Test
