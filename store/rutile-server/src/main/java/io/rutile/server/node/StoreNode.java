@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.store.transport.ClusterIdHeader;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
@@ -118,6 +119,7 @@ public final class StoreNode implements AutoCloseable {
   private String statusAddress = "";
   private String version = TIKV_VERSION;
   private long storeId;
+  private volatile long clusterId;
 
   private StoreNode(LiveConfig live, Fatal fatal) {
     this.live = live;
@@ -180,6 +182,7 @@ public final class StoreNode implements AutoCloseable {
             new Opening<>(
                 "open-data", owner -> StoreData.open(directory, live, metrics, clock, owner)));
     PdClient pd = opened(connectToPd(wire));
+    clusterId = pd.clusterId();
     if (wire.tls() != null) {
       opened(PolicyWatch.start(pd, access, clock, wire.timers()));
     }
@@ -401,6 +404,7 @@ public final class StoreNode implements AutoCloseable {
             .memoryQuota(memory)
             .onEventLoop()
             .notServingYet()
+            .interceptor(new ClusterIdHeader(() -> clusterId))
             .interceptor(
                 StoreServices.forwarding(
                     endpoint.advertisedAt(endpoint.port()),

@@ -86,7 +86,7 @@ public final class GrpcRaftTransport implements RaftTransport {
       boolean sent = false;
       try (source) {
         sent =
-            new SnapshotSend(dialer.channels(), link, snapshotRate, dialer.timers())
+            new SnapshotSend(link, snapshotRate, dialer.timers())
                 .run(head, source);
       } finally {
         done.accept(sent);

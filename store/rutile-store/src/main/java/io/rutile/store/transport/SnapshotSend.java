@@ -10,7 +10,6 @@ import io.rutile.proto.metapb.Store;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.SnapshotChunk;
 import io.rutile.proto.tikvpb.TikvGrpc;
-import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.UploadStream;
 import io.rutile.store.snapshot.SnapshotSource;
 import java.time.Duration;
@@ -31,7 +30,6 @@ final class SnapshotSend {
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration CONFIRM_TIMEOUT = Duration.ofMinutes(5);
 
-  private final ChannelPool channels;
   private final StoreLink link;
   private final RateLimiter rate;
   private final Timers timers;
@@ -39,8 +37,7 @@ final class SnapshotSend {
   /**
    * @param rate shared by all snapshots that this store sends
    */
-  SnapshotSend(ChannelPool channels, StoreLink link, RateLimiter rate, Timers timers) {
-    this.channels = channels;
+  SnapshotSend(StoreLink link, RateLimiter rate, Timers timers) {
     this.link = link;
     this.rate = rate;
     this.timers = timers;
@@ -67,7 +64,7 @@ final class SnapshotSend {
 
   private void send(Store receiver, RaftMessage head, SnapshotSource source)
       throws InterruptedException, ExecutionException, TimeoutException {
-    Channel channel = channels.channel(StoreStream.addressOf(receiver));
+    Channel channel = link.channel(StoreStream.addressOf(receiver), 0);
     try (UploadStream<SnapshotChunk> stream =
         new UploadStream<>(
             channel.newCall(TikvGrpc.getSnapshotMethod(), CallOptions.DEFAULT), STALL_TIMEOUT)) {

@@ -1,5 +1,6 @@
 package io.rutile.store.transport;
 
+import io.grpc.Channel;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -115,6 +116,12 @@ abstract class StoreStream<F, R> {
     return dialer.pd().store(storeId).toCompletableFuture();
   }
 
+  /** A connection whose calls name this cluster. */
+  final Channel channel(String address, int number) {
+    return ClusterIdHeader.attach(
+        dialer.channels().channel(address, number), dialer.pd().clusterId());
+  }
+
   /** Where a store listens to others. */
   static String addressOf(Store store) {
     return store.getPeerAddress().isEmpty() ? store.getAddress() : store.getPeerAddress();
@@ -147,7 +154,7 @@ abstract class StoreStream<F, R> {
   private void open(Store store) {
     Call opened = new Call(addressOf(store));
     ClientCalls.asyncClientStreamingCall(
-        dialer.channels().channel(opened.address, connection).newCall(method, CallOptions.DEFAULT),
+        channel(opened.address, connection).newCall(method, CallOptions.DEFAULT),
         opened);
     synchronized (this) {
       if (opened.ended || state != State.CONNECTING) {

@@ -132,7 +132,7 @@ class StoreLinkTest {
         Proxy.newProxyInstance(
             PdGateway.class.getClassLoader(),
             new Class<?>[] {PdGateway.class},
-            (self, method, args) -> answer);
+            (self, method, args) -> method.getName().equals("clusterId") ? (Object) 1L : answer);
   }
 
   /** A store that takes a frame only when the test asks for it. */
