@@ -1,14 +1,12 @@
 package io.rutile.pd.cluster;
 
-import io.rutile.pd.core.StoreInfo;
-import java.util.HashSet;
-import java.util.Set;
 import io.rutile.base.clock.Clock;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.config.ConfigStore;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.core.RegionTree;
+import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.gc.GcStates;
 import io.rutile.pd.id.IdAllocator;
 import io.rutile.pd.keyspace.KeyspaceBoundaries;
@@ -25,8 +23,10 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.pdpb.ErrorType;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;

@@ -122,7 +122,9 @@ final class HealthCheck {
       String url = servers.statusUrl(store);
       StoreWatch watch = stores.get(store.id());
       if (watch == null || !servers.statusUrl(watch.store()).equals(url)) {
-        watch = new StoreWatch(store, servers.fetcher(), url, watch == null && !session.isInherited(store));
+        watch =
+            new StoreWatch(
+                store, servers.fetcher(), url, watch == null && !session.isInherited(store));
       }
       watch.tick(store);
       current.put(store.id(), watch);

@@ -95,7 +95,8 @@ class StoreWatchTest {
   @Test
   void onlyAStoreThatWasKnownBeforeIsMissedWhileItStarts() {
     // PD sets the last heartbeat when a store registers.
-    StoreInfo registered = StoreInfo.of(Store.newBuilder().setId(ID).setLastHeartbeat(1).build(), 0, 0);
+    StoreInfo registered =
+        StoreInfo.of(Store.newBuilder().setId(ID).setLastHeartbeat(1).build(), 0, 0);
     for (boolean isNew : List.of(true, false)) {
       StoreWatch starting = new StoreWatch(registered, _ -> vitals(0, 0, 0), "http://store", isNew);
       starting.tick(registered);

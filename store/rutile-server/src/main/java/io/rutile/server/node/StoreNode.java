@@ -1,6 +1,5 @@
 package io.rutile.server.node;
 
-import io.rutile.store.transport.ClusterIdHeader;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
@@ -52,6 +51,7 @@ import io.rutile.store.Store;
 import io.rutile.store.StoreOptions;
 import io.rutile.store.StoreRefusedException;
 import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.transport.ClusterIdHeader;
 import io.rutile.store.transport.GrpcRaftTransport;
 import io.rutile.txn.pool.TaskPools;
 import io.rutile.txn.scheduler.EngineFlowControl;

@@ -85,9 +85,7 @@ public final class GrpcRaftTransport implements RaftTransport {
     senders.execute(() -> {
       boolean sent = false;
       try (source) {
-        sent =
-            new SnapshotSend(link, snapshotRate, dialer.timers())
-                .run(head, source);
+        sent = new SnapshotSend(link, snapshotRate, dialer.timers()).run(head, source);
       } finally {
         done.accept(sent);
       }

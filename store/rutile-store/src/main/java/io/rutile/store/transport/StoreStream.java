@@ -1,7 +1,7 @@
 package io.rutile.store.transport;
 
-import io.grpc.Channel;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
@@ -154,8 +154,7 @@ abstract class StoreStream<F, R> {
   private void open(Store store) {
     Call opened = new Call(addressOf(store));
     ClientCalls.asyncClientStreamingCall(
-        channel(opened.address, connection).newCall(method, CallOptions.DEFAULT),
-        opened);
+        channel(opened.address, connection).newCall(method, CallOptions.DEFAULT), opened);
     synchronized (this) {
       if (opened.ended || state != State.CONNECTING) {
         return;
