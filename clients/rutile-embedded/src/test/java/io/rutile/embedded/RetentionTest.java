@@ -58,6 +58,7 @@ class RetentionTest {
       long twoDays = TimeStamp.compose(Duration.ofDays(2).toMillis(), 0);
       long month = Duration.ofDays(30).toMillis();
       assertThat(prewrite("overdue", abandoned - twoDays, month).getErrorsList()).isEmpty();
+      db.timestamp(); // Stores still serve the timestamp just below the safe point.
       long running = db.timestamp();
       assertThat(prewrite("running", running, Duration.ofHours(1).toMillis()).getErrorsList())
           .isEmpty();

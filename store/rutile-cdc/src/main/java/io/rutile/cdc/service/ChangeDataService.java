@@ -115,7 +115,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     private final Runnable unregister;
 
     /** Guarded by this object, like every write to the call. */
-    private boolean shutDown;
+    private boolean ended;
 
     EventStream(Connection.Kind kind, StreamObserver<ChangeDataEvent> responses) {
       this.call = (ServerCallStreamObserver<ChangeDataEvent>) responses;
@@ -139,9 +139,12 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
       close();
     }
 
-    /** The client has no more requests but still reads. */
+    /** A half-close ends the stream, as in TiKV. TiCDC probes each connection with an empty one. */
     @Override
-    public void onCompleted() {}
+    public void onCompleted() {
+      unregister.run();
+      end(call::onCompleted);
+    }
 
     private void readNextRequest() {
       if (connection.acceptsRequests() && readsPaused.compareAndSet(true, false)) {
@@ -168,7 +171,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
 
     private synchronized boolean writeNext() {
       ChangeDataEvent message =
-          !shutDown && call.isReady() && !call.isCancelled() ? connection.poll() : null;
+          !ended && call.isReady() && !call.isCancelled() ? connection.poll() : null;
       if (message != null) {
         call.onNext(message);
       }
@@ -181,13 +184,17 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     }
 
     private void shutDown() {
+      Status status = Status.UNAVAILABLE.withDescription("store is shutting down");
+      end(() -> call.onError(status.asRuntimeException()));
+    }
+
+    private void end(Runnable closeCall) {
       connection.close();
       synchronized (this) {
-        shutDown = true;
-        if (!call.isCancelled()) {
-          call.onError(
-              Status.UNAVAILABLE.withDescription("store is shutting down").asRuntimeException());
+        if (!ended && !call.isCancelled()) {
+          closeCall.run();
         }
+        ended = true;
       }
     }
   }

@@ -80,10 +80,18 @@ final class GcWiring {
             .thenCompose(points -> RetentionKey.read(pd).thenApply(points::withRetention));
   }
 
+  /**
+   * The safe points that a store collects up to and refuses below: one timestamp before PD's.
+   *
+   * <p>A starting TiCDC sets its GC barrier at S + 1, then reads and subscribes at S. Collecting up
+   * to the barrier would remove a delete committed at S + 1, and the values that were visible at S.
+   */
   static SafePoints.Source safePoints(PdClient pd, APIVersion api) {
-    return api == APIVersion.V2
-        ? () -> pd.getGcSafePoint().thenCombine(pd.keyspaceGcSafePoints(), SafePoints::new)
-        : () -> pd.getGcSafePoint().thenApply(SafePoints::ofCluster);
+    SafePoints.Source published =
+        api == APIVersion.V2
+            ? () -> pd.getGcSafePoint().thenCombine(pd.keyspaceGcSafePoints(), SafePoints::new)
+            : () -> pd.getGcSafePoint().thenApply(SafePoints::ofCluster);
+    return () -> published.newest().thenApply(SafePoints::exclusive);
   }
 
   private static List<LocalRegions.LocalRegion> local(Store store) {

@@ -25,6 +25,7 @@ import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
+import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.metapb.Region;
@@ -44,6 +45,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -328,6 +330,62 @@ class ChangeFeedTest {
                     .build()))
         .matches(response -> !response.hasRegionError() && response.getError().isEmpty());
     return commitTs;
+  }
+
+  @Test
+  void aHalfCloseEndsAStreamWithSubscriptions() {
+    Region region = region("a");
+    try (FeedReader reader = new FeedReader(stores.channel(leader("a")))) {
+      reader.follow(1, region, stores.pd.timestamp());
+      await().atMost(PATIENCE).until(() -> !reader.rows(1, region.getId()).isEmpty());
+
+      assertThat(reader.halfClose()).succeedsWithin(PATIENCE);
+    }
+  }
+
+  /** TiCDC starts like this when GC has reached its barrier. */
+  @Test
+  @Tag("night")
+  void aCheckpointJustBelowTheSafePointLosesNothing(@TempDir Path own) throws Exception {
+    Map<String, String> eagerGc =
+        Map.of(
+            "gc.enable-compaction-filter", "false",
+            "gc.auto-compaction.redundant-rows-threshold", "1",
+            "gc.auto-compaction.redundant-rows-percent-threshold", "1");
+    try (StoreGroup single = new StoreGroup(own, 1, eagerGc)) {
+      byte[] key = bytes("k");
+      single.commit(key, single.prewrite(key, "garbage"));
+      single.commit(key, single.prewrite(key, "deleted"));
+      long safePoint = single.commit(key, single.delete(key));
+      single.pd.safePoint = safePoint;
+      long store = single.leaderStore(key);
+      MvccGetByKeyRequest versions =
+          MvccGetByKeyRequest.newBuilder()
+              .setContext(single.leader(key))
+              .setKey(ByteString.copyFrom(key))
+              .build();
+      await()
+          .atMost(PATIENCE)
+          .until(() -> single.tikv(store).mvccGetByKey(versions).getInfo().getWritesCount() < 3);
+
+      Region region = single.regionOf(key).getRegion();
+      try (FeedReader reader = new FeedReader(single.channel(store))) {
+        reader.follow(1, region, safePoint - 1);
+        reader.follow(2, region, safePoint - 2);
+        await().atMost(PATIENCE).until(() -> reader.error(2, region.getId()) != null);
+        await()
+            .atMost(PATIENCE)
+            .until(() ->
+                reader.error(1, region.getId()) != null
+                    || reader.resolvedTs(new FeedReader.Key(1, region.getId())) > 0);
+
+        assertThat(reader.error(2, region.getId()).hasCompatibility()).isTrue();
+        assertThat(reader.error(1, region.getId())).isNull();
+        assertThat(of(reader.rows(1, region.getId()), "k"))
+            .extracting(Row::getOpType, Row::getCommitTs, row -> row.getOldValue().toStringUtf8())
+            .containsExactly(tuple(Row.OpType.DELETE, safePoint, "deleted"));
+      }
+    }
   }
 
   @Test

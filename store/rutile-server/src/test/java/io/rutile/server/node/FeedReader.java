@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,7 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
   /** A region by the request that asked for it. */
   record Key(long requestId, long regionId) {}
 
+  private final CompletableFuture<Void> completed = new CompletableFuture<>();
   private final StreamObserver<ChangeDataRequest> requests;
   private final Map<Key, List<Row>> rows = new HashMap<>();
   private final Map<Key, Long> resolved = new HashMap<>();
@@ -54,6 +56,12 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
 
   void request(ChangeDataRequest request) {
     requests.onNext(request);
+  }
+
+  /** Sends no more requests; the result completes when the store ends the stream with OK. */
+  CompletableFuture<Void> halfClose() {
+    requests.onCompleted();
+    return completed;
   }
 
   @Override
@@ -177,7 +185,9 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
   }
 
   @Override
-  public void onCompleted() {}
+  public void onCompleted() {
+    completed.complete(null);
+  }
 
   @Override
   public void close() {

@@ -41,6 +41,17 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return new SafePoints(safePoint, Map.of());
   }
 
+  /** These, each lowered by one timestamp, so that the versions at a safe point are all kept. */
+  public SafePoints exclusive() {
+    Map<Integer, Long> lowered = new HashMap<>(keyspaces);
+    lowered.replaceAll((id, own) -> before(own));
+    return new SafePoints(before(cluster), lowered, retention);
+  }
+
+  private static long before(long safePoint) {
+    return safePoint == 0 ? 0 : safePoint - 1;
+  }
+
   /** These, with each safe point raised to the other's. */
   SafePoints atLeast(SafePoints other) {
     Map<Integer, Long> raised = new HashMap<>(keyspaces);
