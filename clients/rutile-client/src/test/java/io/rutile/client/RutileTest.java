@@ -192,6 +192,18 @@ class RutileTest {
   }
 
   @Test
+  void anEmptyItemCountsAsALostResponse() {
+    once(completedFuture(Response.newBuilder()));
+    db.raw().put(KEY, KEY);
+    assertThat(cluster.received).hasSize(2);
+
+    once(completedFuture(Response.newBuilder()));
+    assertThatThrownBy(() -> db.raw().atomic().put(KEY, KEY))
+        .isInstanceOf(UndeterminedException.class);
+    assertThat(cluster.received).hasSize(3);
+  }
+
+  @Test
   void aSmallTransactionIsOneRequestAndSurvivesALostResponse() {
     once(breakStream(Status.UNAVAILABLE));
     Transaction txn = db.begin();

@@ -401,7 +401,12 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     @Override
     public void accept(int[] indexes, List<R> responses) {
       command.metrics().served(frame.beginNanos, contextAt(indexes[0]), indexes.length);
-      writer.addAll(idsOf(indexes), field, responses, !command.writes());
+      if (command.anyUndetermined(responses)) {
+        List<Response> items = responses.stream().map(command::item).toList();
+        writer.addAll(idsOf(indexes), BatchAnswer.ITEMS, items, false);
+      } else {
+        writer.addAll(idsOf(indexes), field, responses, !command.writes());
+      }
       frame.answered(indexes.length);
     }
 

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Status;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
@@ -13,6 +14,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.rpc.access.AccessDeniedException;
 import io.rutile.rpc.server.ServiceMethods;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -23,6 +25,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * One kind of data request: an RPC of its own and, if a BatchCommands frame has a place for it, an
  * item of one. Both are served alike. Immutable; any thread may use it.
+ *
+ * <p>The region error {@code undetermined_result} never reaches the wire. Released clients do not
+ * know it and take it for a refusal, so they would report a committed transaction as failed. They
+ * doubt a write only after a transport error, which for a unary call is a status. A batch item has
+ * no status, but client-go turns an item without a response into a transport error of that request
+ * alone, so the rest of the stream is unaffected.
  */
 final class Command<Q extends Message, R> {
 
@@ -110,7 +118,36 @@ final class Command<Q extends Message, R> {
   }
 
   Response item(R response) {
-    return form.item().apply(Objects.requireNonNull(responseItem), response);
+    return transportError(response) != null
+        ? Response.getDefaultInstance()
+        : form.item().apply(Objects.requireNonNull(responseItem), response);
+  }
+
+  /** The status that replaces the response to an undetermined write; null for any other. */
+  @Nullable Status transportError(R response) {
+    return writes
+            && regionError != null
+            && response instanceof Message message
+            && message.getField(regionError) instanceof Error error
+            && error.hasUndeterminedResult()
+        ? Status.UNAVAILABLE.withDescription("result undetermined: " + error.getMessage())
+        : null;
+  }
+
+  /** Whether any of the responses has a {@link #transportError}. */
+  boolean anyUndetermined(List<R> responses) {
+    if (!writes) {
+      return false;
+    }
+    // Writes that shared a proposal share their response, which is inspected once.
+    Object previous = null;
+    for (R response : responses) {
+      if (response != previous && transportError(response) != null) {
+        return true;
+      }
+      previous = response;
+    }
+    return false;
   }
 
   /** Serves {@code request}; a failure of any kind is in the stage, never thrown. */

@@ -175,10 +175,16 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
       @Nullable Throwable failure,
       StreamObserver<R> call) {
     command.metrics().served(beginNanos, of, failure);
-    call.onNext(
+    R answer =
         failure == null && response != null
             ? response
-            : command.failed(failure == null ? new IllegalStateException("no response") : failure));
+            : command.failed(failure == null ? new IllegalStateException("no response") : failure);
+    Status undetermined = command.transportError(answer);
+    if (undetermined != null) {
+      call.onError(undetermined.asRuntimeException());
+      return;
+    }
+    call.onNext(answer);
     call.onCompleted();
   }
 }

@@ -2,6 +2,7 @@ package io.rutile.server.service;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -19,6 +20,8 @@ import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.CommitResponse;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GCRequest;
 import io.rutile.proto.kvrpcpb.GetHealthFeedbackRequest;
@@ -35,6 +38,7 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.rpc.server.OpenStreams;
 import java.net.InetAddress;
@@ -255,14 +259,38 @@ class BatchCommandsTest {
     assertThat(
             stream.answers.get(1L).getRawPut().getRegionError().getRegionNotFound().getRegionId())
         .isEqualTo(5);
-    assertThat(stream.answers.get(2L).getRawDelete().getRegionError().hasUndeterminedResult())
-        .as("a write that failed nobody knows how may have taken effect")
-        .isTrue();
+    assertThat(stream.answers.get(2L).getSerializedSize())
+        .as("a write that failed unexpectedly may have taken effect")
+        .isZero();
     assertThat(stream.answers.get(3L).getRawScan().getRegionError().getMessage())
         .contains("broken");
     assertThat(stream.answers.get(4L).getGC().getError().getAbort()).contains("not supported");
     stream.send(Map.of(5L, Request.getDefaultInstance()), List.of(5L));
     await().until(() -> stream.answers.containsKey(5L));
+  }
+
+  @Test
+  void anUndeterminedWriteIsATransportErrorOfThatRequestAlone() {
+    RegionErrorException doubt = RegionErrors.undeterminedResult("no quorum");
+    fake.methods.put("put", request -> CompletableFuture.failedFuture(doubt));
+    fake.methods.put(
+        "commit",
+        request ->
+            CompletableFuture.completedFuture(
+                CommitResponse.newBuilder().setRegionError(doubt.error()).build()));
+    fake.methods.put("get", BatchCommandsTest::echoRawGet);
+    CommitRequest commit = CommitRequest.getDefaultInstance();
+
+    stream.send(
+        Map.of(1L, rawPut("k"), 2L, Request.newBuilder().setCommit(commit).build()),
+        List.of(1L, 2L));
+    await().until(() -> stream.answers.size() == 2);
+    assertThat(stream.answers.values()).allMatch(item -> item.getSerializedSize() == 0);
+    stream.send(Map.of(3L, rawGet("a")), List.of(3L));
+    await().until(() -> stream.answers.containsKey(3L));
+
+    assertThatThrownBy(() -> TikvGrpc.newBlockingStub(channel).kvCommit(commit))
+        .hasMessage("UNAVAILABLE: result undetermined: no quorum");
   }
 
   @Test

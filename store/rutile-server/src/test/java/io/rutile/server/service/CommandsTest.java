@@ -2,6 +2,7 @@ package io.rutile.server.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -11,7 +12,9 @@ import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request.CmdCase;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import io.rutile.region.RegionErrors;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -74,7 +77,25 @@ class CommandsTest {
     assertThat(prewrite.contextOf(request)).isSameAs(context);
     assertThat(prewrite.item(response))
         .isEqualTo(Response.newBuilder().setPrewrite(response).build());
-    assertThat(prewrite.failedItem(new IllegalStateException("x")).getPrewrite().getRegionError())
-        .satisfies(error -> assertThat(error.hasUndeterminedResult()).isTrue());
+  }
+
+  @Test
+  void noWriteSendsUndeterminedResultWhichReleasedClientsTakeForARefusal() {
+    assertThat(commands.all())
+        .filteredOn(Command::writes)
+        .isNotEmpty()
+        .allSatisfy(CommandsTest::reportsDoubtAsATransportError);
+  }
+
+  private static <R> void reportsDoubtAsATransportError(Command<?, R> write) {
+    for (Throwable doubt :
+        List.of(RegionErrors.undeterminedResult("no quorum"), new IllegalStateException("bug"))) {
+      assertThat(write.transportError(write.failed(doubt)))
+          .as(write.name())
+          .extracting(Status::getCode)
+          .isEqualTo(Status.Code.UNAVAILABLE);
+      assertThat(write.failedItem(doubt)).as(write.name()).isEqualTo(Response.getDefaultInstance());
+    }
+    assertThat(write.transportError(write.failed(RegionErrors.staleCommand()))).isNull();
   }
 }

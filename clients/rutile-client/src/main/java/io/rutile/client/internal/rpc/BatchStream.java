@@ -180,6 +180,9 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
     void answer(Response response) {
       if (response.getCmdCase().getNumber() == request.getCmdCase().getNumber()) {
         complete(unwrap.apply(response));
+      } else if (response.getCmdCase() == Response.CmdCase.CMD_NOT_SET) {
+        // An empty item is how a store says that it does not know the outcome of a write.
+        fail(Status.UNAVAILABLE.withDescription("result undetermined"));
       } else {
         fail(Status.INTERNAL.withDescription("no response to " + request.getCmdCase()));
       }
