@@ -356,7 +356,7 @@ class ChangeFeedTest {
       byte[] key = bytes("k");
       single.commit(key, single.prewrite(key, "garbage"));
       single.commit(key, single.prewrite(key, "deleted"));
-      long safePoint = single.commit(key, single.delete(key));
+      long safePoint = single.delete(key);
       single.pd.safePoint = safePoint;
       long store = single.leaderStore(key);
       MvccGetByKeyRequest versions =
