@@ -150,13 +150,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     end();
   }
 
+  /** As in etcd, watches outlive a half-close and run until the client cancels the call. */
   @Override
-  public synchronized void onCompleted() {
-    if (!ended) {
-      end();
-      queue.complete();
-    }
-  }
+  public void onCompleted() {}
 
   /** One watch; called by the store's thread. */
   private final class Watch implements WatchListener {

@@ -25,6 +25,13 @@ final class AllRpcs {
 
   /** Request types by {@code package.Service/Method}. */
   static Map<String, Descriptor> requestTypes() throws Exception {
+    Map<String, Descriptor> types = new TreeMap<>();
+    methods().forEach((name, method) -> types.put(name, method.getInputType()));
+    return types;
+  }
+
+  /** Methods by {@code package.Service/Method}. */
+  static Map<String, MethodDescriptor> methods() throws Exception {
     List<Class<?>> services =
         new ArrayList<>(List.of(HealthGrpc.class, ServerReflectionGrpc.class));
     ClassPath classPath = ClassPath.from(AllRpcs.class.getClassLoader());
@@ -33,15 +40,15 @@ final class AllRpcs {
         services.add(found.load());
       }
     }
-    Map<String, Descriptor> types = new TreeMap<>();
+    Map<String, MethodDescriptor> methods = new TreeMap<>();
     for (Class<?> generated : services) {
       var service = (ServiceDescriptor) generated.getMethod("getServiceDescriptor").invoke(null);
       var schema = (ProtoServiceDescriptorSupplier) service.getSchemaDescriptor();
       for (MethodDescriptor method : schema.getServiceDescriptor().getMethods()) {
-        types.put(service.getName() + "/" + method.getName(), method.getInputType());
+        methods.put(service.getName() + "/" + method.getName(), method);
       }
     }
-    return types;
+    return methods;
   }
 
   /**

@@ -41,6 +41,15 @@ final class OpenCall extends ClientCall.Listener<byte[]> {
     return this;
   }
 
+  OpenCall halfClose() {
+    call.halfClose();
+    return this;
+  }
+
+  void cancel() {
+    call.cancel("the test is done with this call", null);
+  }
+
   byte[] next() throws InterruptedException {
     return responses.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
   }
