@@ -1,7 +1,6 @@
 package io.rutile.backup.service;
 
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.backup.log.LogBackup;
 import io.rutile.base.error.RutileException;
@@ -14,9 +13,9 @@ import io.rutile.proto.logbackuppb.GetLastFlushTSOfRegionResponse;
 import io.rutile.proto.logbackuppb.LogBackupGrpc;
 import io.rutile.proto.logbackuppb.SubscribeFlushEventRequest;
 import io.rutile.proto.logbackuppb.SubscribeFlushEventResponse;
+import io.rutile.rpc.server.LongLivedCall;
 import io.rutile.rpc.server.OpenStreams;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** Region checkpoints for advancers. With log backup disabled, every call is UNIMPLEMENTED. */
@@ -58,13 +57,13 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
                 .build());
         call.onCompleted();
       } catch (RutileException e) {
-        call.onError(unavailable(e));
+        call.onError(unavailable(e).asRuntimeException());
       }
     });
   }
 
-  private static Exception unavailable(RutileException cause) {
-    return Status.UNAVAILABLE.withDescription(cause.getMessage()).asRuntimeException();
+  private static Status unavailable(RutileException cause) {
+    return Status.UNAVAILABLE.withDescription(cause.getMessage());
   }
 
   @Override
@@ -73,41 +72,25 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
     if (isRefused(observer)) {
       return;
     }
-    ServerCallStreamObserver<SubscribeFlushEventResponse> call =
-        (ServerCallStreamObserver<SubscribeFlushEventResponse>) observer;
-    CompletableFuture<Runnable> subscription = new CompletableFuture<>();
-    Runnable unsubscribe = () -> subscription.thenAccept(Runnable::run);
-    Runnable ended =
-        streams.add(() -> {
-          unsubscribe.run();
-          if (!call.isCancelled()) {
-            call.onCompleted();
-          }
-        });
-    call.setOnCancelHandler(() -> {
-      unsubscribe.run();
-      ended.run();
-    });
+    LongLivedCall<SubscribeFlushEventResponse> call =
+        LongLivedCall.open(observer, streams, Status.OK);
     blocking.execute(() -> {
       try {
-        subscription.complete(log.subscribe(events -> send(call, events)));
+        call.whenEnded(log.subscribe(events -> send(call, events)));
       } catch (RutileException e) {
-        ended.run();
-        call.onError(unavailable(e));
+        call.end(unavailable(e));
       }
     });
   }
 
   /** One message at least, so that the client knows that the store logs. */
-  private static synchronized void send(
-      ServerCallStreamObserver<SubscribeFlushEventResponse> call, List<FlushEvent> events) {
+  private static void send(
+      LongLivedCall<SubscribeFlushEventResponse> call, List<FlushEvent> events) {
     for (int from = 0; from == 0 || from < events.size(); from += EVENTS_MAX) {
-      if (!call.isCancelled()) {
-        call.onNext(
-            SubscribeFlushEventResponse.newBuilder()
-                .addAllEvents(events.subList(from, Math.min(from + EVENTS_MAX, events.size())))
-                .build());
-      }
+      call.send(
+          SubscribeFlushEventResponse.newBuilder()
+              .addAllEvents(events.subList(from, Math.min(from + EVENTS_MAX, events.size())))
+              .build());
     }
   }
 

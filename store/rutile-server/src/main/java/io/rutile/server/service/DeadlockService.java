@@ -8,10 +8,11 @@ import io.rutile.proto.deadlock.DeadlockRequest;
 import io.rutile.proto.deadlock.DeadlockResponse;
 import io.rutile.proto.deadlock.WaitForEntriesRequest;
 import io.rutile.proto.deadlock.WaitForEntriesResponse;
+import io.rutile.rpc.server.LongLivedCall;
 import io.rutile.rpc.server.OpenStreams;
+import io.rutile.rpc.server.PacedRequests;
 import io.rutile.txn.deadlock.DeadlockDetector;
 import io.rutile.txn.lockwait.LockManager;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * What other stores report to the store that leads the first region. A stream that reports to a
@@ -37,63 +38,27 @@ final class DeadlockService extends DeadlockGrpc.DeadlockImplBase {
 
   @Override
   public StreamObserver<DeadlockRequest> detect(StreamObserver<DeadlockResponse> observer) {
-    ServerCallStreamObserver<DeadlockResponse> call =
-        (ServerCallStreamObserver<DeadlockResponse>) observer;
-    AtomicBoolean paused = new AtomicBoolean();
-    call.disableAutoRequest();
-    call.setOnReadyHandler(() -> {
-      if (paused.getAndSet(false)) {
-        call.request(1);
-      }
-    });
-    call.request(1);
+    PacedRequests requests = new PacedRequests((ServerCallStreamObserver<?>) observer);
+    LongLivedCall<DeadlockResponse> call = LongLivedCall.open(observer, streams);
     return new StreamObserver<>() {
-      private volatile boolean ended;
-      private final Runnable gone =
-          streams.add(() -> end(Status.UNAVAILABLE.withDescription("the store is shutting down")));
-
-      /** Reads no further report while the reporter does not take the answers. */
-      private void readOn() {
-        if (call.isReady()) {
-          call.request(1);
-        } else {
-          paused.set(true);
-        }
-      }
-
       @Override
       public void onNext(DeadlockRequest request) {
-        if (ended) {
-          return;
-        }
-        if (detector.isLeader()) {
-          detector.handle(request).ifPresent(call::onNext);
-          readOn();
-        } else {
-          end(
+        if (!detector.isLeader()) {
+          call.end(
               Status.FAILED_PRECONDITION.withDescription(
                   "this store is not the deadlock detector leader"));
+        } else if (call.isOpen()) {
+          detector.handle(request).ifPresent(call::send);
+          requests.next();
         }
-      }
-
-      private void end(Status status) {
-        ended = true;
-        call.onError(status.asRuntimeException());
       }
 
       @Override
-      public void onError(Throwable failure) {
-        gone.run();
-        ended = true;
-      }
+      public void onError(Throwable cancelled) {}
 
       @Override
       public void onCompleted() {
-        gone.run();
-        if (!ended) {
-          ended = true;
-          call.onCompleted();
-        }
+        call.end(Status.OK);
       }
     };
   }

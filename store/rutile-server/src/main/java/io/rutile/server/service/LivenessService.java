@@ -5,9 +5,9 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.proto.livenesspb.Closed;
 import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.livenesspb.LivenessGrpc;
+import io.rutile.rpc.server.LongLivedCall;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.store.Store;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Receives other stores' liveness heartbeats, on the event loop. */
 final class LivenessService extends LivenessGrpc.LivenessImplBase {
@@ -20,27 +20,22 @@ final class LivenessService extends LivenessGrpc.LivenessImplBase {
   }
 
   @Override
-  public StreamObserver<Heartbeat> heartbeats(StreamObserver<Closed> call) {
-    Heartbeats heartbeats = new Heartbeats(call);
+  public StreamObserver<Heartbeat> heartbeats(StreamObserver<Closed> observer) {
+    LongLivedCall<Closed> call = LongLivedCall.open(observer, streams);
     if (!store.liveness().isEnabled()) {
-      heartbeats.end(Status.UNIMPLEMENTED.withDescription("store liveness is turned off"));
+      call.end(Status.UNIMPLEMENTED.withDescription("store liveness is turned off"));
     }
-    return heartbeats;
+    return new Heartbeats(call);
   }
 
   /**
    * A heartbeat for another store ends the stream, so that the sender looks the address up again.
    */
   private final class Heartbeats implements StreamObserver<Heartbeat> {
-    private final StreamObserver<Closed> call;
-    private final AtomicBoolean ended = new AtomicBoolean();
-    private final Runnable unregister;
+    private final LongLivedCall<Closed> call;
 
-    Heartbeats(StreamObserver<Closed> call) {
+    Heartbeats(LongLivedCall<Closed> call) {
       this.call = call;
-      this.unregister =
-          streams.add(
-              () -> refuse(Status.UNAVAILABLE.withDescription("the store is shutting down")));
     }
 
     @Override
@@ -48,7 +43,7 @@ final class LivenessService extends LivenessGrpc.LivenessImplBase {
       if (store.liveness().accepts(heartbeat)) {
         store.onHeartbeat(heartbeat);
       } else {
-        end(
+        call.end(
             Status.INVALID_ARGUMENT.withDescription(
                 "heartbeat from store "
                     + heartbeat.getFromStoreId()
@@ -63,29 +58,12 @@ final class LivenessService extends LivenessGrpc.LivenessImplBase {
       }
     }
 
-    void end(Status status) {
-      unregister.run();
-      refuse(status);
-    }
-
-    private void refuse(Status status) {
-      if (ended.compareAndSet(false, true)) {
-        call.onError(status.asRuntimeException());
-      }
-    }
-
     @Override
-    public void onError(Throwable failure) {
-      unregister.run();
-    }
+    public void onError(Throwable cancelled) {}
 
     @Override
     public void onCompleted() {
-      unregister.run();
-      if (ended.compareAndSet(false, true)) {
-        call.onNext(Closed.getDefaultInstance());
-        call.onCompleted();
-      }
+      call.finish(Closed.getDefaultInstance());
     }
   }
 }

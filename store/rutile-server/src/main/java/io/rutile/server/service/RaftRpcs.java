@@ -14,6 +14,7 @@ import io.rutile.proto.raftserverpb.Done;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.SnapshotChunk;
 import io.rutile.proto.tikvpb.BatchRaftMessage;
+import io.rutile.rpc.server.LongLivedCall;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.store.Store;
 import io.rutile.store.snapshot.SnapshotSink;
@@ -92,14 +93,10 @@ final class RaftRpcs {
 
   /** A stream of messages; one for another store ends it, so that the sender looks it up again. */
   private abstract class Messages<M> implements StreamObserver<M> {
-    private final StreamObserver<Done> call;
-    private final Runnable ended;
-    private volatile boolean refused;
+    private final LongLivedCall<Done> call;
 
     Messages(StreamObserver<Done> call) {
-      this.call = call;
-      this.ended =
-          streams.add(() -> end(Status.UNAVAILABLE.withDescription("the store is shutting down")));
+      this.call = LongLivedCall.open(call, streams);
     }
 
     abstract void deliver(M message);
@@ -120,19 +117,14 @@ final class RaftRpcs {
           .addKeyValue("to_store_id", wanted)
           .addKeyValue("store_id", store.storeId())
           .log("rejected Raft message addressed to another store");
-      end(
+      call.end(
           Status.INVALID_ARGUMENT.withDescription(
               "to store id " + wanted + ", mine " + store.storeId()));
     }
 
-    private void end(Status status) {
-      refused = true;
-      call.onError(status.asRuntimeException());
-    }
-
     @Override
     public void onNext(M message) {
-      if (!refused) {
+      if (call.isOpen()) {
         deliver(message);
       }
     }
@@ -140,16 +132,11 @@ final class RaftRpcs {
     @Override
     public void onError(Throwable failure) {
       LOG.debug("incoming Raft stream closed", failure);
-      ended.run();
     }
 
     @Override
     public void onCompleted() {
-      ended.run();
-      if (!refused) {
-        call.onNext(Done.getDefaultInstance());
-        call.onCompleted();
-      }
+      call.finish(Done.getDefaultInstance());
     }
   }
 

@@ -1,11 +1,11 @@
 package io.rutile.server.service;
 
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.proto.resourceusageagent.ResourceMeteringPubSubGrpc;
 import io.rutile.proto.resourceusageagent.ResourceMeteringRequest;
 import io.rutile.proto.resourceusageagent.ResourceUsageRecord;
+import io.rutile.rpc.server.LongLivedCall;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.txn.usage.TopSql;
 import java.util.List;
@@ -30,48 +30,21 @@ final class TopSqlService extends ResourceMeteringPubSubGrpc.ResourceMeteringPub
   @Override
   public void subscribe(
       ResourceMeteringRequest request, StreamObserver<ResourceUsageRecord> responses) {
-    ServerCallStreamObserver<ResourceUsageRecord> call =
-        (ServerCallStreamObserver<ResourceUsageRecord>) responses;
-    Collector collector = new Collector(call);
-    if (!topSql.subscribe(collector)) {
-      collector.end(Status.RESOURCE_EXHAUSTED.withDescription("too many Top SQL subscribers"));
-      return;
+    LongLivedCall<ResourceUsageRecord> call = LongLivedCall.open(responses, streams);
+    Consumer<List<ResourceUsageRecord>> collector =
+        report -> executor.execute(() -> write(call, report));
+    if (topSql.subscribe(collector)) {
+      call.whenEnded(() -> topSql.unsubscribe(collector));
+    } else {
+      call.end(Status.RESOURCE_EXHAUSTED.withDescription("too many Top SQL subscribers"));
     }
-    Runnable unregister =
-        streams.add(
-            () -> collector.end(Status.UNAVAILABLE.withDescription("store is shutting down")));
-    call.setOnCancelHandler(() -> {
-      topSql.unsubscribe(collector);
-      unregister.run();
-    });
   }
 
-  /** One collector's stream. It misses a report if it has not read the previous one. */
-  private final class Collector implements Consumer<List<ResourceUsageRecord>> {
-    private final ServerCallStreamObserver<ResourceUsageRecord> call;
-    private boolean ended;
-
-    Collector(ServerCallStreamObserver<ResourceUsageRecord> call) {
-      this.call = call;
-    }
-
-    @Override
-    public void accept(List<ResourceUsageRecord> report) {
-      executor.execute(() -> write(report));
-    }
-
-    private synchronized void write(List<ResourceUsageRecord> report) {
-      if (!ended && call.isReady()) {
-        report.forEach(call::onNext);
-      }
-    }
-
-    void end(Status status) {
-      topSql.unsubscribe(this);
-      synchronized (this) {
-        ended = true;
-        call.onError(status.asRuntimeException());
-      }
+  /** A collector misses a report if it has not read the previous one. */
+  private static void write(
+      LongLivedCall<ResourceUsageRecord> call, List<ResourceUsageRecord> report) {
+    if (call.isReady()) {
+      report.forEach(call::send);
     }
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.raftserverpb.Done;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.SnapshotChunk;
@@ -84,12 +85,28 @@ class RaftRpcsTest {
     assertThat(done).containsExactly("open 7", "a", "abort");
   }
 
+  @Test
+  void aRefusedStreamIsNotClosedAgainByAShutdown() {
+    OpenStreams streams = new OpenStreams();
+    StreamObserver<RaftMessage> stream = new RaftRpcs(store(), given::add, streams).raft(call);
+
+    stream.onNext(RaftMessage.newBuilder().setToPeer(Peer.newBuilder().setStoreId(2)).build());
+    streams.end();
+    stream.onCompleted();
+
+    assertThat(call.failure).hasMessage("INVALID_ARGUMENT: to store id 2, mine 1");
+    assertThat(call.completed).isZero();
+  }
+
   private Store store() {
     return (Store)
         Proxy.newProxyInstance(
             Store.class.getClassLoader(),
             new Class<?>[] {Store.class},
             (self, method, arguments) -> {
+              if (method.getName().equals("storeId")) {
+                return 1L;
+              }
               if (!method.getName().equals("receiveSnapshot")) {
                 throw new IllegalStateException("the test does not expect " + method.getName());
               }
