@@ -69,7 +69,12 @@ public final class DuplicateScan implements AutoCloseable {
             : KeyCodec.encode(request.getEndKey().toByteArray());
     this.values = new ValueCursor(snapshot, start, end, ReadOptions.DEFAULT);
     this.records = snapshot.iterator(Cf.WRITE, start, end, ReadOptions.DEFAULT);
-    records.seekToFirst();
+    try {
+      records.seekToFirst();
+    } catch (RuntimeException e) {
+      records.close();
+      throw e;
+    }
   }
 
   /**

@@ -32,12 +32,17 @@ final class LocksAhead implements AutoCloseable {
     if (wanted) {
       EngineIterator opened = reader.iterator(Cf.LOCK, range.lower(), range.upper(), options);
       locks = opened;
-      if (descends) {
-        statistics.countSeekForPrev();
-        moved(opened, opened.seekToLast());
-      } else {
-        statistics.countSeek();
-        moved(opened, opened.seekToFirst());
+      try {
+        if (descends) {
+          statistics.countSeekForPrev();
+          moved(opened, opened.seekToLast());
+        } else {
+          statistics.countSeek();
+          moved(opened, opened.seekToFirst());
+        }
+      } catch (RuntimeException e) {
+        close();
+        throw e;
       }
     }
   }

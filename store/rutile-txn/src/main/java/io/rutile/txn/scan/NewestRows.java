@@ -91,8 +91,13 @@ public abstract sealed class NewestRows implements AutoCloseable
     ReadOptions options = ReadOptions.DEFAULT.withFillCache(spec.fillCache());
     this.writes =
         reader.inPlace(Cf.WRITE, range.lower(), range.upper(), options.withEntries(range.rows()));
-    this.locks =
-        new LocksAhead(reader, range, options, spec.checksLocks(), statistics.lock(), descends());
+    try {
+      this.locks =
+          new LocksAhead(reader, range, options, spec.checksLocks(), statistics.lock(), descends());
+    } catch (RuntimeException e) {
+      writes.close();
+      throw e;
+    }
     this.longValues = new LongValues(reader, range, options, statistics.data());
   }
 

@@ -1,6 +1,7 @@
 package io.rutile.txn.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
@@ -8,9 +9,15 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CopyingCursor;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.ForwardingReader;
+import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.memory.PoisoningCursor;
@@ -28,13 +35,17 @@ import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A scan must show what gets of all its keys show, refusals included. */
@@ -94,6 +105,49 @@ class NewestRowsTest {
         }
       }
     }
+  }
+
+  @Test
+  void aFailedLockSeekLeavesNoCursorOpen() {
+    Set<Cf> open = EnumSet.noneOf(Cf.class);
+    EngineReader corrupt =
+        new ForwardingReader(new MemoryKvEngine()) {
+          @Override
+          public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+            return failing(cf, open);
+          }
+
+          @Override
+          public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+            return new CopyingCursor(failing(cf, open));
+          }
+        };
+    ReadSpec spec = ReadSpec.at(END_TS);
+    ScanRange all = new ScanRange(Bytes.EMPTY, Bytes.EMPTY, false);
+
+    assertThatThrownBy(() -> NewestRows.ascending(corrupt, spec, all, new ReadStatistics()))
+        .hasMessageContaining("bad block");
+    assertThat(open).isEmpty();
+    assertThatThrownBy(() -> NewestRows.descending(corrupt, spec, all, new ReadStatistics()))
+        .hasMessageContaining("bad block");
+    assertThat(open).isEmpty();
+  }
+
+  /** A cursor on which everything but closing fails. */
+  private static EngineIterator failing(Cf cf, Set<Cf> open) {
+    open.add(cf);
+    Class<EngineIterator> type = EngineIterator.class;
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (_, method, _) -> {
+              if (!method.getName().equals("close")) {
+                throw new EngineException(EngineException.Kind.CORRUPTION, "bad block");
+              }
+              open.remove(cf);
+              return null;
+            }));
   }
 
   private static void writeKey(KvEngine engine, SplittableRandom random, byte[] key) {
