@@ -8,7 +8,6 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.DataKeys;
-import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionImage;
@@ -34,21 +33,13 @@ public final class PeerBurial {
   public static void finishInterrupted(KvEngine engine, long storeId) {
     for (RegionLocalState state : LocalRecords.regionStates(engine)) {
       Region region = state.getRegion();
-      if (state.getState() != PeerState.Tombstone
-          && region.getPeersList().stream().noneMatch(peer -> peer.getStoreId() == storeId)
-          && wasRemoved(region)) {
+      if (LocalRecords.isBeingRemoved(state, storeId)) {
         LOG.atInfo()
             .addKeyValue("region_id", region.getId())
             .log("finishing interrupted peer removal");
         bury(engine, region);
       }
     }
-  }
-
-  /** A removal leaves other peers and raises conf_ver; any other record without us is corrupt. */
-  private static boolean wasRemoved(Region region) {
-    return region.getPeersCount() > 0
-        && region.getRegionEpoch().getConfVer() > InitialStates.EPOCH.getConfVer();
   }
 
   /** Reserves the peer's range at once; returns the task that buries it and frees the range. */

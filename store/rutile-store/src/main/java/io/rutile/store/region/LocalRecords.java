@@ -7,6 +7,8 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import java.util.ArrayList;
@@ -61,5 +63,17 @@ public final class LocalRecords {
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException("KV:Raftstore:Corruption", what + " cannot be decoded", e);
     }
+  }
+
+  /**
+   * Whether the store's peer has applied its own removal and awaits its tombstone. A removal leaves
+   * other peers and raises conf_ver; any other record without a peer on the store is corrupt.
+   */
+  public static boolean isBeingRemoved(RegionLocalState state, long storeId) {
+    Region region = state.getRegion();
+    return state.getState() != PeerState.Tombstone
+        && region.getPeersCount() > 0
+        && region.getPeersList().stream().noneMatch(peer -> peer.getStoreId() == storeId)
+        && region.getRegionEpoch().getConfVer() > InitialStates.EPOCH.getConfVer();
   }
 }

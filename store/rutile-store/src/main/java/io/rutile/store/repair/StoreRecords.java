@@ -97,8 +97,10 @@ public final class StoreRecords {
     Map<Long, Region> sound = new LinkedHashMap<>();
     long storeId = ident().getStoreId();
     for (RegionLocalState state : regions()) {
-      if (state.getState() == PeerState.Tombstone || state.getState() == PeerState.Applying) {
-        continue; // gone, or begins anew from its snapshot
+      if (state.getState() == PeerState.Tombstone
+          || state.getState() == PeerState.Applying
+          || LocalRecords.isBeingRemoved(state, storeId)) {
+        continue; // gone, or the next start installs its snapshot or finishes its removal
       }
       Region region = state.getRegion();
       String reason = damage(state, storeId);

@@ -23,6 +23,7 @@ import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.proto.raftserverpb.StoreIdent;
 import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -239,9 +240,16 @@ class StoreSurgeryTest {
   }
 
   @Test
+  void aRemovalThatTheNextStartFinishesIsNotBad() {
+    store(region(20, "c", "e", peer(21, LOST, PeerRole.Voter)), 5, 8, 8);
+    assertThat(records.badRegions()).isEmpty();
+  }
+
+  @Test
   void damageIsNamed() {
     store(region(10, "a", "c", peer(11, HERE, PeerRole.Voter)), 5, 8, 7);
-    store(region(20, "c", "e", peer(21, LOST, PeerRole.Voter)), 5, 8, 8);
+    Region foreign = region(20, "c", "e", peer(21, LOST, PeerRole.Voter));
+    store(foreign.toBuilder().setRegionEpoch(InitialStates.EPOCH).build(), 5, 8, 8);
     store(region(30, "e", "g", peer(31, HERE, PeerRole.Voter)), 5, 8, 8);
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.delete(Cf.RAFT, LocalKeys.applyState(30));
