@@ -58,7 +58,6 @@ import java.util.function.LongFunction;
 public final class StoreRequestFilter implements RequestFilter {
   private final TenantScans scans;
   private final TenantLocks locks;
-  private final TenantTimestamps timestamps;
 
   /**
    * @param regions this store's regions by id
@@ -66,15 +65,10 @@ public final class StoreRequestFilter implements RequestFilter {
   public StoreRequestFilter(Transactions transactions, LongFunction<Optional<Region>> regions) {
     this.scans = new TenantScans(regions);
     this.locks = new TenantLocks(transactions);
-    this.timestamps = new TenantTimestamps(transactions::tsoMillis);
   }
 
   @Override
   public Message confine(Caller tenant, Message request) {
-    return timestamps.confine(confineKeys(tenant, request));
-  }
-
-  private Message confineKeys(Caller tenant, Message request) {
     return switch (request) {
       case ScanRequest scan -> scans.confine(tenant, scan);
       case ScanLockRequest scan -> scans.confine(tenant, scan);

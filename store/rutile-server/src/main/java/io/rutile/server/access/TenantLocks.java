@@ -48,6 +48,7 @@ final class TenantLocks {
         .setVerifyIsPrimary(true)
         .setForceSyncCommit(false)
         .setRollbackIfNotExist(check.getRollbackIfNotExist() && isOld(check.getLockTs()))
+        .setCallerStartTs(isAhead(check.getCallerStartTs()) ? 0 : check.getCallerStartTs())
         .setCurrentTs(
             Long.compareUnsigned(check.getCurrentTs(), now) < 0 ? check.getCurrentTs() : now)
         .build();
@@ -61,6 +62,12 @@ final class TenantLocks {
           .require(check.getKeysList());
     }
     return check;
+  }
+
+  /** Such a reader waits for the lock. Pushing it would make the writer wait for that time. */
+  private boolean isAhead(long callerStartTs) {
+    return !TimeStamp.isMax(callerStartTs)
+        && TimeStamp.physicalMillis(callerStartTs) > transactions.tsoMillis() + USUAL_TTL_MILLIS;
   }
 
   /** The estimate of the TSO may be a little behind what a client has just been given. */

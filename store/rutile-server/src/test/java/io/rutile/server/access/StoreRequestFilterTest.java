@@ -162,6 +162,17 @@ class StoreRequestFilterTest {
         .isTrue();
   }
 
+  @Test
+  void aReaderPushesNoLockIntoTheFuture() {
+    long present = TimeStamp.compose(TSO_MILLIS + 100, 0);
+    long future = TimeStamp.compose(TSO_MILLIS + 50_000, 0);
+    var status = CheckTxnStatusRequest.newBuilder().setPrimaryKey(key("d/1"));
+    assertThat(confine("reader", status.setCallerStartTs(present).build()).getCallerStartTs())
+        .isEqualTo(present);
+    assertThat(confine("reader", status.setCallerStartTs(future).build()).getCallerStartTs())
+        .isZero();
+  }
+
   private <Q extends Message> Q confine(String tenant, Q request) {
     return control.caller(List.of(tenant)).confine(request);
   }

@@ -63,7 +63,6 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
 
   @Override
   public WriteResult<PessimisticLockResponse> process(CommandEnv env) {
-    Requests.checkTenantTs(env.concurrency(), context(), request.getForUpdateTs());
     List<Key> keys = keys();
     TxnChanges changes = new TxnChanges(false, env.memory());
     List<Acquired> acquired = new ArrayList<>(keys.size());

@@ -57,7 +57,7 @@ public final class BufferBatchGet implements ReadCommand<BufferBatchGetResponse>
    */
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {
-    concurrency.updateMaxTs(request.getVersion(), Requests.isTenantOrigin(request.getContext()));
+    concurrency.updateMaxTs(request.getVersion(), false);
   }
 
   @Override

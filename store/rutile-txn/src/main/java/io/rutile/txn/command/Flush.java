@@ -49,7 +49,6 @@ public final class Flush extends Command<FlushResponse> {
 
   @Override
   public WriteResult<FlushResponse> process(CommandEnv env) {
-    Requests.checkTenantTs(env.concurrency(), context(), request.getStartTs());
     List<PrewriteMutation> mutations = mutations();
     PrewriteTxn txn = txn();
     TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());

@@ -56,7 +56,6 @@ public final class Prewrite extends Command<PrewriteResponse> {
 
   @Override
   public WriteResult<PrewriteResponse> process(CommandEnv env) {
-    Requests.checkTenantTs(env.concurrency(), context(), request.getStartVersion());
     List<PrewriteMutation> mutations = mutations();
     TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics(), latchKeys().size())) {
@@ -110,6 +109,16 @@ public final class Prewrite extends Command<PrewriteResponse> {
     return request.getUseAsyncCommit() ? CommitKind.ASYNC : CommitKind.TWO_PHASES;
   }
 
+  /**
+   * Any caller's read can raise max_ts into the future, where a commit would be hidden from its own
+   * client. So the store bounds a commit that the client does not, and it falls back to 2PC.
+   */
+  private long maxCommitTs(CommandEnv env) {
+    return request.getMaxCommitTs() != 0 || commitKind() == CommitKind.TWO_PHASES
+        ? request.getMaxCommitTs()
+        : env.concurrency().tsoBound();
+  }
+
   private PrewriteTxn txn(CommandEnv env, boolean skipConstraintCheck) {
     long startTs = request.getStartVersion();
     boolean pessimistic = request.getForUpdateTs() != 0;
@@ -124,7 +133,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
         request.getTxnSize(),
         request.getMinCommitTs(),
         request.getSecondariesList().stream().map(key -> key.toByteArray()).toList(),
-        request.getMaxCommitTs(),
+        maxCommitTs(env),
         request.getAssertionLevel(),
         retry,
         context().getTxnSource(),

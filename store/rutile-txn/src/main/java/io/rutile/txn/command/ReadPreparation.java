@@ -75,7 +75,7 @@ public final class ReadPreparation {
       }
       return false;
     }
-    concurrency.updateMaxTs(spec.readTs(), Requests.isTenantOrigin(context));
+    concurrency.updateMaxTs(spec.readTs(), false);
     return LockCheck.appliesToMemoryLocks(spec.isolation());
   }
 }

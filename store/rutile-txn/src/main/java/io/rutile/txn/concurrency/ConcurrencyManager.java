@@ -59,6 +59,12 @@ public final class ConcurrencyManager implements ConcurrencyView {
     raiseMaxTs(timestamp);
   }
 
+  @Override
+  public long tsoBound() {
+    long millis = limit.estimateMillis();
+    return millis == 0 ? 0 : TimeStamp.compose(millis + MaxTsLimit.EXACT_TOLERANCE.toMillis(), 0);
+  }
+
   /**
    * Raises max_ts to a timestamp that comes from the oracle itself, or that another store has
    * judged. MAX stands for the newest version and is no timestamp: no commit could lie above it.

@@ -27,6 +27,9 @@ public interface ConcurrencyView {
    */
   void updateMaxTs(long timestamp, boolean exact);
 
+  /** A timestamp that the TSO cannot have passed yet, by a few seconds; 0 if it is not known. */
+  long tsoBound();
+
   /**
    * Takes the handle of an encoded key. The caller holds the key's latch, so this does not wait
    * long.

@@ -297,9 +297,10 @@ class AccessControlTest {
         }
         assertThat(call("alice", store.address(), rpc.getKey(), request.build()).isOk()).isTrue();
 
-        long startTs = db.timestamp();
-        long minCommitTs = prewriteAsync("bob", "b/ahead/" + rpc.getKey(), startTs, List.of());
-        assertThat(minCommitTs).as(rpc.getKey()).isBetween(startTs, db.timestamp() + 1);
+        // 0 stands for two phases, with a commit ts from the TSO.
+        long minCommitTs =
+            prewriteAsync("bob", "b/ahead/" + rpc.getKey(), db.timestamp(), 0, List.of());
+        assertThat(minCommitTs).as(rpc.getKey()).isBetween(0L, db.timestamp() + 1);
       }
     }
   }
@@ -308,7 +309,8 @@ class AccessControlTest {
   void aReaderPassesAnAbandonedAsyncCommitThatFellBack() throws Exception {
     try (Rutile db = connect("reader")) {
       long startTs = db.timestamp();
-      assertThat(prewriteAsync("alice", "a/fell", startTs, List.of(key("a/fell2")))).isPositive();
+      assertThat(prewriteAsync("alice", "a/fell", startTs, Long.MAX_VALUE, List.of(key("a/fell2"))))
+          .isPositive();
       prewrite("alice", "a/fell2", startTs);
 
       assertThat(db.snapshot().get(Bytes.of("a/fell"))).isEmpty();
@@ -499,7 +501,8 @@ class AccessControlTest {
 
   /** Returns the least commit ts. */
   private static long prewriteAsync(
-      String caller, String key, long startTs, List<ByteString> secondaries) throws Exception {
+      String caller, String key, long startTs, long maxCommitTs, List<ByteString> secondaries)
+      throws Exception {
     PrewriteRequest request =
         PrewriteRequest.newBuilder()
             .setContext(context)
@@ -507,6 +510,7 @@ class AccessControlTest {
             .setPrimaryLock(key(key))
             .setStartVersion(startTs)
             .setUseAsyncCommit(true)
+            .setMaxCommitTs(maxCommitTs)
             .addAllSecondaries(secondaries)
             .build();
     return kv(caller).kvPrewrite(request).getMinCommitTs();

@@ -6,7 +6,6 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.RequestOrigin;
-import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import java.util.ArrayList;
@@ -14,24 +13,7 @@ import java.util.List;
 
 /** Checks that every request has to pass, whoever sent it. */
 public final class Requests {
-  /**
-   * The request origin with which access control marks a tenant's request, outside the range that
-   * kvproto uses. Its timestamps are granted no drift.
-   */
-  public static final int TENANT_ORIGIN = 10_000;
-
   private Requests() {}
-
-  public static boolean isTenantOrigin(Context context) {
-    return context.getRequestOriginValue() == TENANT_ORIGIN;
-  }
-
-  /** For commands that otherwise grant the drift to every origin. */
-  public static void checkTenantTs(ConcurrencyView concurrency, Context context, long timestamp) {
-    if (isTenantOrigin(context)) {
-      concurrency.updateMaxTs(timestamp, true);
-    }
-  }
 
   /** Refuses a start_ts that the oracle never gives. */
   public static void checkStartTs(long startTs) {
