@@ -108,6 +108,7 @@ public final class FileKeys {
     }
     Optional<byte[]> opened = sealed.flatMap(master::open);
     if (opened.isPresent()) {
+      file.sync();
       return new FileKeys(
           file, master, method, rotation, clock, KeyFile.decode(opened.orElseThrow()));
     }

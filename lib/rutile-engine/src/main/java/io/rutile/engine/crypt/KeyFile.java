@@ -2,6 +2,7 @@ package io.rutile.engine.crypt;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.file.AtomicFile;
+import io.rutile.base.file.Directories;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import java.io.ByteArrayInputStream;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -66,6 +68,15 @@ final class KeyFile {
       }
       byte[] sealed = master.seal(bytes.toByteArray());
       AtomicFile.replace(file, Bytes.concat(FORMAT, sealed));
+    } catch (IOException e) {
+      throw new EngineException(EngineException.Kind.IO, file + ": " + Causes.describe(e, file), e);
+    }
+  }
+
+  /** Makes the file's name durable, which a process killed during {@link #write} has not done. */
+  void sync() {
+    try {
+      Directories.force(Objects.requireNonNull(file.toRealPath().getParent()));
     } catch (IOException e) {
       throw new EngineException(EngineException.Kind.IO, file + ": " + Causes.describe(e, file), e);
     }
