@@ -1,11 +1,11 @@
 package io.rutile.cdc;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.rate.RateLimiter;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.cdcpb.Error;

@@ -1,6 +1,6 @@
 package io.rutile.cdc;
 
-import io.rutile.engine.api.KeyRange;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.metapb.Region;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;

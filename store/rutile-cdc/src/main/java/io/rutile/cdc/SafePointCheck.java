@@ -1,8 +1,8 @@
 package io.rutile.cdc;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Timers;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.proto.cdcpb.Error;
 import io.rutile.txn.gc.SafePoints;
 import java.util.ArrayList;

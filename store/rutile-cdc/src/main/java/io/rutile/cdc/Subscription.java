@@ -1,6 +1,6 @@
 package io.rutile.cdc;
 
-import io.rutile.engine.api.KeyRange;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.cdcpb.Error;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;

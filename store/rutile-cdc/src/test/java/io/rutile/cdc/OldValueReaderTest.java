@@ -1,11 +1,11 @@
 package io.rutile.cdc;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.region.ValueBefore;

@@ -1,5 +1,6 @@
 package io.rutile.importer;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.limit.ConcurrencyLimit;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.log.LogApply;
@@ -32,7 +33,6 @@ import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.region.ReadGuard;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;

@@ -1,5 +1,6 @@
 package io.rutile.region;
 
+import io.rutile.base.bytes.KeyRange;
 import java.util.List;
 
 /** What a snapshot must guarantee. Which one applies follows from the request's context. */
@@ -9,7 +10,7 @@ public sealed interface ReadGuard {
 
   /**
    * Linearizable read on any replica. The leader raises its max_ts to {@code startTs} and refuses
-   * with the lock when an in-memory lock blocks a read of {@code ranges}; startTs 0 skips that (raw
+   * with the lock when an in-memory lock blocks a read of the encoded {@code ranges}; startTs 0 skips that (raw
    * reads).
    */
   record Replica(long startTs, List<KeyRange> ranges) implements ReadGuard {}
@@ -20,7 +21,4 @@ public sealed interface ReadGuard {
   record Stale(long readTs) implements ReadGuard {}
 
   ReadGuard LEADER = new Leader();
-
-  /** An encoded key range, empty end meaning no bound. */
-  record KeyRange(byte[] start, byte[] end) {}
 }

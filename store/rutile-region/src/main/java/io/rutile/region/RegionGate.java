@@ -1,5 +1,6 @@
 package io.rutile.region;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.kvrpcpb.Context;
@@ -37,7 +38,7 @@ public interface RegionGate {
    *
    * @param context its id and epoch and this store's peer, as a request for it names them
    */
-  record Leading(Context context, ReadGuard.KeyRange keys) {}
+  record Leading(Context context, KeyRange keys) {}
 
   /** Finds a region by a key, for a read that began elsewhere; null unless this store leads it. */
   default @Nullable Leading leading(byte[] encodedKey) {

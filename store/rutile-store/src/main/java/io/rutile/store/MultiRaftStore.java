@@ -1,5 +1,6 @@
 package io.rutile.store;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.proto.eraftpb.MessageType;
@@ -165,7 +166,7 @@ final class MultiRaftStore implements Store {
             .setRegionEpoch(image.epoch())
             .setPeer(image.self())
             .build();
-    return new Leading(context, new ReadGuard.KeyRange(image.start(), image.end()));
+    return new Leading(context, new KeyRange(image.start(), image.end()));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.rutile.store;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,7 +10,6 @@ import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.region.ReadGuard;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.observe.TxnHooks;

@@ -1,7 +1,7 @@
 package io.rutile.store;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.LockInfo;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.observe.RecordReader;
 import io.rutile.region.observe.TxnHooks;
 import io.rutile.txn.error.TxnError;

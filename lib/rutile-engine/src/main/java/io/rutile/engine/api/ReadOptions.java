@@ -1,5 +1,6 @@
 package io.rutile.engine.api;
 
+import io.rutile.base.bytes.KeyRange;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,5 +1,6 @@
 package io.rutile.rpc.access;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyspacePrefix;
@@ -8,7 +9,6 @@ import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.accesspb.Grant;
 import io.rutile.proto.accesspb.Policy;
 import io.rutile.proto.accesspb.Rule;
-import io.rutile.rpc.access.KeySet.Range;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ public final class AccessPolicy {
 
   private static Privileges tenant(Rule rule, Collection<KeySet> writers) {
     KeySet readable = keys(rule, grant -> true);
-    List<Range> related = new ArrayList<>(readable.ranges());
+    List<KeyRange> related = new ArrayList<>(readable.ranges());
     for (KeySet written : writers) {
       if (written.overlaps(readable)) {
         related.addAll(written.ranges());
@@ -85,7 +85,7 @@ public final class AccessPolicy {
         rule.getGrantsList().stream()
             .filter(wanted)
             .flatMap(grant -> prefixes(grant).stream())
-            .map(Range::withPrefix)
+            .map(KeyRange::withPrefix)
             .toList());
   }
 

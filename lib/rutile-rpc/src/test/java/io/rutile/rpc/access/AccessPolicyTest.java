@@ -1,5 +1,6 @@
 package io.rutile.rpc.access;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -75,12 +76,12 @@ class AccessPolicyTest {
     SplittableRandom random = new SplittableRandom(1);
     for (int round = 0; round < 2_000; round++) {
       List<byte[]> prefixes = Stream.generate(() -> key(random)).limit(random.nextInt(5)).toList();
-      KeySet set = KeySet.of(prefixes.stream().map(KeySet.Range::withPrefix).toList());
+      KeySet set = KeySet.of(prefixes.stream().map(KeyRange::withPrefix).toList());
       byte[] key = Bytes.concat(key(random), key(random));
       boolean granted = prefixes.stream().anyMatch(prefix -> Bytes.startsWith(key, prefix));
       assertThat(set.contains(key)).as("round %d", round).isEqualTo(granted);
-      assertThat(set.contains(KeySet.Range.withPrefix(key)) || !granted).isTrue();
-      assertThat(set.contains(new KeySet.Range(key, Bytes.next(key)))).isEqualTo(granted);
+      assertThat(set.contains(KeyRange.withPrefix(key)) || !granted).isTrue();
+      assertThat(set.contains(new KeyRange(key, Bytes.next(key)))).isEqualTo(granted);
     }
   }
 

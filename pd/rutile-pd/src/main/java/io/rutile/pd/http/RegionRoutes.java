@@ -1,5 +1,6 @@
 package io.rutile.pd.http;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterImage;
@@ -251,7 +252,7 @@ public final class RegionRoutes {
     session.keyspaces().load(id);
     int limit = limit(request, SCAN_LIMIT);
     Map<Long, RegionInfo> found = new LinkedHashMap<>();
-    for (RegionLabelRule.KeyRange range : KeyspaceBoundaries.rule(id).ranges()) {
+    for (KeyRange range : KeyspaceBoundaries.rule(id).ranges()) {
       int left = limit - found.size();
       if (left > 0) {
         regions(session)

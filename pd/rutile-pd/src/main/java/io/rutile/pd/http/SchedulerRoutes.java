@@ -1,11 +1,11 @@
 package io.rutile.pd.http;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.schedule.SchedulerRun;
 import io.rutile.pd.schedule.SchedulerTable;
 import io.rutile.pd.schedule.checker.CheckerKind;
-import io.rutile.pd.schedule.placement.RegionLabelRule.KeyRange;
 import io.rutile.pd.schedule.schedulers.BalanceRangeScheduler;
 import io.rutile.pd.schedule.schedulers.KeyRanges;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;

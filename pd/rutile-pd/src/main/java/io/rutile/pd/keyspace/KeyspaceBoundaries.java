@@ -1,12 +1,12 @@
 package io.rutile.pd.keyspace;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyspacePrefix;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
 import io.rutile.pd.schedule.placement.RegionLabelRule;
-import io.rutile.pd.schedule.placement.RegionLabelRule.KeyRange;
 import io.rutile.pd.schedule.placement.RegionLabelRule.Label;
 import java.util.List;
 

@@ -1,5 +1,6 @@
 package io.rutile.pd.service;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.Message;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.pd.cluster.LeaderSession;
@@ -74,8 +75,8 @@ public final class PdRequestFilter implements RequestFilter {
     }
   }
 
-  private static KeySet.Range userKeys(RegionInfo region) {
-    return new KeySet.Range(
+  private static KeyRange userKeys(RegionInfo region) {
+    return new KeyRange(
         KeyCodec.decodeBound(region.startKey()), KeyCodec.decodeBound(region.endKey()));
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.backup.storage.StorageUrl;
@@ -23,14 +24,14 @@ record Backup(StorageBackend backend, BackupMeta meta) {
   }
 
   /** BR records no range for a transactional backup. */
-  static KeySpan span(BackupMeta meta) {
+  static KeyRange span(BackupMeta meta) {
     List<RawRange> ranges = meta.getRawRangesList();
     return ranges.isEmpty()
-        ? KeySpan.ALL
-        : new KeySpan(ranges.getFirst().getStartKey(), ranges.getLast().getEndKey());
+        ? KeyRange.ALL
+        : new KeyRange(ranges.getFirst().getStartKey().toByteArray(), ranges.getLast().getEndKey().toByteArray());
   }
 
-  KeySpan span() {
+  KeyRange span() {
     return span(meta);
   }
 
@@ -55,7 +56,7 @@ record Backup(StorageBackend backend, BackupMeta meta) {
    *
    * @param changes names them in the error
    */
-  void requireBaseOf(String changes, long clusterId, KeySpan keys) {
+  void requireBaseOf(String changes, long clusterId, KeyRange keys) {
     if (isRaw()) {
       throw incompatible(this + " is a raw backup and cannot be the base of " + changes);
     }

@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
@@ -22,7 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class BackupCoordinator {
   private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final KeySpan RAW_V2_KEYS = KeySpan.of(new byte[] {'r'}, new byte[] {'s'});
+  private static final KeyRange RAW_V2_KEYS = KeyRange.withPrefix(new byte[] {'r'});
 
   private final ClusterClient cluster;
   private final CoordinatorContext context;
@@ -67,8 +68,8 @@ public final class BackupCoordinator {
   /** The metadata without the files. */
   private BackupMeta header(BackupSpec spec, long baseTs) {
     APIVersion version = cluster.apiVersion();
-    KeySpan span =
-        spec.raw() && version == APIVersion.V2 ? spec.span().intersect(RAW_V2_KEYS) : spec.span();
+    KeyRange span =
+        spec.raw() && version == APIVersion.V2 ? spec.span().intersection(RAW_V2_KEYS) : spec.span();
     if (span.isEmpty()) {
       throw new BackupException("keys " + spec.span() + " contain no raw key of API V2");
     }
@@ -87,8 +88,8 @@ public final class BackupCoordinator {
         .setDdls(ByteString.copyFromUtf8("[]"))
         .addRawRanges(
             RawRange.newBuilder()
-                .setStartKey(span.start())
-                .setEndKey(span.end())
+                .setStartKey(ByteString.copyFrom(span.start()))
+                .setEndKey(ByteString.copyFrom(span.end()))
                 .setCf(spec.raw() ? "default" : ""))
         .build();
   }
@@ -185,7 +186,7 @@ public final class BackupCoordinator {
 
   private BackupMeta export(
       BackupSpec spec, BackupMeta header, BackupStorage storage, List<BackupRange> done) {
-    KeySpan span = Backup.span(header);
+    KeyRange span = Backup.span(header);
     RangeScan scan = new RangeScan(cluster, context, request(spec, header), List.of(span));
     done.forEach(scan::complete);
     Runnable checkpoint =

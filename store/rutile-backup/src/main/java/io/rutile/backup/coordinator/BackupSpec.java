@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
@@ -16,7 +17,7 @@ import java.util.OptionalLong;
  */
 public record BackupSpec(
     StorageBackend storage,
-    KeySpan span,
+    KeyRange span,
     boolean raw,
     OptionalLong backupTs,
     Optional<StorageBackend> base,
@@ -60,7 +61,7 @@ public record BackupSpec(
   /** A full backup of all transactional data as of now. */
   public static BackupSpec full(StorageBackend storage) {
     return new BackupSpec(
-        storage, KeySpan.ALL, false, OptionalLong.empty(), Optional.empty(), FileOptions.DEFAULT);
+        storage, KeyRange.ALL, false, OptionalLong.empty(), Optional.empty(), FileOptions.DEFAULT);
   }
 
   /** The same, but only the changes since another backup. */

@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.RutileException;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.backup.BackupRequest;
@@ -41,7 +42,7 @@ public interface ClusterClient {
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
 
   /** The highest GC safe point that applies to any key of the span. */
-  long gcSafePoint(KeySpan span);
+  long gcSafePoint(KeyRange span);
 
   /**
    * Sets a service GC safe point; a zero {@code ttl} removes it.

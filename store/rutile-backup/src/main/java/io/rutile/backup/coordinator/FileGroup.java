@@ -1,5 +1,8 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
+import java.util.Arrays;
+import io.rutile.base.bytes.Bytes;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.backup.File;
 import java.util.ArrayList;
@@ -13,31 +16,31 @@ import java.util.TreeMap;
  *
  * @param files none for a range without data
  */
-record FileGroup(KeySpan span, List<File> files) {
+record FileGroup(KeyRange span, List<File> files) {
   /**
    * Partitions the span of a backup, in key order.
    *
    * @throws BackupException if the files overlap or lie outside the span
    */
-  static List<FileGroup> partition(KeySpan whole, List<File> files) {
-    Map<ByteString, List<File>> byStart = new TreeMap<>(KeySpan.ORDER);
+  static List<FileGroup> partition(KeyRange whole, List<File> files) {
+    Map<byte[], List<File>> byStart = new TreeMap<>(Bytes.ORDER);
     files.forEach(
-        file -> byStart.computeIfAbsent(file.getStartKey(), _ -> new ArrayList<>()).add(file));
+        file -> byStart.computeIfAbsent(file.getStartKey().toByteArray(), _ -> new ArrayList<>()).add(file));
     List<FileGroup> groups = new ArrayList<>();
-    KeySpan rest = whole;
+    KeyRange rest = whole;
     for (List<File> group : byStart.values()) {
       File first = group.getFirst();
-      KeySpan span = new KeySpan(first.getStartKey(), first.getEndKey()).intersect(whole);
-      if (rest == null || span.isEmpty() || !span.equals(span.intersect(rest))) {
+      KeyRange span = new KeyRange(first.getStartKey().toByteArray(), first.getEndKey().toByteArray()).intersection(whole);
+      if (rest == null || span.isEmpty() || !span.equals(span.intersection(rest))) {
         throw new BackupException(
             BackupException.Kind.CORRUPT,
             "backupmeta is corrupt: the key range of " + first.getName() + " is out of order");
       }
-      if (!span.start().equals(rest.start())) {
-        groups.add(new FileGroup(new KeySpan(rest.start(), span.start()), List.of()));
+      if (!Arrays.equals(span.start(), rest.start())) {
+        groups.add(new FileGroup(new KeyRange(rest.start(), span.start()), List.of()));
       }
       groups.add(new FileGroup(span, group));
-      rest = span.end().equals(whole.end()) ? null : new KeySpan(span.end(), whole.end());
+      rest = Arrays.equals(span.end(), whole.end()) ? null : new KeyRange(span.end(), whole.end());
     }
     if (rest != null) {
       groups.add(new FileGroup(rest, List.of()));

@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.text.Texts;
 import java.time.Duration;
 
@@ -7,14 +8,14 @@ import java.time.Duration;
 final class GcGuard {
   private final ClusterClient cluster;
   private final String serviceId;
-  private final KeySpan span;
+  private final KeyRange span;
   private final long timestamp;
   private final String advice;
 
   /**
    * @param advice tells the user what to do when GC has passed the timestamp
    */
-  GcGuard(ClusterClient cluster, String serviceId, KeySpan span, long timestamp, String advice) {
+  GcGuard(ClusterClient cluster, String serviceId, KeyRange span, long timestamp, String advice) {
     this.cluster = cluster;
     this.serviceId = serviceId;
     this.span = span;

@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
@@ -106,14 +107,14 @@ public final class GrpcClusterClient implements ClusterClient {
   }
 
   @Override
-  public long gcSafePoint(KeySpan span) {
+  public long gcSafePoint(KeyRange span) {
     long highest = PdClient.await(pd.getGcSafePoint());
     if (apiVersion() != APIVersion.V2) {
       return highest;
     }
     for (Map.Entry<Integer, Long> keyspace : PdClient.await(pd.keyspaceGcSafePoints()).entrySet()) {
       byte[] prefix = Keyspace.txnV2(keyspace.getKey()).prefix();
-      if (span.overlaps(KeySpan.of(prefix, Bytes.prefixEnd(prefix)))) {
+      if (span.overlaps(KeyRange.withPrefix(prefix))) {
         highest = Math.max(highest, keyspace.getValue());
       }
     }

@@ -15,8 +15,7 @@ record KeyFormat(boolean raw, APIVersion version) {
   }
 
   /** An empty bound stays empty. */
-  byte[] encode(ByteString bound) {
-    byte[] key = bound.toByteArray();
+  byte[] encode(byte[] key) {
     return isUnencoded() || key.length == 0 ? key : KeyCodec.encode(key);
   }
 

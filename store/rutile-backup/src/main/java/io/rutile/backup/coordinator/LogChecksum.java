@@ -1,5 +1,7 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
+import com.google.protobuf.ByteString;
 import io.rutile.backup.log.LogArchive.LogFile;
 import io.rutile.backup.log.LogEvent;
 import io.rutile.base.bytes.Bytes;
@@ -61,8 +63,8 @@ final class LogChecksum {
     this.plan = plan;
     this.reader = reader;
     this.memoryBytes = memoryBytes;
-    this.start = plan.span().startKey();
-    this.end = plan.span().endKey();
+    this.start = plan.span().start();
+    this.end = plan.span().end();
   }
 
   Checksum compute() {
@@ -73,11 +75,11 @@ final class LogChecksum {
       read(commits, this::addCommit);
       read(values, this::addValue);
       total = total.plus(sum());
-      if (Arrays.equals(end, plan.span().endKey())) {
+      if (Arrays.equals(end, plan.span().end())) {
         return total;
       }
       start = end;
-      end = plan.span().endKey();
+      end = plan.span().end();
       newest.clear();
       heldBytes = 0;
     }
@@ -86,13 +88,13 @@ final class LogChecksum {
   /** In this order a pass finds its end early, and skips the files beyond it. */
   private static List<LogFile> inKeyOrder(List<LogFile> files) {
     return files.stream()
-        .sorted(Comparator.comparing(file -> file.info().getStartKey(), KeySpan.ORDER))
+        .sorted(Comparator.comparing(file -> file.info().getStartKey(), ByteString.unsignedLexicographicalComparator()))
         .toList();
   }
 
   private void read(List<LogFile> files, BiConsumer<byte[], LogEvent> visitor) {
     for (LogFile file : files) {
-      if (LogPlan.span(file).overlaps(KeySpan.of(start, end))) {
+      if (LogPlan.span(file).overlaps(new KeyRange(start, end))) {
         // Delete events remove only rollback records and the values of aborted transactions.
         boolean puts = file.info().getType() == FileType.Put;
         reader.read(

@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.coordinator.BackupException.Kind;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.LogArchive.LogFile;
@@ -18,7 +19,7 @@ import io.rutile.base.text.Texts;
  * @param span the backup's keys; the log's changes to other keys are left out
  */
 record LogPlan(
-    RestoreSpec.Log source, KeySpan span, long backupTs, long restoreTs, LogArchive.Window files) {
+    RestoreSpec.Log source, KeyRange span, long backupTs, long restoreTs, LogArchive.Window files) {
 
   /** Checks that the log continues the backup, without a gap, up to the restore point. */
   static LogPlan of(RestoreSpec.Log source, Backup base, StorageOpener storages) {
@@ -88,8 +89,8 @@ record LogPlan(
   }
 
   /** The user keys from a file's first to its last. */
-  static KeySpan span(LogFile file) {
-    return KeySpan.of(
+  static KeyRange span(LogFile file) {
+    return new KeyRange(
         userKey(file.info().getStartKey().toByteArray()),
         Bytes.next(userKey(file.info().getEndKey().toByteArray())));
   }

@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.LogArchive.LogFile;
 import io.rutile.client.internal.route.RegionWalk;
@@ -33,7 +34,7 @@ final class LogRestore {
   }
 
   private void apply(LogFile file, long fromTs) {
-    KeySpan span = LogPlan.span(file).intersect(plan.span());
+    KeyRange span = LogPlan.span(file).intersection(plan.span());
     if (span.isEmpty()) {
       return;
     }

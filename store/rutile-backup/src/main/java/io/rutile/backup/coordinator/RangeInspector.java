@@ -1,5 +1,7 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.bytes.Bytes;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.export.ScanMode;
 import io.rutile.proto.backup.BackupMeta;
@@ -45,20 +47,20 @@ final class RangeInspector {
         request(ScanMode.PROBE, backup, Math.max(afterTs, 1), cluster.timestamp());
     return scan("target check", request, List.of(backup.span())).stream()
         .flatMap(range -> range.getFilesList().stream())
-        .min(Comparator.comparing(File::getStartKey, KeySpan.ORDER));
+        .min(Comparator.comparing(File::getStartKey, ByteString.unsignedLexicographicalComparator()));
   }
 
   /** Compares the backup with what the same backup of the cluster would contain. */
   List<Difference> differences(Backup backup) {
     List<FileGroup> groups = backup.groups();
-    NavigableMap<ByteString, Checksum> found = new TreeMap<>(KeySpan.ORDER);
+    NavigableMap<byte[], Checksum> found = new TreeMap<>(Bytes.ORDER);
     groups.forEach(group -> found.put(group.span().start(), Checksum.EMPTY));
     BackupRequest request =
         request(ScanMode.CHECKSUM, backup, backup.meta().getStartVersion(), backup.backupTs());
     for (BackupRange range :
         scan("checksum", request, groups.stream().map(FileGroup::span).toList())) {
       found.merge(
-          found.floorKey(range.getStartKey()), Checksum.of(range.getFilesList()), Checksum::plus);
+          found.floorKey(range.getStartKey().toByteArray()), Checksum.of(range.getFilesList()), Checksum::plus);
     }
     return groups.stream()
         .map(
@@ -83,8 +85,8 @@ final class RangeInspector {
     BackupMeta meta = backup.meta();
     return mode.newRequest()
         .setClusterId(cluster.clusterId())
-        .setStartKey(backup.span().start())
-        .setEndKey(backup.span().end())
+        .setStartKey(ByteString.copyFrom(backup.span().start()))
+        .setEndKey(ByteString.copyFrom(backup.span().end()))
         .setStartVersion(fromTs)
         .setEndVersion(toTs)
         .setIsRawKv(backup.isRaw())
@@ -93,7 +95,7 @@ final class RangeInspector {
         .build();
   }
 
-  private List<BackupRange> scan(String phase, BackupRequest request, List<KeySpan> spans) {
+  private List<BackupRange> scan(String phase, BackupRequest request, List<KeyRange> spans) {
     try (ProgressListener.Phase progress = context.listener().begin(phase, spans.size())) {
       return new RangeScan(cluster, context, request, spans).run(phase, progress::step, () -> {});
     }

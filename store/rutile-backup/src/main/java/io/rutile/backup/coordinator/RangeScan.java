@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.backup.BackupRange;
@@ -7,7 +8,6 @@ import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.BackupResponse;
 import io.rutile.proto.backup.Error;
 import io.rutile.proto.kvrpcpb.KeyError;
-import io.rutile.proto.kvrpcpb.KeyRange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ final class RangeScan {
       ClusterClient cluster,
       CoordinatorContext context,
       BackupRequest request,
-      List<KeySpan> spans) {
+      List<KeyRange> spans) {
     this.cluster = cluster;
     this.context = context;
     this.request = request;
@@ -56,7 +56,7 @@ final class RangeScan {
    * Counts a range as done, unless it overlaps one that is: two leaders may answer for a region.
    */
   synchronized boolean complete(BackupRange range) {
-    return coverage.cover(new KeySpan(range.getStartKey(), range.getEndKey()))
+    return coverage.cover(new KeyRange(range.getStartKey().toByteArray(), range.getEndKey().toByteArray()))
         && completed.add(range);
   }
 
@@ -68,7 +68,7 @@ final class RangeScan {
     return completed.size();
   }
 
-  private synchronized List<KeyRange> missing() {
+  private synchronized List<io.rutile.proto.kvrpcpb.KeyRange> missing() {
     return coverage.missing(RANGES_PER_ROUND);
   }
 
@@ -79,7 +79,7 @@ final class RangeScan {
    */
   List<BackupRange> run(String operation, Runnable onRange, Runnable onRound) {
     long advancedNanos = context.clock().monotonicNanos();
-    for (List<KeyRange> ranges = missing(); !ranges.isEmpty(); ranges = missing()) {
+    for (List<io.rutile.proto.kvrpcpb.KeyRange> ranges = missing(); !ranges.isEmpty(); ranges = missing()) {
       int before = completedCount();
       Obstacles met = round(ranges, onRange);
       long now = context.clock().monotonicNanos();
@@ -106,7 +106,7 @@ final class RangeScan {
     return completed();
   }
 
-  private Obstacles round(List<KeyRange> ranges, Runnable onRange) {
+  private Obstacles round(List<io.rutile.proto.kvrpcpb.KeyRange> ranges, Runnable onRange) {
     BackupRequest.Builder builder = request.toBuilder().addAllSubRanges(ranges);
     builder.getContextBuilder().addAllResolvedLocks(resolvedLocks);
     BackupRequest round = builder.build();

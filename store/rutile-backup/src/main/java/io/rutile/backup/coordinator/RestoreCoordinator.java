@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.coordinator.BackupException.Kind;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.importsstpb.SwitchMode;
@@ -148,7 +149,7 @@ public final class RestoreCoordinator {
     }
   }
 
-  private Lease pauseScheduling(KeyFormat keys, KeySpan span) {
+  private Lease pauseScheduling(KeyFormat keys, KeyRange span) {
     return Lease.acquire(
         "the pause of scheduling",
         context,

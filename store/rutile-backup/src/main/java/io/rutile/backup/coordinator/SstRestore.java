@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.base.error.RutileException;
 import io.rutile.client.internal.route.RegionWalk;
@@ -39,7 +40,7 @@ final class SstRestore {
   }
 
   void restore(FileGroup group) {
-    KeySpan span = group.span();
+    KeyRange span = group.span();
     regions
         .run(keys.encode(span.start()), keys.encode(span.end()), slice -> restore(group, slice))
         .ifPresent(reason -> {

@@ -1,5 +1,6 @@
 package io.rutile.backup.export;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.bytes.Bytes;
@@ -9,7 +10,6 @@ import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.kvrpcpb.APIVersion;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.raw.RawEntries;
 

@@ -1,12 +1,12 @@
 package io.rutile.backup.export;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.backup.File;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;

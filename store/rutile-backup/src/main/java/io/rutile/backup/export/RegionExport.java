@@ -1,5 +1,6 @@
 package io.rutile.backup.export;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.storage.Sha256;
@@ -14,7 +15,6 @@ import io.rutile.proto.backup.File;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionSnapshot;

@@ -1,8 +1,8 @@
 package io.rutile.backup.export;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Region;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.store.RegionStatus;
 import java.util.ArrayList;
 import java.util.List;

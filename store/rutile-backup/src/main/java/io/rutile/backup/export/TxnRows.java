@@ -1,9 +1,9 @@
 package io.rutile.backup.export;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.Write;

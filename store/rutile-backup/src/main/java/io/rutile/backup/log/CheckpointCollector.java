@@ -1,5 +1,6 @@
 package io.rutile.backup.log;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.text.Texts;
 import io.rutile.client.pd.RegionInfo;
@@ -7,7 +8,6 @@ import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
-import io.rutile.region.ReadGuard.KeyRange;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;

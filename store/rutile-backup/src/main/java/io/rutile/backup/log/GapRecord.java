@@ -1,7 +1,7 @@
 package io.rutile.backup.log;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
-import io.rutile.region.ReadGuard.KeyRange;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;

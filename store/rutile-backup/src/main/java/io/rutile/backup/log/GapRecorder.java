@@ -1,6 +1,6 @@
 package io.rutile.backup.log;
 
-import io.rutile.region.ReadGuard.KeyRange;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.region.RegionErrors;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

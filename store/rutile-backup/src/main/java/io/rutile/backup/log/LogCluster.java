@@ -1,10 +1,10 @@
 package io.rutile.backup.log;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
-import io.rutile.region.ReadGuard.KeyRange;
 import java.util.List;
 
 /**

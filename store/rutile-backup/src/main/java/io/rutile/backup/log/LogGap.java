@@ -1,8 +1,8 @@
 package io.rutile.backup.log;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.TimeStamp;
-import io.rutile.region.ReadGuard.KeyRange;
 import java.time.Instant;
 
 /**

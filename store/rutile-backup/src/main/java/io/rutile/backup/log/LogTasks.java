@@ -1,5 +1,6 @@
 package io.rutile.backup.log;
 
+import io.rutile.base.bytes.KeyRange;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
@@ -13,7 +14,6 @@ import io.rutile.backup.log.TaskBoard.Put;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;
-import io.rutile.region.ReadGuard.KeyRange;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.rutile.backup.log;
 
-import io.rutile.region.ReadGuard.KeyRange;
+import io.rutile.base.bytes.KeyRange;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 

@@ -1,5 +1,7 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,18 +21,16 @@ import org.junit.jupiter.api.Test;
 
 /** No key is skipped or counted twice where the coordinator divides a range. */
 class KeyRangesTest {
-  private static KeySpan span(String start, String end) {
-    return new KeySpan(ByteString.copyFromUtf8(start), ByteString.copyFromUtf8(end));
+  private static KeyRange span(String start, String end) {
+    return new KeyRange(start.getBytes(UTF_8), end.getBytes(UTF_8));
   }
 
   private static File file(String start, String end) {
-    KeySpan span = span(start, end);
-    return File.newBuilder().setStartKey(span.start()).setEndKey(span.end()).build();
+    return File.newBuilder().setStartKey(ByteString.copyFromUtf8(start)).setEndKey(ByteString.copyFromUtf8(end)).build();
   }
 
   private static RegionInfo region(String start, String end) {
-    KeySpan span = span(start, end);
-    Region region = Region.newBuilder().setStartKey(span.start()).setEndKey(span.end()).build();
+    Region region = Region.newBuilder().setStartKey(ByteString.copyFromUtf8(start)).setEndKey(ByteString.copyFromUtf8(end)).build();
     return new RegionInfo(region, Peer.getDefaultInstance(), List.of(), List.of(), null);
   }
 
@@ -55,7 +55,7 @@ class KeyRangesTest {
         .containsExactly(
             span("a", "b"), span("b", "c"), span("c", "e"), span("e", "f"), span("f", ""));
     assertThatThrownBy(
-            () -> FileGroup.partition(KeySpan.ALL, List.of(file("a", "c"), file("b", "d"))))
+            () -> FileGroup.partition(KeyRange.ALL, List.of(file("a", "c"), file("b", "d"))))
         .hasMessageContaining("corrupt");
   }
 
@@ -66,14 +66,14 @@ class KeyRangesTest {
                 List.of(region("", "c"), region("f", "")),
                 List.of(region("c", "f"), region("f", "")))
             .iterator();
-    List<KeySpan> visited = new ArrayList<>();
+    List<KeyRange> visited = new ArrayList<>();
     Optional<String> failure =
         new RegionWalk((_, _, _) -> answers.next(), Clock.system(), Duration.ofMinutes(1))
             .run(
                 new byte[] {'a'},
                 new byte[] {'x'},
                 slice -> {
-                  visited.add(new KeySpan(slice.start(), slice.end()));
+                  visited.add(new KeyRange(slice.start().toByteArray(), slice.end().toByteArray()));
                   return Optional.empty();
                 });
     assertThat(failure).isEmpty();

@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LogChecksumTest {
   private static final long BACKUP_TS = 200;
   private static final long RESTORE_TS = 1800;
-  private static final KeySpan SPAN = KeySpan.of(key(10), key(90));
+  private static final KeyRange SPAN = new KeyRange(key(10), key(90));
 
   private final Map<String, List<LogEvent>> contents = new HashMap<>();
 
@@ -108,7 +109,7 @@ class LogChecksumTest {
       if (type.changesValue()
           && ts > BACKUP_TS
           && ts <= RESTORE_TS
-          && Bytes.inRange(key, SPAN.startKey(), SPAN.endKey())) {
+          && Bytes.inRange(key, SPAN.start(), SPAN.end())) {
         newest.put(key, value);
       }
     }

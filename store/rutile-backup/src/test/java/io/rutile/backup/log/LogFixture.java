@@ -1,5 +1,6 @@
 package io.rutile.backup.log;
 
+import io.rutile.base.bytes.KeyRange;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -26,7 +27,6 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.region.Applied;
 import io.rutile.region.Modify;
 import io.rutile.region.ReadGuard;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;

@@ -1,11 +1,11 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.scan.IndexRows;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.IndexLookUp;

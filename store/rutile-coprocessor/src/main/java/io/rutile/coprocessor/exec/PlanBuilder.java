@@ -1,9 +1,10 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.scan.IndexRows;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.coprocessor.scan.TableRows;
@@ -133,7 +134,7 @@ final class PlanBuilder {
 
   private Scan tableScan(TableScan scan) {
     TableRows rows = new TableRows(scan, store.keyPrefix());
-    ranges.forEach(range -> range.check(store.keyPrefix()));
+    ranges.forEach(range -> TableRanges.check(range, store.keyPrefix()));
     // Keys with a number as their handle have one length.
     boolean oneLength = scan.getPrimaryColumnIdsCount() == 0;
     return new Scan(
@@ -149,7 +150,7 @@ final class PlanBuilder {
 
   private Scan indexScan(IndexScan scan) {
     IndexRows rows = new IndexRows(scan, store.keyPrefix());
-    ranges.forEach(range -> range.check(store.keyPrefix()));
+    ranges.forEach(range -> TableRanges.check(range, store.keyPrefix()));
     return new Scan(
         execution,
         new RangeScan(

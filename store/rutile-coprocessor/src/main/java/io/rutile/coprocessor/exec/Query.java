@@ -1,12 +1,12 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.eval.TimeZones;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.proto.tipb.DAGRequest;

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.coprocessor.memory.QueryMemory;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.coprocessor.scan.TableRows;

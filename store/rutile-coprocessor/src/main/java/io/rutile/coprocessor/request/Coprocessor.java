@@ -1,5 +1,7 @@
 package io.rutile.coprocessor.request;
 
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.coprocessor.scan.TableRanges;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -13,7 +15,6 @@ import io.rutile.base.config.Setting;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Execution;
 import io.rutile.coprocessor.exec.Query;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.statistics.Analyze;
 import io.rutile.coprocessor.statistics.Checksum;
 import io.rutile.proto.coprocessor.Request;
@@ -115,7 +116,7 @@ public final class Coprocessor {
 
   private CompletionStage<Response> read(
       Request request, long fallbackTs, Function<List<KeyRange>, Work> work) {
-    List<KeyRange> ranges = request.getRangesList().stream().map(KeyRange::of).toList();
+    List<KeyRange> ranges = request.getRangesList().stream().map(TableRanges::fromProto).toList();
     long startTs = request.getStartTs() == 0 ? fallbackTs : request.getStartTs();
     return storage.query(
         new RegionRead(request, startTs, ranges, work.apply(ranges), further, clock, settings));
@@ -141,7 +142,7 @@ public final class Coprocessor {
               .getTimeDetailV2Builder()
               .setKvReadWallTimeNs(result.scanNanos());
           KeyRange scanned = result.scanned();
-          return scanned == null ? response : response.setRange(scanned.toProto());
+          return scanned == null ? response : response.setRange(TableRanges.toProto(scanned));
         });
   }
 

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.request;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
@@ -7,7 +8,6 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.memory.QueryMemory;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
 import io.rutile.proto.errorpb.Error;
@@ -41,7 +41,7 @@ final class RegionRead implements ReadCommand<Response> {
   private final Request request;
   private final Context context;
   private final long startTs;
-  private final List<ReadGuard.KeyRange> ranges;
+  private final List<KeyRange> ranges;
   private final ReadSpec spec;
   private final Work work;
   private final FurtherRegions further;
@@ -70,8 +70,8 @@ final class RegionRead implements ReadCommand<Response> {
             + (asked > 0 ? TimeUnit.MILLISECONDS.toNanos(asked) : settings.maxDuration().toNanos());
   }
 
-  private static ReadGuard.KeyRange encode(KeyRange range) {
-    return new ReadGuard.KeyRange(
+  private static KeyRange encode(KeyRange range) {
+    return new KeyRange(
         KeyCodec.encode(range.start()),
         range.end().length == 0 ? Bytes.EMPTY : KeyCodec.encode(range.end()));
   }

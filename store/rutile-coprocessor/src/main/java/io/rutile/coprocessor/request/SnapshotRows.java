@@ -1,8 +1,8 @@
 package io.rutile.coprocessor.request;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
@@ -36,7 +36,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
    * Where rows could not be read when it was tried last. Keys are asked for in their order, so this
    * spares nearly all further tries.
    */
-  private ReadGuard.@Nullable KeyRange refused;
+  private @Nullable KeyRange refused;
 
   SnapshotRows(ReadEnv env, Context context, ReadSpec spec, FurtherRegions further) {
     this.env = env;
@@ -74,8 +74,8 @@ final class SnapshotRows implements RowStore, AutoCloseable {
     if (refused != null && Bytes.inRange(encodedKey, refused.start(), refused.end())) {
       return null;
     }
-    ReadGuard.KeyRange keys =
-        new ReadGuard.KeyRange(KeyCodec.encode(table.start()), KeyCodec.encode(table.end()));
+    KeyRange keys =
+        new KeyRange(KeyCodec.encode(table.start()), KeyCodec.encode(table.end()));
     FurtherRegions.Answer answer = further.open(context, spec, encodedKey, keys);
     RegionSnapshot snapshot = answer.snapshot();
     if (snapshot == null) {

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.scan;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.txn.mvcc.BlockScanner;
 import io.rutile.txn.mvcc.RowSink;
 import java.util.ArrayList;
@@ -79,7 +80,7 @@ public final class RangeScan {
     }
     KeyRange range = ranges.get(next++);
     counts.add(0L);
-    if (range.isOneKey() || (oneLength && range.isOneOfItsLength())) {
+    if (TableRanges.isOneKey(range) || (oneLength && TableRanges.isOneOfItsLength(range))) {
       scanner.get(range.start(), sink);
     } else {
       scanner.begin(range.start(), range.end());

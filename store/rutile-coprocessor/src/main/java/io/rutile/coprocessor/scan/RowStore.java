@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.scan;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.txn.mvcc.BlockScanner;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.statistics;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.rutile.base.clock.Clock;
@@ -7,7 +8,6 @@ import io.rutile.coprocessor.codec.MessageBytes;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.memory.QueryMemory;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;
 import io.rutile.proto.tipb.AnalyzeColumnsResp;

@@ -1,9 +1,9 @@
 package io.rutile.coprocessor.statistics;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.memory.QueryMemory;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.proto.tipb.ChecksumAlgorithm;

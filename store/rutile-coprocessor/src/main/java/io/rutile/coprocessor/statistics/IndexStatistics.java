@@ -1,5 +1,7 @@
 package io.rutile.coprocessor.statistics;
 
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.codec.Datums;
@@ -7,7 +9,6 @@ import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.memory.QueryMemory;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;
@@ -87,7 +88,7 @@ final class IndexStatistics {
       Checkpoint checkpoint) {
     IndexStatistics statistics = new IndexStatistics(request);
     int prefix = store.keyPrefix();
-    ranges.forEach(range -> range.check(prefix));
+    ranges.forEach(range -> TableRanges.check(range, prefix));
     RangeScan scan = new RangeScan(store.open(false, true, false), ranges, false, false);
     RowBlock block = new RowBlock(QueryMemory.current().batch());
     boolean more = true;

@@ -1,5 +1,7 @@
 package io.rutile.coprocessor.statistics;
 
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.coprocessor.codec.Datums;
@@ -14,7 +16,6 @@ import io.rutile.coprocessor.exec.Batch;
 import io.rutile.coprocessor.exec.Execution;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.exec.Scan;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.coprocessor.scan.TableRows;
@@ -49,7 +50,7 @@ final class TableColumns {
     if (request.getColumnsInfoCount() == 0) {
       throw new PlanException("empty columns_info");
     }
-    ranges.forEach(range -> range.check(store.keyPrefix()));
+    ranges.forEach(range -> TableRanges.check(range, store.keyPrefix()));
     TableRows rows =
         new TableRows(
             TableScan.newBuilder()

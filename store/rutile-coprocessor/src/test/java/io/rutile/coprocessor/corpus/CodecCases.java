@@ -1,10 +1,10 @@
 package io.rutile.coprocessor.corpus;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.exec.Query;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.proto.tipb.ColumnInfo;
 import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.EncodeType;

@@ -1,10 +1,10 @@
 package io.rutile.coprocessor.corpus;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.SelectResponse;
 import java.io.IOException;

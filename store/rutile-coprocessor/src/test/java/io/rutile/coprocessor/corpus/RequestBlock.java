@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.corpus;
 
-import io.rutile.coprocessor.scan.KeyRange;
+import io.rutile.base.bytes.KeyRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

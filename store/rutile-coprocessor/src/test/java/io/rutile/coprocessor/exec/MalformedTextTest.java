@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.bytes.KeyRange;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +10,6 @@ import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.corpus.MemoryRows;
 import io.rutile.coprocessor.eval.MysqlType;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.proto.tipb.Aggregation;
 import io.rutile.proto.tipb.ByItem;
 import io.rutile.proto.tipb.ColumnInfo;

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -15,7 +16,6 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.MysqlType;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.Aggregation;
 import io.rutile.proto.tipb.ByItem;

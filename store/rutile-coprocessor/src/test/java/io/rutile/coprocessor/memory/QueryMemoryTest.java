@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.memory;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +12,6 @@ import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.corpus.MemoryRows;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.exec.Query;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.coprocessor.statistics.Analyze;
 import io.rutile.proto.tipb.Aggregation;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;

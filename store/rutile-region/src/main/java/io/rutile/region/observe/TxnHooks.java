@@ -1,7 +1,7 @@
 package io.rutile.region.observe;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.LockInfo;
-import io.rutile.region.ReadGuard.KeyRange;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -1,5 +1,6 @@
 package io.rutile.server.access;
 
+import io.rutile.base.bytes.KeyRange;
 import static io.rutile.server.access.TenantKeys.readable;
 import static io.rutile.server.access.TenantKeys.writable;
 
@@ -18,7 +19,6 @@ import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.FlushRequest;
 import io.rutile.proto.kvrpcpb.GetRequest;
-import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
@@ -44,7 +44,6 @@ import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
 import io.rutile.proto.metapb.Region;
 import io.rutile.rpc.access.Caller;
 import io.rutile.rpc.access.KeySet;
-import io.rutile.rpc.access.KeySet.Range;
 import io.rutile.rpc.access.RequestFilter;
 import java.util.List;
 import java.util.Optional;
@@ -153,8 +152,8 @@ public final class StoreRequestFilter implements RequestFilter {
     keys.require(primary);
   }
 
-  private static void checkRanges(TenantKeys keys, List<KeyRange> ranges, boolean reverse) {
-    for (KeyRange range : ranges) {
+  private static void checkRanges(TenantKeys keys, List<io.rutile.proto.kvrpcpb.KeyRange> ranges, boolean reverse) {
+    for (var range : ranges) {
       if (reverse) {
         keys.require(range.getEndKey(), range.getStartKey());
       } else {
@@ -178,9 +177,9 @@ public final class StoreRequestFilter implements RequestFilter {
     if (feed.hasDeregister() || feed.hasNotifyTxnStatus()) {
       return;
     }
-    List<Range> encoded =
+    List<KeyRange> encoded =
         tenant.privileges().readable().ranges().stream()
-            .map(range -> new Range(encodeBound(range.start()), encodeBound(range.end())))
+            .map(range -> new KeyRange(encodeBound(range.start()), encodeBound(range.end())))
             .toList();
     new TenantKeys(tenant, KeySet.of(encoded), "watch")
         .require(feed.getStartKey(), feed.getEndKey());

@@ -1,11 +1,11 @@
 package io.rutile.server.access;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.base.log.Redaction;
 import io.rutile.rpc.access.AccessDeniedException;
 import io.rutile.rpc.access.Caller;
 import io.rutile.rpc.access.KeySet;
-import io.rutile.rpc.access.KeySet.Range;
 import java.util.Arrays;
 import java.util.List;
 
@@ -57,16 +57,16 @@ public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
   }
 
   void require(ByteString start, ByteString end) {
-    require(new Range(start.toByteArray(), end.toByteArray()));
+    require(new KeyRange(start.toByteArray(), end.toByteArray()));
   }
 
-  void require(Range range) {
+  void require(KeyRange range) {
     if (!allowed.contains(range)) {
       throw deny(range, "");
     }
   }
 
-  AccessDeniedException deny(Range range, String advice) {
+  AccessDeniedException deny(KeyRange range, String advice) {
     String start = range.start().length == 0 ? "-inf" : shown(range.start());
     String end = range.end().length == 0 ? "+inf" : shown(range.end());
     return tenant.deny(verb + " the range [" + start + ", " + end + ")" + advice);

@@ -1,10 +1,10 @@
 package io.rutile.server.access;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;
-import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.KeyRanges;
 import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.ResolveLockRequest;
@@ -93,9 +93,9 @@ final class TenantLocks {
 
   private static KeyRanges ranges(KeySet keys) {
     KeyRanges.Builder ranges = KeyRanges.newBuilder();
-    for (KeySet.Range range : keys.ranges()) {
+    for (KeyRange range : keys.ranges()) {
       ranges.addRanges(
-          KeyRange.newBuilder()
+          io.rutile.proto.kvrpcpb.KeyRange.newBuilder()
               .setStartKey(ByteString.copyFrom(range.start()))
               .setEndKey(ByteString.copyFrom(range.end())));
     }

@@ -1,5 +1,6 @@
 package io.rutile.server.access;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
@@ -10,7 +11,6 @@ import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.proto.metapb.Region;
 import io.rutile.rpc.access.Caller;
-import io.rutile.rpc.access.KeySet.Range;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -25,22 +25,21 @@ import java.util.function.LongFunction;
  * readable key is refused.
  */
 final class TenantScans {
-  private static final Range EVERYTHING = Range.withPrefix(Bytes.EMPTY);
 
   private final LongFunction<Optional<Region>> regions;
 
   /** A scan's keys as requests name them: a reverse scan starts at its upper bound. */
   private record Bounds(ByteString start, ByteString end, boolean reverse) {
-    static Bounds of(Range range, boolean reverse) {
+    static Bounds of(KeyRange range, boolean reverse) {
       ByteString lower = ByteString.copyFrom(range.start());
       ByteString upper = ByteString.copyFrom(range.end());
       return reverse ? new Bounds(upper, lower, true) : new Bounds(lower, upper, false);
     }
 
-    Range range() {
+    KeyRange range() {
       return reverse
-          ? new Range(end.toByteArray(), start.toByteArray())
-          : new Range(start.toByteArray(), end.toByteArray());
+          ? new KeyRange(end.toByteArray(), start.toByteArray())
+          : new KeyRange(start.toByteArray(), end.toByteArray());
     }
   }
 
@@ -72,18 +71,18 @@ final class TenantScans {
    * @param encoded whether the region's boundaries are encoded keys
    */
   private Bounds narrow(TenantKeys keys, Bounds asked, Context context, boolean encoded) {
-    Range range = asked.range();
+    KeyRange range = asked.range();
     if (keys.allowed().contains(range)) {
       return asked;
     }
-    Optional<Range> region = regionRange(context, encoded);
+    Optional<KeyRange> region = regionRange(context, encoded);
     if (keys.allowed().within(range).isEmpty()
         && region.isPresent()
         && !startsAtBoundary(asked, region.get())) {
       throw keys.deny(range, "");
     }
-    Range inRegion = range.intersection(region.orElse(EVERYTHING));
-    List<Range> parts = keys.allowed().within(inRegion);
+    KeyRange inRegion = range.intersection(region.orElse(KeyRange.ALL));
+    List<KeyRange> parts = keys.allowed().within(inRegion);
     if (parts.size() > 1) {
       // Serving only the first would tell the client that the region has no more keys.
       throw keys.deny(range, ": it spans several granted prefixes, so scan them one by one");
@@ -93,13 +92,13 @@ final class TenantScans {
   }
 
   /** Empty if the client's view of the region is stale, which the scan itself will report. */
-  private Optional<Range> regionRange(Context context, boolean encoded) {
+  private Optional<KeyRange> regionRange(Context context, boolean encoded) {
     return regions
         .apply(context.getRegionId())
         .filter(
             region -> region.getRegionEpoch().getVersion() == context.getRegionEpoch().getVersion())
         .map(region ->
-            new Range(
+            new KeyRange(
                 userKey(region.getStartKey(), encoded), userKey(region.getEndKey(), encoded)));
   }
 
@@ -107,14 +106,14 @@ final class TenantScans {
     return encoded ? KeyCodec.decodeBound(boundary.toByteArray()) : boundary.toByteArray();
   }
 
-  private static boolean startsAtBoundary(Bounds scan, Range region) {
+  private static boolean startsAtBoundary(Bounds scan, KeyRange region) {
     return Arrays.equals(scan.start.toByteArray(), scan.reverse ? region.end() : region.start());
   }
 
   /** An empty range where the scan starts, since it must start in its region. */
-  private static Range nothingAt(Range range, boolean reverse) {
+  private static KeyRange nothingAt(KeyRange range, boolean reverse) {
     byte[] start = reverse && range.end().length > 0 ? range.end() : range.start();
     byte[] key = start.length > 0 ? start : Bytes.next(start);
-    return new Range(key, key);
+    return new KeyRange(key, key);
   }
 }

@@ -1,9 +1,9 @@
 package io.rutile.server.node;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.LockInfo;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.observe.RecordReader;
 import io.rutile.region.observe.TxnHooks;

@@ -1,5 +1,6 @@
 package io.rutile.server.resolvedts;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.TimeStamp;
@@ -7,7 +8,6 @@ import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.cdc.OnDemandResolver;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionSnapshot;

@@ -1,5 +1,6 @@
 package io.rutile.server.service;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.log.LogGap;
 import io.rutile.backup.log.UnloggedWrites;
@@ -9,7 +10,6 @@ import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.DeleteRangeResponse;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.region.RegionErrorException;
 import io.rutile.txn.storage.TxnKv;
 import java.util.concurrent.CompletableFuture;

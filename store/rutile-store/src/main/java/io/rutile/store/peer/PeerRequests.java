@@ -1,5 +1,6 @@
 package io.rutile.store.peer;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.eraftpb.Entry;
@@ -179,7 +180,7 @@ final class PeerRequests {
             .store()
             .hooks()
             .admitsEarlyRead(
-                image.id(), stale.readTs(), new ReadGuard.KeyRange(image.start(), image.end()));
+                image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
   }
 
   /** Frees the clients that wait for the stalled disk of a peer that does not lead. */

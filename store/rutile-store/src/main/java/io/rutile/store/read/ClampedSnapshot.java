@@ -1,12 +1,12 @@
 package io.rutile.store.read;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.InPlaceCursor;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.region.Buckets;

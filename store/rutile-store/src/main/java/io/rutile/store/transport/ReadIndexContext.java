@@ -1,5 +1,6 @@
 package io.rutile.store.transport;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageLite;
@@ -7,7 +8,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
-import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.raftcmdpb.RaftCmdRequest;
 import io.rutile.proto.raftcmdpb.RaftCmdResponse;
@@ -134,9 +134,9 @@ public record ReadIndexContext(
     RaftCmdRequest.Builder body = RaftCmdRequest.newBuilder();
     for (ReadGuard.Replica read : judged) {
       ReadIndexRequest.Builder request = ReadIndexRequest.newBuilder().setStartTs(read.startTs());
-      for (ReadGuard.KeyRange range : read.ranges()) {
+      for (KeyRange range : read.ranges()) {
         request.addKeyRanges(
-            KeyRange.newBuilder()
+            io.rutile.proto.kvrpcpb.KeyRange.newBuilder()
                 .setStartKey(UnsafeByteOperations.unsafeWrap(range.start()))
                 .setEndKey(UnsafeByteOperations.unsafeWrap(range.end())));
       }
@@ -189,10 +189,10 @@ public record ReadIndexContext(
     return isTikvs ? encodeForTikv(name, TIKVS_LOCK, first) : encode(name, JUDGEMENT, body.build());
   }
 
-  public static List<ReadGuard.KeyRange> ranges(ReadIndexRequest read) {
+  public static List<KeyRange> ranges(ReadIndexRequest read) {
     return read.getKeyRangesList().stream()
         .map(range ->
-            new ReadGuard.KeyRange(
+            new KeyRange(
                 range.getStartKey().toByteArray(), range.getEndKey().toByteArray()))
         .toList();
   }

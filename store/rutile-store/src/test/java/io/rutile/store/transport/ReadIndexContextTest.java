@@ -1,5 +1,6 @@
 package io.rutile.store.transport;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -27,7 +28,7 @@ class ReadIndexContextTest {
 
   private static ReadGuard.Replica read(long startTs, String key) {
     byte[] start = key.getBytes(java.nio.charset.StandardCharsets.UTF_8);
-    return new ReadGuard.Replica(startTs, List.of(new ReadGuard.KeyRange(start, new byte[0])));
+    return new ReadGuard.Replica(startTs, List.of(new KeyRange(start, new byte[0])));
   }
 
   private static ReadIndexContext parse(ByteString bytes) {

@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.bytes.KeyRange;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
@@ -58,7 +59,7 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
         context(),
         spec,
         () ->
-            encodedKeys.stream().map(key -> new ReadGuard.KeyRange(key, Bytes.next(key))).toList());
+            encodedKeys.stream().map(key -> new KeyRange(key, Bytes.next(key))).toList());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.bytes.KeyRange;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
@@ -61,7 +62,7 @@ public final class KvGet implements ReadCommand<GetResponse> {
   @Override
   public ReadGuard guard() {
     return ReadGuards.of(
-        context(), spec, () -> List.of(new ReadGuard.KeyRange(encodedKey, Bytes.next(encodedKey))));
+        context(), spec, () -> List.of(new KeyRange(encodedKey, Bytes.next(encodedKey))));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.errorpb.Error;
@@ -65,7 +66,7 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
 
   @Override
   public ReadGuard guard() {
-    return ReadGuards.of(context(), spec, () -> List.of(new ReadGuard.KeyRange(lower, upper)));
+    return ReadGuards.of(context(), spec, () -> List.of(new KeyRange(lower, upper)));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.txn.mvcc.LockCheck;
@@ -15,7 +16,7 @@ public final class ReadGuards {
   private ReadGuards() {}
 
   public static ReadGuard of(
-      Context context, ReadSpec spec, Supplier<List<ReadGuard.KeyRange>> ranges) {
+      Context context, ReadSpec spec, Supplier<List<KeyRange>> ranges) {
     if (context.getStaleRead()) {
       return new ReadGuard.Stale(spec.readTs());
     }

@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.txn.command.action.Requests;
@@ -50,10 +51,10 @@ public final class ReadPreparation {
       ConcurrencyView concurrency,
       Context context,
       ReadSpec spec,
-      Iterable<ReadGuard.KeyRange> encodedRanges) {
+      Iterable<KeyRange> encodedRanges) {
     if (raiseMaxTs(concurrency, context, spec)) {
       ConcurrencyView.LockVisitor visitor = visitor(spec);
-      for (ReadGuard.KeyRange range : encodedRanges) {
+      for (KeyRange range : encodedRanges) {
         concurrency.checkRange(range.start(), range.end(), visitor);
       }
     }

@@ -1,8 +1,8 @@
 package io.rutile.txn.gc;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.EngineReader;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.txn.command.action.GcAction;
 import io.rutile.txn.command.action.TxnChanges;
 import java.util.ArrayDeque;

@@ -1,10 +1,10 @@
 package io.rutile.txn.resolvedts;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.Modify;
 import io.rutile.region.RegionSnapshot;

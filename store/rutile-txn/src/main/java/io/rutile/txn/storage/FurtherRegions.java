@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
@@ -36,7 +37,7 @@ public final class FurtherRegions {
    *     would have to ask its peers, and when a lock or a flashback is in the way
    * @param keys for which the answer is the same, so that nobody asks for each of them
    */
-  public record Answer(@Nullable RegionSnapshot snapshot, ReadGuard.KeyRange keys) {}
+  public record Answer(@Nullable RegionSnapshot snapshot, KeyRange keys) {}
 
   /**
    * Opens the region that has a key.
@@ -45,13 +46,13 @@ public final class FurtherRegions {
    * @param keys all that may ever be read in the snapshot: locks in memory are looked for once,
    *     before it is taken
    */
-  public Answer open(Context context, ReadSpec spec, byte[] encodedKey, ReadGuard.KeyRange keys) {
+  public Answer open(Context context, ReadSpec spec, byte[] encodedKey, KeyRange keys) {
     if (context.getStaleRead() || context.getReplicaRead()) {
       return new Answer(null, keys);
     }
     RegionGate.Leading leading = gate.leading(encodedKey);
     if (leading == null) {
-      return new Answer(null, new ReadGuard.KeyRange(encodedKey, Bytes.next(encodedKey)));
+      return new Answer(null, new KeyRange(encodedKey, Bytes.next(encodedKey)));
     }
     try {
       ReadPreparation.ranges(concurrency, context, spec, List.of(keys));

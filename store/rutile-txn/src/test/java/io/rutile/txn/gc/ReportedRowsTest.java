@@ -1,5 +1,6 @@
 package io.rutile.txn.gc;
 
+import io.rutile.base.bytes.KeyRange;
 import static io.rutile.txn.testing.GcFixture.T0;
 import static io.rutile.txn.testing.GcFixture.row;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,7 +11,6 @@ import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.ForwardingEngine;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;

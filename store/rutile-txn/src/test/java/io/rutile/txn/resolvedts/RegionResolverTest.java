@@ -1,12 +1,12 @@
 package io.rutile.txn.resolvedts;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.TxnStatus;

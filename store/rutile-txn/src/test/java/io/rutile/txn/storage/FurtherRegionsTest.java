@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import io.rutile.base.bytes.KeyRange;
 import static io.rutile.txn.testing.TestStorage.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,7 +45,7 @@ class FurtherRegionsTest {
   }
 
   private FurtherRegions.Answer open(String key, Context context) {
-    ReadGuard.KeyRange keys = new ReadGuard.KeyRange(encoded("f"), encoded("h"));
+    KeyRange keys = new KeyRange(encoded("f"), encoded("h"));
     return store
         .storage()
         .furtherRegions()

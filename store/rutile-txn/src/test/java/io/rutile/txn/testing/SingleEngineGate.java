@@ -1,5 +1,6 @@
 package io.rutile.txn.testing;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.CachedRows;
@@ -184,7 +185,7 @@ public final class SingleEngineGate implements RegionGate {
   public @Nullable Leading leading(byte[] encodedKey) {
     return Bytes.inRange(encodedKey, start, end)
         ? new Leading(
-            Context.newBuilder().setRegionId(regionId).build(), new ReadGuard.KeyRange(start, end))
+            Context.newBuilder().setRegionId(regionId).build(), new KeyRange(start, end))
         : null;
   }
 

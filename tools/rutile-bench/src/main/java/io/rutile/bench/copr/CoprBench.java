@@ -1,5 +1,6 @@
 package io.rutile.bench.copr;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
@@ -7,7 +8,6 @@ import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.coprocessor.exec.Query;
-import io.rutile.coprocessor.scan.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EngineSnapshot;

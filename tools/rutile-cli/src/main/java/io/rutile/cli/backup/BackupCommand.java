@@ -1,9 +1,9 @@
 package io.rutile.cli.backup;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.coordinator.BackupCoordinator;
 import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.BackupSpec;
-import io.rutile.backup.coordinator.KeySpan;
 import io.rutile.backup.coordinator.Timestamps;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.base.text.Texts;
@@ -116,7 +116,7 @@ public final class BackupCommand implements Runnable {
     long bytesPerSecond = (long) Math.clamp(rateLimit, -1, Integer.MAX_VALUE) * MEGABYTE;
     return new BackupSpec(
         StorageUrl.parse(storage, System.getenv()),
-        KeySpan.of(key("--start", start), key("--end", end)),
+        new KeyRange(key("--start", start), key("--end", end)),
         raw,
         at.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Timestamps.parse(at)),
         since.isEmpty() ? Optional.empty() : Optional.of(StorageUrl.parse(since, System.getenv())),

@@ -1,5 +1,6 @@
 package io.rutile.verify.cluster;
 
+import io.rutile.base.bytes.KeyRange;
 import static io.rutile.verify.cluster.ClusterViolation.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -13,7 +14,6 @@ import io.rutile.proto.backup.DataFileGroup;
 import io.rutile.proto.backup.DataFileInfo;
 import io.rutile.proto.backup.Metadata;
 import io.rutile.proto.logbackuppb.FlushEvent;
-import io.rutile.region.ReadGuard.KeyRange;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;

@@ -1,9 +1,9 @@
 package io.rutile.verify.cluster;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.ClusterClient;
 import io.rutile.backup.coordinator.CoordinatorContext;
-import io.rutile.backup.coordinator.KeySpan;
 import io.rutile.backup.coordinator.ProgressListener;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.codec.KeyCodec;
@@ -105,7 +105,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   }
 
   @Override
-  public long gcSafePoint(KeySpan span) {
+  public long gcSafePoint(KeyRange span) {
     return cluster.pd.gcSafePoint();
   }
 

@@ -1,11 +1,11 @@
 package io.rutile.verify.cluster;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.log.LogCluster;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
-import io.rutile.region.ReadGuard.KeyRange;
 import java.util.List;
 
 /**

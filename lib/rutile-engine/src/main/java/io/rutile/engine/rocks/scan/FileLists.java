@@ -1,6 +1,6 @@
 package io.rutile.engine.rocks.scan;
 
-import io.rutile.engine.api.KeyRange;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.rocks.ffi.LevelFiles;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;

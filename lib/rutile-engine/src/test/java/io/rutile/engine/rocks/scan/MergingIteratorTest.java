@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks.scan;
 
+import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
@@ -11,7 +12,6 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.api.InPlaceCursor;
-import io.rutile.engine.api.KeyRange;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;

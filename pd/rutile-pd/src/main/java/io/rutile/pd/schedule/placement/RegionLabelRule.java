@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.placement;
 
+import io.rutile.base.bytes.KeyRange;
 import java.util.List;
 
 /**
@@ -24,11 +25,6 @@ public record RegionLabelRule(String id, int index, List<Label> labels, List<Key
       return new Label(key, value, "", "", Long.MAX_VALUE);
     }
   }
-
-  /**
-   * Keys from {@code start} to before {@code end}; an empty end is unbounded. Not to be changed.
-   */
-  public record KeyRange(byte[] start, byte[] end) {}
 
   public RegionLabelRule {
     labels = List.copyOf(labels);

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.placement;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.core.RegionInfo;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ public final class RegionLabels {
     sorted.forEach(rule -> byId.put(rule.id(), rule));
     List<byte[]> boundaries = new ArrayList<>();
     for (RegionLabelRule rule : sorted) {
-      for (RegionLabelRule.KeyRange range : rule.ranges()) {
+      for (KeyRange range : rule.ranges()) {
         boundaries.add(range.start());
         boundaries.add(range.end());
       }

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.placement;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.config.ReadableDuration;
 import java.time.DateTimeException;
@@ -126,7 +127,7 @@ public final class RuleJson {
     json.put("labels", labels);
     json.put("rule_type", KEY_RANGE);
     List<Object> ranges = new ArrayList<>();
-    for (RegionLabelRule.KeyRange range : rule.ranges()) {
+    for (KeyRange range : rule.ranges()) {
       Map<String, Object> one = new LinkedHashMap<>();
       one.put("start_key", hex(range.start()));
       one.put("end_key", hex(range.end()));
@@ -150,14 +151,14 @@ public final class RuleJson {
       labels.add(labelOf(one, nowMillis));
     }
     require(!labels.isEmpty(), "no region labels");
-    List<RegionLabelRule.KeyRange> ranges = new ArrayList<>();
+    List<KeyRange> ranges = new ArrayList<>();
     for (Map<String, ?> one : objects(json.get("data"), "data")) {
       byte[] start = key(one, "start_key");
       byte[] end = key(one, "end_key");
       require(
           end.length == 0 || Bytes.compare(start, end) < 0,
           "endKey should be greater than startKey");
-      ranges.add(new RegionLabelRule.KeyRange(start, end));
+      ranges.add(new KeyRange(start, end));
     }
     require(!ranges.isEmpty(), "no key ranges");
     return new RegionLabelRule(id, number(json, "index"), labels, ranges);

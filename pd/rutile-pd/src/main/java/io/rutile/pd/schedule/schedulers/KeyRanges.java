@@ -1,8 +1,8 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.core.RegionInfo;
-import io.rutile.pd.schedule.placement.RegionLabelRule.KeyRange;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;

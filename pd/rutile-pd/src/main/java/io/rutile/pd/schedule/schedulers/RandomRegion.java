@@ -1,10 +1,10 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.core.LongTree;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
-import io.rutile.pd.schedule.placement.RegionLabelRule.KeyRange;
 import io.rutile.pd.schedule.plan.Planning;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.filter.Safeguard;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
-import io.rutile.pd.schedule.placement.RegionLabelRule.KeyRange;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.StoreFilters;
 import io.rutile.proto.metapb.Peer;

@@ -1,23 +1,26 @@
 package io.rutile.coprocessor.scan;
 
+import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.PlanException;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** User keys from {@code start} up to, but without, {@code end}. Neither array is changed. */
-public record KeyRange(byte[] start, byte[] end) {
+/** What the coprocessor asks of the key ranges in a request, which are bounded user keys. */
+public final class TableRanges {
   private static final int TABLE_BYTES = 1 + Long.BYTES;
 
-  public static KeyRange of(io.rutile.proto.coprocessor.KeyRange range) {
+  private TableRanges() {}
+
+  public static KeyRange fromProto(io.rutile.proto.coprocessor.KeyRange range) {
     return new KeyRange(range.getStart().toByteArray(), range.getEnd().toByteArray());
   }
 
-  public io.rutile.proto.coprocessor.KeyRange toProto() {
+  public static io.rutile.proto.coprocessor.KeyRange toProto(KeyRange range) {
     return io.rutile.proto.coprocessor.KeyRange.newBuilder()
-        .setStart(UnsafeByteOperations.unsafeWrap(start))
-        .setEnd(UnsafeByteOperations.unsafeWrap(end))
+        .setStart(UnsafeByteOperations.unsafeWrap(range.start()))
+        .setEnd(UnsafeByteOperations.unsafeWrap(range.end()))
         .build();
   }
 
@@ -26,7 +29,9 @@ public record KeyRange(byte[] start, byte[] end) {
    *
    * @param keyPrefix see {@link RowStore#keyPrefix}
    */
-  public void check(int keyPrefix) {
+  public static void check(KeyRange range, int keyPrefix) {
+    byte[] start = range.start();
+    byte[] end = range.end();
     checkTable(start, keyPrefix);
     checkTable(end, keyPrefix);
     if (Arrays.compareUnsigned(start, end) >= 0) {
@@ -49,7 +54,9 @@ public record KeyRange(byte[] start, byte[] end) {
   }
 
   /** Whether {@code start} followed by a zero byte is the end, so that it is the only key. */
-  public boolean isOneKey() {
+  public static boolean isOneKey(KeyRange range) {
+    byte[] start = range.start();
+    byte[] end = range.end();
     return end.length == start.length + 1
         && end[start.length] == 0
         && Arrays.equals(start, 0, start.length, end, 0, start.length);
@@ -59,7 +66,9 @@ public record KeyRange(byte[] start, byte[] end) {
    * Whether {@code end} is the next key of the same length, so that {@code start} is the only key
    * if all have one length.
    */
-  public boolean isOneOfItsLength() {
+  public static boolean isOneOfItsLength(KeyRange range) {
+    byte[] start = range.start();
+    byte[] end = range.end();
     if (end.length != start.length) {
       return false;
     }
