@@ -5,13 +5,10 @@ import io.rutile.base.file.TempDirectory;
 import io.rutile.base.thread.Fatal;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
-import io.rutile.server.config.LiveConfig;
-import io.rutile.server.config.Machine;
-import io.rutile.server.config.TikvConfig;
+import io.rutile.server.node.LocalStore;
 import io.rutile.server.node.StoreNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -33,7 +30,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RutileCluster implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RutileCluster.class);
-  private static final String HOST = "127.0.0.1";
 
   private final Path directory;
   private final Map<String, String> settings;
@@ -46,7 +42,8 @@ public final class RutileCluster implements AutoCloseable {
   private RutileCluster(Map<String, String> settings) {
     this.settings = settings;
     this.directory = TempDirectory.create("rutile-embedded-");
-    this.pd = PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), HOST, 0));
+    this.pd =
+        PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), LocalStore.HOST, 0));
   }
 
   /** Starts a cluster and returns once it serves. */
@@ -79,7 +76,7 @@ public final class RutileCluster implements AutoCloseable {
 
   /** Where clients find the cluster: PD's host and port. */
   public String pdEndpoint() {
-    return HOST + ":" + pd.clientPort();
+    return LocalStore.HOST + ":" + pd.clientPort();
   }
 
   /** Host and port of each store that runs. */
@@ -89,15 +86,11 @@ public final class RutileCluster implements AutoCloseable {
 
   /** Adds a store and returns its address. */
   public synchronized String addStore() {
-    Map<String, String> items = new HashMap<>(TikvConfig.sharedMachine());
-    items.put("server.addr", HOST + ":0");
-    items.put("server.status-addr", HOST + ":0");
-    items.put("server.graceful-shutdown-timeout", "1s");
-    items.put("pd.endpoints", pdEndpoint());
-    items.put("storage.data-dir", directory.resolve("tikv-" + ++started).toString());
-    items.putAll(settings);
-    TikvConfig config = TikvConfig.load(null, items, Machine.here());
-    StoreNode store = StoreNode.start(new LiveConfig(config, null, level -> {}), logged());
+    StoreNode store =
+        new LocalStore(directory.resolve("tikv-" + ++started))
+            .pd(pdEndpoint())
+            .setAll(settings)
+            .startEmbedded(logged());
     stores.add(store);
     return store.address();
   }

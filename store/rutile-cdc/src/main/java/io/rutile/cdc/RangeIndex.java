@@ -1,7 +1,7 @@
 package io.rutile.cdc;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;

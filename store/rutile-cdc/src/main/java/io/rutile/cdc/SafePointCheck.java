@@ -1,7 +1,7 @@
 package io.rutile.cdc;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Timers;
 import io.rutile.proto.cdcpb.Error;
 import io.rutile.txn.gc.SafePoints;

@@ -1,10 +1,10 @@
 package io.rutile.cdc;
 
-import io.rutile.base.bytes.KeyRange;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;

@@ -1,6 +1,5 @@
 package io.rutile.importer;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.limit.ConcurrencyLimit;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.log.LogApply;
@@ -9,6 +8,7 @@ import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.ErrorCategory;

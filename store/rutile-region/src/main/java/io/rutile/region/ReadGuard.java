@@ -10,8 +10,8 @@ public sealed interface ReadGuard {
 
   /**
    * Linearizable read on any replica. The leader raises its max_ts to {@code startTs} and refuses
-   * with the lock when an in-memory lock blocks a read of the encoded {@code ranges}; startTs 0 skips that (raw
-   * reads).
+   * with the lock when an in-memory lock blocks a read of the encoded {@code ranges}; startTs 0
+   * skips that (raw reads).
    */
   record Replica(long startTs, List<KeyRange> ranges) implements ReadGuard {}
 

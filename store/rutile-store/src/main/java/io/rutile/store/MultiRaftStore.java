@@ -24,6 +24,7 @@ import io.rutile.store.agent.Mailbox;
 import io.rutile.store.apply.EntryEncoder;
 import io.rutile.store.apply.WriteFlags;
 import io.rutile.store.disk.Standstill;
+import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.peer.PeerCommand;
@@ -529,8 +530,8 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public long diskStallNanos() {
-    return store.health().disk().pendingWriteNanos();
+  public StoreHealth health() {
+    return store.health();
   }
 
   @Override

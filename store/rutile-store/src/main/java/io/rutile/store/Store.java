@@ -11,6 +11,7 @@ import io.rutile.region.Applied;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionGate;
 import io.rutile.store.disk.Standstill;
+import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.read.ReadProgress;
 import io.rutile.store.region.LocalKeys;
@@ -137,8 +138,8 @@ public interface Store extends RegionGate, AutoCloseable {
   /** How slow this store's disk is, from 1 (well) to 100. */
   int slowScore();
 
-  /** Age of the oldest write in flight on the log or data disk, 0 for none. Never blocks. */
-  long diskStallNanos();
+  /** The state of this store's disks. Reading it never blocks. */
+  StoreHealth health();
 
   /** Whether the first failure has stopped the store; its text, or empty while it is healthy. */
   Optional<String> failure();

@@ -1,10 +1,10 @@
 package io.rutile.store;
 
-import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.metapb.Peer;

@@ -13,6 +13,7 @@ import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
 import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
+import io.rutile.server.node.LocalStore;
 import io.rutile.server.node.StoreNode;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -160,19 +161,18 @@ final class PlaygroundCommand implements Callable<Integer> {
   private Map<String, String> items(
       Path directory, PlaygroundHosts hosts, List<PdServer> members, int index) {
     String name = storeName(index);
-    Map<String, String> items = TikvConfig.sharedMachine();
-    items.put("server.addr", host + ":" + nth(kvPort, index));
-    items.put("server.advertise-addr", hosts.advertise() + ":" + nth(kvPort, index));
-    items.put("server.status-addr", host + ":" + nth(statusPort, index));
-    items.put("storage.data-dir", directory.resolve(name).toString());
-    items.put("storage.api-version", String.valueOf(apiVersion));
-    items.put("storage.enable-ttl", String.valueOf(enableTtl));
-    items.put("pd.endpoints", String.join(",", pdEndpoints(hosts, members)));
-    if (stores > 1) { // one alone writes into the playground's log
-      items.put("log.file.filename", directory.resolve(name + ".log").toString());
-      items.put("server.graceful-shutdown-timeout", "1s"); // all stop at once: there is no heir
+    LocalStore store =
+        new LocalStore(directory.resolve(name))
+            .pd(String.join(",", pdEndpoints(hosts, members)))
+            .set("server.addr", host + ":" + nth(kvPort, index))
+            .set("server.advertise-addr", hosts.advertise() + ":" + nth(kvPort, index))
+            .set("server.status-addr", host + ":" + nth(statusPort, index))
+            .set("storage.api-version", String.valueOf(apiVersion))
+            .set("storage.enable-ttl", String.valueOf(enableTtl));
+    if (stores > 1) { // a single store shares the playground's log
+      store.set("log.file.filename", directory.resolve(name + ".log").toString());
     }
-    return items;
+    return store.items();
   }
 
   private static String storeName(int index) {

@@ -18,14 +18,13 @@ import io.rutile.pd.PdServerConfig;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.server.config.Machine;
 import io.rutile.server.config.MemoryPlan;
-import io.rutile.server.config.TikvConfig;
+import io.rutile.server.node.LocalStore;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -42,7 +41,6 @@ import java.util.concurrent.CompletableFuture;
  * closes, which happens however the test's JVM ends. PD then deletes the cluster's directory.
  */
 public final class TestClusterServer {
-  private static final String HOST = "127.0.0.1";
   private static final Duration TRAINING_TIMEOUT = Duration.ofMinutes(2);
 
   private final Path directory;
@@ -90,24 +88,24 @@ public final class TestClusterServer {
   private void runStore(ForegroundProcess process, List<String> settings) {
     CompletableFuture<String> pd = watchInput(() -> ProcessEnd.now(0));
     prepare();
-    Map<String, String> items = storeItems();
+    LocalStore local = new LocalStore(directory.resolve(name));
     for (String setting : settings) {
       String[] keyAndValue = setting.split("=", 2);
-      items.put(keyAndValue[0], keyAndValue[1]);
+      local.set(keyAndValue[0], keyAndValue[1]);
     }
     // Validated while PD is still starting, which also loads the configuration's classes.
-    Logging.setLevel(PlaygroundCommand.config(items).log().level());
-    items.put("pd.endpoints", pd.join());
-    StoreEndpoint store = PlaygroundCommand.startStore(process, PlaygroundCommand.config(items));
+    Logging.setLevel(local.config().log().level());
+    local.pd(pd.join());
+    StoreEndpoint store = PlaygroundCommand.startStore(process, local.config());
     report(store.storeId() + " " + store.address() + " " + store.statusAddress());
   }
 
   private void train(ForegroundProcess process) {
     prepare();
-    Map<String, String> items = storeItems();
+    LocalStore local = new LocalStore(directory.resolve(name));
     String endpoint = startPd(process);
-    items.put("pd.endpoints", endpoint);
-    PlaygroundCommand.startStore(process, PlaygroundCommand.config(items));
+    local.pd(endpoint);
+    PlaygroundCommand.startStore(process, local.config());
     try (Rutile db =
         Rutile.connect(endpoint, ClientOptions.DEFAULT.withTimeout(TRAINING_TIMEOUT))) {
       Bytes key = Bytes.of("key");
@@ -127,17 +125,9 @@ public final class TestClusterServer {
   }
 
   private String startPd(ForegroundProcess process) {
-    PdServerConfig config = PdServerConfig.single("pd", directory.resolve("pd"), HOST, 0);
-    return HOST + ":" + process.opened(PdServer.start(config)).clientPort();
-  }
-
-  private Map<String, String> storeItems() {
-    Map<String, String> items = TikvConfig.sharedMachine();
-    items.put("server.addr", HOST + ":0");
-    items.put("server.status-addr", HOST + ":0");
-    items.put("server.graceful-shutdown-timeout", "1s");
-    items.put("storage.data-dir", directory.resolve(name).toString());
-    return items;
+    PdServerConfig config =
+        PdServerConfig.single("pd", directory.resolve("pd"), LocalStore.HOST, 0);
+    return LocalStore.HOST + ":" + process.opened(PdServer.start(config)).clientPort();
   }
 
   /** Returns the first line of stdin, and runs {@code atEnd} once stdin is closed. */

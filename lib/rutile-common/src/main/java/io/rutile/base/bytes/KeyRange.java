@@ -3,8 +3,8 @@ package io.rutile.base.bytes;
 import java.util.Arrays;
 
 /**
- * The keys in [start, end), where an empty end means no upper bound. Ranges with the same bounds are
- * equal. Whether the keys are encoded is up to the code that holds the range.
+ * The keys in [start, end), where an empty end means no upper bound. Ranges with the same bounds
+ * are equal. Whether the keys are encoded is up to the code that holds the range.
  */
 public record KeyRange(byte[] start, byte[] end) {
   public static final KeyRange ALL = new KeyRange(Bytes.EMPTY, Bytes.EMPTY);

@@ -1,8 +1,8 @@
 package io.rutile.rpc.access;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyspacePrefix;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;

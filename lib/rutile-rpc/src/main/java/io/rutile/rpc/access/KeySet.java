@@ -1,7 +1,7 @@
 package io.rutile.rpc.access;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

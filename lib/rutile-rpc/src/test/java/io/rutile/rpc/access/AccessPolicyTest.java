@@ -1,11 +1,11 @@
 package io.rutile.rpc.access;
 
-import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.proto.accesspb.Grant;
 import io.rutile.proto.accesspb.Policy;

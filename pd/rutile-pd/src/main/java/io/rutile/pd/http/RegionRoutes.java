@@ -1,7 +1,7 @@
 package io.rutile.pd.http;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionFlow;
@@ -11,7 +11,6 @@ import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreRegions;
 import io.rutile.pd.keyspace.KeyspaceBoundaries;
 import io.rutile.pd.schedule.hot.Load;
-import io.rutile.pd.schedule.placement.RegionLabelRule;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;

@@ -1,7 +1,7 @@
 package io.rutile.pd.keyspace;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyspacePrefix;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.pd.core.RegionInfo;

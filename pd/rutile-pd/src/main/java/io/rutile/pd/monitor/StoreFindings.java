@@ -63,7 +63,10 @@ final class StoreFindings {
             "has a stalled disk",
             "Check the disk and the kernel log (`dmesg`). If it does not recover, stop the store so"
                 + " that the others take over.")
-        .withDetails(List.of("A write has been waiting for " + Words.duration(millis) + "."));
+        .withDetails(
+            millis == 0
+                ? List.of()
+                : List.of("A write has been waiting for " + Words.duration(millis) + "."));
   }
 
   private Finding slow() {
@@ -77,9 +80,9 @@ final class StoreFindings {
                 store.id()))
         .withDetails(
             List.of(
-                watch.hasSlowWrites()
-                    ? "Raft log writes keep taking about 100 ms or more."
-                    : "Its slow score is " + store.stats().getSlowScore() + " out of 100."));
+                store.isSlow()
+                    ? "Its slow score is " + store.stats().getSlowScore() + " out of 100."
+                    : "Raft log writes keep taking longer than `raftstore.inspect-interval`."));
   }
 
   private List<Finding> whileServing(List<Finding> known) {

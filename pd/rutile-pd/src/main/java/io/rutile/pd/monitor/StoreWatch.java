@@ -4,8 +4,6 @@ import io.rutile.dashboard.DashboardJson;
 import io.rutile.dashboard.Vitals;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.monitor.Fetcher.Reply;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -16,25 +14,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Heartbeats are ten seconds apart, so only the probe can notice a failure quickly. But a
  * firewall or a wrong address silences the probe too. A heartbeat that arrives while the probe is
  * silent reveals that, and the store is then judged by its heartbeats alone until it answers again.
- * Any HTTP reply counts as an answer, since TiKV and earlier releases have no vitals.
+ * Any HTTP reply counts as an answer, since TiKV and earlier releases have no vitals. A store
+ * judges its own disks; without that verdict, its slow score stands in.
  *
  * <p>Owned by: the health check's thread.
  */
 final class StoreWatch {
   private static final long DISCONNECT_TICKS = StoreInfo.DISCONNECT_NANOS / Probe.TICK.toNanos();
 
-  /** A disk is slow if slow writes fill half the time that this many vitals span. */
-  private static final int DISK_SAMPLES = 4;
-
-  private static final long STALL_MILLIS = 2_000;
-
   /** One heartbeat with a high slow score may have caught a brief stall. */
   private static final int SLOW_HEARTBEATS = 2;
 
-  private record DiskSample(long tick, long slowWriteMillis) {}
-
   private final @Nullable Probe probe;
-  private final Deque<DiskSample> diskSamples = new ArrayDeque<>();
   private StoreInfo store;
   private @Nullable Vitals vitals;
   private long ticks;
@@ -71,7 +62,6 @@ final class StoreWatch {
     }
     if (isProbeSilent()) {
       vitals = null;
-      diskSamples.clear();
     }
     if (isProbeSilent() || isStarting()) {
       servingSinceTick = ticks;
@@ -88,12 +78,6 @@ final class StoreWatch {
     probeIsBlind = false;
     vitals = read;
     isJoining &= isStarting();
-    if (read != null) {
-      diskSamples.add(new DiskSample(ticks, read.slowWriteMillis()));
-      if (diskSamples.size() > DISK_SAMPLES) {
-        diskSamples.removeFirst();
-      }
-    }
     return true;
   }
 
@@ -113,28 +97,17 @@ final class StoreWatch {
       // The first start of a cluster is not an outage.
       return isJoining ? StoreCondition.UNKNOWN : StoreCondition.STARTING;
     }
-    if (vitals != null && vitals.diskStallMillis() >= STALL_MILLIS) {
-      return StoreCondition.DISK_STALLED;
-    }
-    return hasSlowWrites() || slowHeartbeats >= SLOW_HEARTBEATS
-        ? StoreCondition.DISK_SLOW
-        : StoreCondition.UP;
+    Vitals.Disk disk = vitals == null ? null : vitals.disk();
+    return switch (disk) {
+      case OK -> StoreCondition.UP;
+      case SLOW -> StoreCondition.DISK_SLOW;
+      case STALLED -> StoreCondition.DISK_STALLED;
+      case null -> slowHeartbeats >= SLOW_HEARTBEATS ? StoreCondition.DISK_SLOW : StoreCondition.UP;
+    };
   }
 
   private boolean isStarting() {
     return vitals != null && vitals.storeId() == 0;
-  }
-
-  /** Slow writes must recur: one long fsync is normal on a busy disk. */
-  boolean hasSlowWrites() {
-    if (diskSamples.stream().map(DiskSample::slowWriteMillis).distinct().count() < DISK_SAMPLES - 1
-        || diskSamples.size() < DISK_SAMPLES) {
-      return false;
-    }
-    DiskSample first = diskSamples.getFirst();
-    DiskSample last = diskSamples.getLast();
-    long spanMillis = (last.tick - first.tick) * Probe.TICK.toMillis();
-    return 2 * (last.slowWriteMillis - first.slowWriteMillis) >= spanMillis;
   }
 
   private long probeSilence() {

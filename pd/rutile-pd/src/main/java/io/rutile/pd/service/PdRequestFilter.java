@@ -1,7 +1,7 @@
 package io.rutile.pd.service;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.Message;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.RegionInfo;
@@ -11,7 +11,6 @@ import io.rutile.proto.keyspacepb.LoadKeyspaceRequest;
 import io.rutile.proto.pdpb.ScatterRegionRequest;
 import io.rutile.proto.resourcemanager.TokenBucketsRequest;
 import io.rutile.rpc.access.Caller;
-import io.rutile.rpc.access.KeySet;
 import io.rutile.rpc.access.RequestFilter;
 import io.rutile.rpc.access.Right;
 import java.util.Map;

@@ -1,9 +1,11 @@
 package io.rutile.pd.monitor;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.dashboard.DashboardJson;
 import io.rutile.dashboard.Vitals;
+import io.rutile.dashboard.Vitals.Disk;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.monitor.Fetcher.Reply;
 import io.rutile.proto.metapb.Store;
@@ -28,13 +30,13 @@ class StoreWatchTest {
       () -> CompletableFuture.failedFuture(new ConnectException());
 
   private StoreInfo store = StoreInfo.of(Store.newBuilder().setId(ID).build(), 0, 0);
-  private Supplier<CompletableFuture<Reply>> port = () -> vitals(ID, 0, 0);
+  private Supplier<CompletableFuture<Reply>> port = () -> vitals(ID, Disk.OK);
   private final StoreWatch watch = new StoreWatch(store, _ -> port.get(), "http://store", true);
   private boolean heartbeats = true;
   private long ticks;
 
-  private static CompletableFuture<Reply> vitals(long id, long slowMillis, long stallMillis) {
-    Vitals vitals = new Vitals(id, slowMillis, stallMillis, List.of(), 0);
+  private static CompletableFuture<Reply> vitals(long id, Disk disk) {
+    Vitals vitals = new Vitals(id, disk, 0, 0, List.of(), 0);
     return CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(vitals)));
   }
 
@@ -74,10 +76,10 @@ class StoreWatchTest {
     assertThat(condition()).isEqualTo(StoreCondition.DOWN);
     assertThat(watch.probeFailure()).singleElement().asString().endsWith("cannot connect");
 
-    port = () -> vitals(0, 0, 0);
+    port = () -> vitals(0, Disk.OK);
     run(2);
     assertThat(condition()).isEqualTo(StoreCondition.STARTING);
-    port = () -> vitals(ID, 0, 0);
+    port = () -> vitals(ID, Disk.OK);
     run(2);
     assertThat(condition()).isEqualTo(StoreCondition.UP);
     assertThat(watch.lacksHeartbeats()).as("it has had no time for one").isFalse();
@@ -87,7 +89,7 @@ class StoreWatchTest {
 
   @Test
   void theFirstStartIsNotAnOutage() {
-    port = () -> vitals(0, 0, 0);
+    port = () -> vitals(0, Disk.OK);
     heartbeats = false;
     assertThat(run(MINUTE)).containsExactly(StoreCondition.UNKNOWN);
   }
@@ -98,7 +100,8 @@ class StoreWatchTest {
     StoreInfo registered =
         StoreInfo.of(Store.newBuilder().setId(ID).setLastHeartbeat(1).build(), 0, 0);
     for (boolean isNew : List.of(true, false)) {
-      StoreWatch starting = new StoreWatch(registered, _ -> vitals(0, 0, 0), "http://store", isNew);
+      StoreWatch starting =
+          new StoreWatch(registered, _ -> vitals(0, Disk.OK), "http://store", isNew);
       starting.tick(registered);
       starting.tick(registered);
       assertThat(starting.condition(true).isLost()).isEqualTo(!isNew);
@@ -111,7 +114,7 @@ class StoreWatchTest {
       CompletableFuture<Reply> late = new CompletableFuture<>();
       port = () -> late;
       assertThat(run(4)).containsExactly(StoreCondition.UP);
-      late.complete(vitals(ID, 0, 0).join());
+      late.complete(vitals(ID, Disk.OK).join());
       assertThat(run(1)).containsExactly(StoreCondition.UP);
     }
   }
@@ -137,7 +140,7 @@ class StoreWatchTest {
 
   @Test
   void anotherStoreAtTheAddressDoesNotVouchForThisOne() {
-    port = () -> vitals(ID + 1, 0, 0);
+    port = () -> vitals(ID + 1, Disk.OK);
     heartbeats = false;
     assertThat(run(6)).containsExactly(StoreCondition.UNKNOWN, StoreCondition.DOWN);
   }
@@ -150,23 +153,26 @@ class StoreWatchTest {
   }
 
   @Test
-  void oneLongWriteIsNormalButRecurringOnesAreASlowDisk() {
+  void theStoreJudgesItsOwnDisk() {
     run(10);
-    port = () -> vitals(ID, 1_900, 0);
-    assertThat(run(MINUTE)).containsExactly(StoreCondition.UP);
-
-    long start = ticks;
-    port = () -> vitals(ID, 1_900 + (ticks - start) * 450, 0);
-    run(8);
+    port = () -> vitals(ID, Disk.SLOW);
+    run(4);
     assertThat(condition()).isEqualTo(StoreCondition.DISK_SLOW);
+    port = () -> vitals(ID, Disk.STALLED);
+    run(4);
+    assertThat(condition()).isEqualTo(StoreCondition.DISK_STALLED);
+    port = () -> vitals(ID, Disk.OK);
+    run(4);
+    assertThat(condition()).isEqualTo(StoreCondition.UP);
   }
 
   @Test
-  void aWriteThatHangsIsAStalledDisk() {
+  void vitalsWithoutAVerdictAreStillRead() {
+    String json =
+        new String(vitals(ID, Disk.OK).join().body(), UTF_8).replaceFirst("\"disk\":\"\\w+\",", "");
+    port = () -> CompletableFuture.completedFuture(new Reply(200, json.getBytes(UTF_8)));
     run(10);
-    long start = ticks;
-    port = () -> vitals(ID, 0, (ticks - start) * 500);
-    run(8);
-    assertThat(condition()).isEqualTo(StoreCondition.DISK_STALLED);
+    assertThat(watch.vitals().orElseThrow().disk()).isNull();
+    assertThat(condition()).isEqualTo(StoreCondition.UP);
   }
 }

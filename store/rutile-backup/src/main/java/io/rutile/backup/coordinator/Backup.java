@@ -1,9 +1,9 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.backup.storage.StorageUrl;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
@@ -28,7 +28,9 @@ record Backup(StorageBackend backend, BackupMeta meta) {
     List<RawRange> ranges = meta.getRawRangesList();
     return ranges.isEmpty()
         ? KeyRange.ALL
-        : new KeyRange(ranges.getFirst().getStartKey().toByteArray(), ranges.getLast().getEndKey().toByteArray());
+        : new KeyRange(
+            ranges.getFirst().getStartKey().toByteArray(),
+            ranges.getLast().getEndKey().toByteArray());
   }
 
   KeyRange span() {

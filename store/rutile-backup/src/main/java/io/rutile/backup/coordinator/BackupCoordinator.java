@@ -1,9 +1,9 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.BackupRange;
 import io.rutile.proto.backup.BackupRequest;
@@ -69,7 +69,9 @@ public final class BackupCoordinator {
   private BackupMeta header(BackupSpec spec, long baseTs) {
     APIVersion version = cluster.apiVersion();
     KeyRange span =
-        spec.raw() && version == APIVersion.V2 ? spec.span().intersection(RAW_V2_KEYS) : spec.span();
+        spec.raw() && version == APIVersion.V2
+            ? spec.span().intersection(RAW_V2_KEYS)
+            : spec.span();
     if (span.isEmpty()) {
       throw new BackupException("keys " + spec.span() + " contain no raw key of API V2");
     }

@@ -1,7 +1,7 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.storage.StorageUrl;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;

@@ -1,9 +1,9 @@
 package io.rutile.backup.coordinator;
 
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import java.util.Arrays;
-import io.rutile.base.bytes.Bytes;
-import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,7 +44,11 @@ final class Coverage {
   List<io.rutile.proto.kvrpcpb.KeyRange> missing(int limit) {
     return missing.values().stream()
         .limit(limit)
-        .map(hole -> io.rutile.proto.kvrpcpb.KeyRange.newBuilder().setStartKey(ByteString.copyFrom(hole.start())).setEndKey(ByteString.copyFrom(hole.end())).build())
+        .map(hole ->
+            io.rutile.proto.kvrpcpb.KeyRange.newBuilder()
+                .setStartKey(ByteString.copyFrom(hole.start()))
+                .setEndKey(ByteString.copyFrom(hole.end()))
+                .build())
         .toList();
   }
 }

@@ -1,11 +1,10 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
-import java.util.Arrays;
 import io.rutile.base.bytes.Bytes;
-import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.backup.File;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,13 +23,17 @@ record FileGroup(KeyRange span, List<File> files) {
    */
   static List<FileGroup> partition(KeyRange whole, List<File> files) {
     Map<byte[], List<File>> byStart = new TreeMap<>(Bytes.ORDER);
-    files.forEach(
-        file -> byStart.computeIfAbsent(file.getStartKey().toByteArray(), _ -> new ArrayList<>()).add(file));
+    files.forEach(file ->
+        byStart
+            .computeIfAbsent(file.getStartKey().toByteArray(), _ -> new ArrayList<>())
+            .add(file));
     List<FileGroup> groups = new ArrayList<>();
     KeyRange rest = whole;
     for (List<File> group : byStart.values()) {
       File first = group.getFirst();
-      KeyRange span = new KeyRange(first.getStartKey().toByteArray(), first.getEndKey().toByteArray()).intersection(whole);
+      KeyRange span =
+          new KeyRange(first.getStartKey().toByteArray(), first.getEndKey().toByteArray())
+              .intersection(whole);
       if (rest == null || span.isEmpty() || !span.equals(span.intersection(rest))) {
         throw new BackupException(
             BackupException.Kind.CORRUPT,

@@ -1,7 +1,6 @@
 package io.rutile.backup.coordinator;
 
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.client.bulk.BulkClient;

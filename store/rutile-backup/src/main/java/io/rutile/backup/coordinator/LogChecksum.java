@@ -1,10 +1,10 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.log.LogArchive.LogFile;
 import io.rutile.backup.log.LogEvent;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.FileType;
@@ -88,7 +88,9 @@ final class LogChecksum {
   /** In this order a pass finds its end early, and skips the files beyond it. */
   private static List<LogFile> inKeyOrder(List<LogFile> files) {
     return files.stream()
-        .sorted(Comparator.comparing(file -> file.info().getStartKey(), ByteString.unsignedLexicographicalComparator()))
+        .sorted(
+            Comparator.comparing(
+                file -> file.info().getStartKey(), ByteString.unsignedLexicographicalComparator()))
         .toList();
   }
 

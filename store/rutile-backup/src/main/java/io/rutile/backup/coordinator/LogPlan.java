@@ -1,6 +1,5 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.coordinator.BackupException.Kind;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.LogArchive.LogFile;
@@ -9,6 +8,7 @@ import io.rutile.backup.log.LogGap;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.text.Texts;

@@ -1,8 +1,8 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.LogArchive.LogFile;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.Error;

@@ -1,9 +1,9 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.bytes.Bytes;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.export.ScanMode;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.BackupRange;
 import io.rutile.proto.backup.BackupRequest;
@@ -47,7 +47,9 @@ final class RangeInspector {
         request(ScanMode.PROBE, backup, Math.max(afterTs, 1), cluster.timestamp());
     return scan("target check", request, List.of(backup.span())).stream()
         .flatMap(range -> range.getFilesList().stream())
-        .min(Comparator.comparing(File::getStartKey, ByteString.unsignedLexicographicalComparator()));
+        .min(
+            Comparator.comparing(
+                File::getStartKey, ByteString.unsignedLexicographicalComparator()));
   }
 
   /** Compares the backup with what the same backup of the cluster would contain. */
@@ -60,7 +62,9 @@ final class RangeInspector {
     for (BackupRange range :
         scan("checksum", request, groups.stream().map(FileGroup::span).toList())) {
       found.merge(
-          found.floorKey(range.getStartKey().toByteArray()), Checksum.of(range.getFilesList()), Checksum::plus);
+          found.floorKey(range.getStartKey().toByteArray()),
+          Checksum.of(range.getFilesList()),
+          Checksum::plus);
     }
     return groups.stream()
         .map(

@@ -1,7 +1,7 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.backup.BackupRange;
 import io.rutile.proto.backup.BackupRequest;
@@ -56,7 +56,8 @@ final class RangeScan {
    * Counts a range as done, unless it overlaps one that is: two leaders may answer for a region.
    */
   synchronized boolean complete(BackupRange range) {
-    return coverage.cover(new KeyRange(range.getStartKey().toByteArray(), range.getEndKey().toByteArray()))
+    return coverage.cover(
+            new KeyRange(range.getStartKey().toByteArray(), range.getEndKey().toByteArray()))
         && completed.add(range);
   }
 
@@ -79,7 +80,9 @@ final class RangeScan {
    */
   List<BackupRange> run(String operation, Runnable onRange, Runnable onRound) {
     long advancedNanos = context.clock().monotonicNanos();
-    for (List<io.rutile.proto.kvrpcpb.KeyRange> ranges = missing(); !ranges.isEmpty(); ranges = missing()) {
+    for (List<io.rutile.proto.kvrpcpb.KeyRange> ranges = missing();
+        !ranges.isEmpty();
+        ranges = missing()) {
       int before = completedCount();
       Obstacles met = round(ranges, onRange);
       long now = context.clock().monotonicNanos();

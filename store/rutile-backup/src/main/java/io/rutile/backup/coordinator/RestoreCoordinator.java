@@ -1,7 +1,7 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.coordinator.BackupException.Kind;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.importsstpb.SwitchMode;
 import io.rutile.proto.kvrpcpb.APIVersion;

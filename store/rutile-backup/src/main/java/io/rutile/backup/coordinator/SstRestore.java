@@ -1,7 +1,7 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.RutileException;
 import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.proto.backup.CipherInfo;

@@ -1,9 +1,9 @@
 package io.rutile.backup.export;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.InPlaceCursor;

@@ -1,9 +1,9 @@
 package io.rutile.backup.export;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.storage.Sha256;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;

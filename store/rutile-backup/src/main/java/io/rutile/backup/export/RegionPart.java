@@ -1,7 +1,7 @@
 package io.rutile.backup.export;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.metapb.Region;
 import io.rutile.store.RegionStatus;
 import java.util.ArrayList;

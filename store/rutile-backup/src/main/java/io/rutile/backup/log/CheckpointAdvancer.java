@@ -1,8 +1,8 @@
 package io.rutile.backup.log;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.log.TaskHealth.Job;
 import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.base.bytes.KeyRange;
 import java.util.List;
 
 /**

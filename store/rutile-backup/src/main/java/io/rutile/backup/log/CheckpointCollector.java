@@ -1,7 +1,7 @@
 package io.rutile.backup.log;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.text.Texts;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;

@@ -1,7 +1,7 @@
 package io.rutile.backup.log;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;

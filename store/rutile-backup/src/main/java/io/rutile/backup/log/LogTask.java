@@ -1,8 +1,8 @@
 package io.rutile.backup.log;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;

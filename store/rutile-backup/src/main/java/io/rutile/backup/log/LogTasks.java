@@ -1,6 +1,5 @@
 package io.rutile.backup.log;
 
-import io.rutile.base.bytes.KeyRange;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
@@ -11,6 +10,7 @@ import io.rutile.backup.log.TaskBoard.Delete;
 import io.rutile.backup.log.TaskBoard.DeletePrefix;
 import io.rutile.backup.log.TaskBoard.Edit;
 import io.rutile.backup.log.TaskBoard.Put;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.backup.StreamBackupError;
 import io.rutile.proto.backup.StreamBackupTaskInfo;

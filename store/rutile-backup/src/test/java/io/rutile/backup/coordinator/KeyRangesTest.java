@@ -1,11 +1,11 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.client.pd.RegionInfo;
@@ -26,11 +26,18 @@ class KeyRangesTest {
   }
 
   private static File file(String start, String end) {
-    return File.newBuilder().setStartKey(ByteString.copyFromUtf8(start)).setEndKey(ByteString.copyFromUtf8(end)).build();
+    return File.newBuilder()
+        .setStartKey(ByteString.copyFromUtf8(start))
+        .setEndKey(ByteString.copyFromUtf8(end))
+        .build();
   }
 
   private static RegionInfo region(String start, String end) {
-    Region region = Region.newBuilder().setStartKey(ByteString.copyFromUtf8(start)).setEndKey(ByteString.copyFromUtf8(end)).build();
+    Region region =
+        Region.newBuilder()
+            .setStartKey(ByteString.copyFromUtf8(start))
+            .setEndKey(ByteString.copyFromUtf8(end))
+            .build();
     return new RegionInfo(region, Peer.getDefaultInstance(), List.of(), List.of(), null);
   }
 

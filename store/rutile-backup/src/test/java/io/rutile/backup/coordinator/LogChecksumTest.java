@@ -1,6 +1,5 @@
 package io.rutile.backup.coordinator;
 
-import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +8,7 @@ import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.LogArchive.LogFile;
 import io.rutile.backup.log.LogEvent;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.DataFileInfo;

@@ -1,12 +1,12 @@
 package io.rutile.backup.log;
 
-import io.rutile.base.bytes.KeyRange;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;

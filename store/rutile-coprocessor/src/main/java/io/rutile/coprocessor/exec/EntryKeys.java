@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.exec;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.PlanException;

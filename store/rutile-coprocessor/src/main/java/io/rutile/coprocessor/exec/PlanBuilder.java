@@ -1,12 +1,12 @@
 package io.rutile.coprocessor.exec;
 
-import io.rutile.base.bytes.KeyRange;
-import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.scan.IndexRows;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
+import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.coprocessor.scan.TableRows;
 import io.rutile.proto.tipb.Aggregation;
 import io.rutile.proto.tipb.ExecType;

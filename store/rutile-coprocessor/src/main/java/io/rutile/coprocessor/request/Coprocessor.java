@@ -1,12 +1,11 @@
 package io.rutile.coprocessor.request;
 
-import io.rutile.base.bytes.KeyRange;
-import io.rutile.coprocessor.scan.TableRanges;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.config.ConfigRecords;
@@ -15,6 +14,7 @@ import io.rutile.base.config.Setting;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Execution;
 import io.rutile.coprocessor.exec.Query;
+import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.coprocessor.statistics.Analyze;
 import io.rutile.coprocessor.statistics.Checksum;
 import io.rutile.proto.coprocessor.Request;

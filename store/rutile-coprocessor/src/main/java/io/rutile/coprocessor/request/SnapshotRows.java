@@ -1,12 +1,11 @@
 package io.rutile.coprocessor.request;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.command.ReadEnv;
 import io.rutile.txn.mvcc.BlockScanner;
@@ -74,8 +73,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
     if (refused != null && Bytes.inRange(encodedKey, refused.start(), refused.end())) {
       return null;
     }
-    KeyRange keys =
-        new KeyRange(KeyCodec.encode(table.start()), KeyCodec.encode(table.end()));
+    KeyRange keys = new KeyRange(KeyCodec.encode(table.start()), KeyCodec.encode(table.end()));
     FurtherRegions.Answer answer = further.open(context, spec, encodedKey, keys);
     RegionSnapshot snapshot = answer.snapshot();
     if (snapshot == null) {

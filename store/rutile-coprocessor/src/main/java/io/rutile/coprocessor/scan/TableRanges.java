@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.scan;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.UnsafeByteOperations;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.PlanException;
 import java.util.Arrays;

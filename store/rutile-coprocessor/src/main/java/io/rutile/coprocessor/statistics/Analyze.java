@@ -1,8 +1,8 @@
 package io.rutile.coprocessor.statistics;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.coprocessor.codec.MessageBytes;
 import io.rutile.coprocessor.eval.PlanException;

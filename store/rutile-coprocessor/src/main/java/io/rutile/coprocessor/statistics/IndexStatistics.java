@@ -1,7 +1,6 @@
 package io.rutile.coprocessor.statistics;
 
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.codec.Datums;
@@ -11,6 +10,7 @@ import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
+import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;
 import io.rutile.proto.tipb.AnalyzeIndexReq;
 import io.rutile.proto.tipb.AnalyzeIndexResp;

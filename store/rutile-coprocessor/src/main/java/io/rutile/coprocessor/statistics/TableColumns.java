@@ -1,7 +1,6 @@
 package io.rutile.coprocessor.statistics;
 
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.coprocessor.codec.Datums;
@@ -18,6 +17,7 @@ import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.exec.Scan;
 import io.rutile.coprocessor.scan.RangeScan;
 import io.rutile.coprocessor.scan.RowStore;
+import io.rutile.coprocessor.scan.TableRanges;
 import io.rutile.coprocessor.scan.TableRows;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;

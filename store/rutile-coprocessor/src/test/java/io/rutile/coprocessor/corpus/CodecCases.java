@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.corpus;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.exec.Query;

@@ -1,10 +1,10 @@
 package io.rutile.coprocessor.exec;
 
-import io.rutile.base.bytes.KeyRange;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.codec.TableKeys;

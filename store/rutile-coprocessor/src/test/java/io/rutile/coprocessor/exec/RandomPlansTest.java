@@ -1,10 +1,10 @@
 package io.rutile.coprocessor.exec;
 
-import io.rutile.base.bytes.KeyRange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.ByteWriter;

@@ -1,10 +1,10 @@
 package io.rutile.coprocessor.memory;
 
-import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.memory.MemoryQuota;

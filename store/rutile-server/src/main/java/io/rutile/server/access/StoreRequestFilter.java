@@ -1,11 +1,11 @@
 package io.rutile.server.access;
 
-import io.rutile.base.bytes.KeyRange;
 import static io.rutile.server.access.TenantKeys.readable;
 import static io.rutile.server.access.TenantKeys.writable;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
@@ -152,7 +152,8 @@ public final class StoreRequestFilter implements RequestFilter {
     keys.require(primary);
   }
 
-  private static void checkRanges(TenantKeys keys, List<io.rutile.proto.kvrpcpb.KeyRange> ranges, boolean reverse) {
+  private static void checkRanges(
+      TenantKeys keys, List<io.rutile.proto.kvrpcpb.KeyRange> ranges, boolean reverse) {
     for (var range : ranges) {
       if (reverse) {
         keys.require(range.getEndKey(), range.getStartKey());

@@ -1,7 +1,7 @@
 package io.rutile.server.access;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.log.Redaction;
 import io.rutile.rpc.access.AccessDeniedException;
 import io.rutile.rpc.access.Caller;

@@ -1,7 +1,7 @@
 package io.rutile.server.access;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
 import io.rutile.proto.kvrpcpb.CheckTxnStatusRequest;

@@ -445,7 +445,7 @@ public final class StoreNode implements AutoCloseable {
 
   private DashboardRoutes.Activity activity(Store store, DataMovement movement) {
     return new DashboardRoutes.Activity(
-        new VitalsSource(store, metrics, () -> live.current().logBackup().lagLimit(), clock),
+        new VitalsSource(store, () -> live.current().logBackup().lagLimit(), clock),
         slowLog::recent,
         movement.feeds()::status,
         movement.backups().journal()::recent);

@@ -1,10 +1,10 @@
 package io.rutile.server.service;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import io.rutile.backup.log.LogGap;
 import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.DeleteRangeResponse;

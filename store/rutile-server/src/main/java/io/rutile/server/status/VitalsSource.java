@@ -1,13 +1,11 @@
 package io.rutile.server.status;
 
 import io.rutile.base.clock.Clock;
-import io.rutile.base.metric.Histogram;
-import io.rutile.base.metric.MetricRegistry;
 import io.rutile.dashboard.Vitals;
 import io.rutile.store.Store;
+import io.rutile.store.disk.StoreHealth;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -18,11 +16,7 @@ public final class VitalsSource implements Supplier<Vitals> {
   /** A region counts as leaderless after two scans, so an ordinary election is never reported. */
   private static final long SCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
-  private static final String LOG_WRITES = "tikv_raftstore_append_log_duration_seconds";
-  private static final double SLOW_SECONDS = 0.1;
-
   private final Store store;
-  private final MetricRegistry metrics;
   private final Supplier<Duration> logLagLimit;
   private final Clock clock;
 
@@ -32,10 +26,8 @@ public final class VitalsSource implements Supplier<Vitals> {
   private Set<Long> suspects = Set.of();
   private List<Long> leaderless = List.of();
 
-  public VitalsSource(
-      Store store, MetricRegistry metrics, Supplier<Duration> logLagLimit, Clock clock) {
+  public VitalsSource(Store store, Supplier<Duration> logLagLimit, Clock clock) {
     this.store = store;
-    this.metrics = metrics;
     this.logLagLimit = logLagLimit;
     this.clock = clock;
     this.scannedNanos = clock.monotonicNanos();
@@ -43,26 +35,18 @@ public final class VitalsSource implements Supplier<Vitals> {
 
   @Override
   public Vitals get() {
+    StoreHealth health = store.health();
     return new Vitals(
         store.storeId(),
-        slowWriteMillis(),
-        TimeUnit.NANOSECONDS.toMillis(store.diskStallNanos()),
+        switch (health.diskVerdict()) {
+          case OK -> Vitals.Disk.OK;
+          case SLOW -> Vitals.Disk.SLOW;
+          case STALLED -> Vitals.Disk.STALLED;
+        },
+        TimeUnit.NANOSECONDS.toMillis(health.disk().slowWriteNanos()),
+        TimeUnit.NANOSECONDS.toMillis(health.disk().pendingWriteNanos()),
         leaderlessRegions(),
         logLagLimit.get().toMillis());
-  }
-
-  /** Counts each write as the middle of its histogram bucket. */
-  private long slowWriteMillis() {
-    Histogram writes = Objects.requireNonNull(metrics.findHistogram(LOG_WRITES));
-    double[] bounds = writes.bounds();
-    double seconds = 0;
-    for (long[] counts : writes.counts().values()) {
-      for (int i = 1; i < bounds.length; i++) {
-        double middle = (bounds[i - 1] + bounds[i]) / 2;
-        seconds += middle >= SLOW_SECONDS ? middle * counts[i] : 0;
-      }
-    }
-    return Math.round(seconds * 1e3);
   }
 
   private synchronized List<Long> leaderlessRegions() {

@@ -57,7 +57,8 @@ public final class DiskActivity {
   public synchronized void end(Io io, long beganNanos) {
     inFlight.get(io.ordinal()).removeFirstOccurrence(beganNanos);
     if (io == Io.LOG) {
-      slowScore.onWrite(clock.monotonicNanos() - beganNanos);
+      long now = clock.monotonicNanos();
+      slowScore.onWrite(now, now - beganNanos);
     }
   }
 
@@ -70,6 +71,15 @@ public final class DiskActivity {
   /** Age of the oldest write in flight on either disk, 0 if there is none. */
   public long pendingWriteNanos() {
     return Math.max(pendingNanos(Io.LOG), pendingNanos(Io.DATA));
+  }
+
+  /** Running total of the time spent in slow log writes. */
+  public synchronized long slowWriteNanos() {
+    return slowScore.slowWriteNanos();
+  }
+
+  synchronized boolean hasRecurringSlowWrites() {
+    return slowScore.hasRecurringSlowWrites(clock.monotonicNanos());
   }
 
   /** From 1 (healthy) to 100. */

@@ -1,5 +1,7 @@
 package io.rutile.store.disk;
 
+import java.util.ArrayDeque;
+
 /**
  * How slow the store's disk is, from 1 (well) to 100, as the placement driver judges stores by it.
  * Guarded by {@link DiskActivity}.
@@ -15,7 +17,13 @@ final class SlowScore {
   private static final long RECOVERY_NANOS = 300_000_000_000L;
   private static final long LOOK_NANOS = 15_000_000_000L;
 
+  private static final long RECENT_NANOS = 3_000_000_000L;
+
+  private record SlowWrite(long endedNanos, long nanos) {}
+
+  private final ArrayDeque<SlowWrite> recent = new ArrayDeque<>();
   private final long slowNanos;
+  private long slowWriteNanos;
   private double score = 1;
   private long writes;
   private long slow;
@@ -31,9 +39,33 @@ final class SlowScore {
   }
 
   /** A write of the log took this long. */
-  void onWrite(long nanos) {
+  void onWrite(long nowNanos, long nanos) {
     writes++;
-    slow += nanos >= slowNanos ? 1 : 0;
+    if (nanos >= slowNanos) {
+      slow++;
+      slowWriteNanos += nanos;
+      forgetOldWrites(nowNanos);
+      recent.add(new SlowWrite(nowNanos, nanos));
+    }
+  }
+
+  /** Running total of the time spent in slow log writes. */
+  long slowWriteNanos() {
+    return slowWriteNanos;
+  }
+
+  /**
+   * Whether slow writes filled half of the last three seconds, which shows long before the score
+   * does. It takes at least two: one long fsync is normal on a busy disk.
+   */
+  boolean hasRecurringSlowWrites(long nowNanos) {
+    forgetOldWrites(nowNanos);
+    return recent.size() > 1
+        && 2 * recent.stream().mapToLong(SlowWrite::nanos).sum() >= RECENT_NANOS;
+  }
+
+  private void forgetOldWrites(long nowNanos) {
+    recent.removeIf(write -> nowNanos - write.endedNanos() > RECENT_NANOS);
   }
 
   /**

@@ -25,6 +25,13 @@ public final class StoreHealth {
     }
   }
 
+  /** The one verdict on the store's disks; PD and the dashboard report it as it is. */
+  public enum DiskVerdict {
+    OK,
+    SLOW,
+    STALLED
+  }
+
   private final DiskActivity disk;
   private volatile Condition condition = Condition.FIT;
 
@@ -42,6 +49,15 @@ public final class StoreHealth {
 
   public void set(Condition changed) {
     condition = changed;
+  }
+
+  public DiskVerdict diskVerdict() {
+    if (condition.isDiskStalled()) {
+      return DiskVerdict.STALLED;
+    }
+    return disk.hasRecurringSlowWrites() || disk.slowScore() >= SLOW
+        ? DiskVerdict.SLOW
+        : DiskVerdict.OK;
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.rutile.store.peer;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Message;
@@ -179,8 +179,7 @@ final class PeerRequests {
         && replica
             .store()
             .hooks()
-            .admitsEarlyRead(
-                image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
+            .admitsEarlyRead(image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
   }
 
   /** Frees the clients that wait for the stalled disk of a peer that does not lead. */

@@ -1,10 +1,10 @@
 package io.rutile.store.transport;
 
-import io.rutile.base.bytes.KeyRange;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnsafeByteOperations;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
@@ -192,8 +192,7 @@ public record ReadIndexContext(
   public static List<KeyRange> ranges(ReadIndexRequest read) {
     return read.getKeyRangesList().stream()
         .map(range ->
-            new KeyRange(
-                range.getStartKey().toByteArray(), range.getEndKey().toByteArray()))
+            new KeyRange(range.getStartKey().toByteArray(), range.getEndKey().toByteArray()))
         .toList();
   }
 

@@ -13,7 +13,7 @@ class SlowScoreTest {
 
   private void writes(int count, long nanos) {
     for (int i = 0; i < count; i++) {
-      score.onWrite(nanos);
+      score.onWrite(now, nanos);
     }
   }
 
@@ -34,6 +34,20 @@ class SlowScoreTest {
       last = next;
     }
     assertThat(last).isEqualTo(100);
+  }
+
+  @Test
+  void oneLongWriteIsNormalButRecurringOnesAreASlowDisk() {
+    writes(1, 1_900 * MILLI);
+    assertThat(score.hasRecurringSlowWrites(now)).isFalse();
+    now += 4 * SECOND;
+    writes(1_000, 99 * MILLI);
+    writes(3, 450 * MILLI);
+    assertThat(score.hasRecurringSlowWrites(now)).isFalse();
+    writes(1, 450 * MILLI);
+    assertThat(score.hasRecurringSlowWrites(now)).isTrue();
+    assertThat(score.hasRecurringSlowWrites(now + 4 * SECOND)).isFalse();
+    assertThat(score.slowWriteNanos()).isEqualTo(3_700 * MILLI);
   }
 
   @Test
@@ -63,7 +77,7 @@ class SlowScoreTest {
       lookAfter(15 * SECOND);
     }
     pending = 0;
-    score.onWrite(now);
+    score.onWrite(now, now);
     lookAfter(15 * SECOND);
     for (int look = 0; look < 10; look++) {
       lookAfter(15 * SECOND);

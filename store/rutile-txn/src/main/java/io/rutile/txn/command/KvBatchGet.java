@@ -1,9 +1,9 @@
 package io.rutile.txn.command;
 
-import io.rutile.base.bytes.KeyRange;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.BatchGetResponse;
@@ -58,8 +58,7 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
     return ReadGuards.of(
         context(),
         spec,
-        () ->
-            encodedKeys.stream().map(key -> new KeyRange(key, Bytes.next(key))).toList());
+        () -> encodedKeys.stream().map(key -> new KeyRange(key, Bytes.next(key))).toList());
   }
 
   @Override

@@ -1,9 +1,9 @@
 package io.rutile.txn.command;
 
-import io.rutile.base.bytes.KeyRange;
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.Cf;

@@ -15,8 +15,7 @@ import java.util.function.Supplier;
 public final class ReadGuards {
   private ReadGuards() {}
 
-  public static ReadGuard of(
-      Context context, ReadSpec spec, Supplier<List<KeyRange>> ranges) {
+  public static ReadGuard of(Context context, ReadSpec spec, Supplier<List<KeyRange>> ranges) {
     if (context.getStaleRead()) {
       return new ReadGuard.Stale(spec.readTs());
     }

@@ -2,7 +2,6 @@ package io.rutile.txn.command;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.region.ReadGuard;
 import io.rutile.txn.command.action.Requests;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.mvcc.LockCheck;

@@ -1,7 +1,7 @@
 package io.rutile.txn.gc;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.txn.command.action.GcAction;
 import io.rutile.txn.command.action.TxnChanges;

@@ -1,7 +1,7 @@
 package io.rutile.txn.storage;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;

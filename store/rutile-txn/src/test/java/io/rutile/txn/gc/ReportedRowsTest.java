@@ -1,11 +1,11 @@
 package io.rutile.txn.gc;
 
-import io.rutile.base.bytes.KeyRange;
 import static io.rutile.txn.testing.GcFixture.T0;
 import static io.rutile.txn.testing.GcFixture.row;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.Cf;

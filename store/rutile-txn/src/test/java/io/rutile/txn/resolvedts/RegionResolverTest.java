@@ -1,9 +1,9 @@
 package io.rutile.txn.resolvedts;
 
-import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;

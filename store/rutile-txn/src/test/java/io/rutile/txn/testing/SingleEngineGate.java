@@ -1,7 +1,7 @@
 package io.rutile.txn.testing;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
@@ -184,8 +184,7 @@ public final class SingleEngineGate implements RegionGate {
   @Override
   public @Nullable Leading leading(byte[] encodedKey) {
     return Bytes.inRange(encodedKey, start, end)
-        ? new Leading(
-            Context.newBuilder().setRegionId(regionId).build(), new KeyRange(start, end))
+        ? new Leading(Context.newBuilder().setRegionId(regionId).build(), new KeyRange(start, end))
         : null;
   }
 

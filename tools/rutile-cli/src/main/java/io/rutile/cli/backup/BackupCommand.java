@@ -1,11 +1,11 @@
 package io.rutile.cli.backup;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.coordinator.BackupCoordinator;
 import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.BackupSpec;
 import io.rutile.backup.coordinator.Timestamps;
 import io.rutile.backup.storage.StorageUrl;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.CompressionType;
 import java.util.HexFormat;

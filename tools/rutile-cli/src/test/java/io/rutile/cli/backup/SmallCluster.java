@@ -31,9 +31,7 @@ import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
-import io.rutile.server.config.LiveConfig;
-import io.rutile.server.config.Machine;
-import io.rutile.server.config.TikvConfig;
+import io.rutile.server.node.LocalStore;
 import io.rutile.server.node.StoreNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,17 +51,12 @@ public final class SmallCluster implements AutoCloseable {
 
   public SmallCluster(Path directory, Map<String, String> items) {
     pd = PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0));
-    Map<String, String> all = TikvConfig.sharedMachine();
-    all.put("server.addr", "127.0.0.1:0");
-    all.put("server.status-addr", "");
-    all.put("storage.data-dir", directory.resolve("store").toString());
-    all.put("pd.endpoints", endpoint());
-    all.putAll(items);
-    TikvConfig config = TikvConfig.load(null, all, Machine.here());
     store =
-        StoreNode.start(
-            new LiveConfig(config, null, level -> {}),
-            (reason, cause) -> {
+        new LocalStore(directory.resolve("store"))
+            .pd(endpoint())
+            .set("server.status-addr", "")
+            .setAll(items)
+            .startEmbedded((reason, cause) -> {
               throw new AssertionError(reason, cause);
             });
     client =

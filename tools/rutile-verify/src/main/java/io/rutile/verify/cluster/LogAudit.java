@@ -1,6 +1,5 @@
 package io.rutile.verify.cluster;
 
-import io.rutile.base.bytes.KeyRange;
 import static io.rutile.verify.cluster.ClusterViolation.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,6 +7,7 @@ import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.DataFileGroup;

@@ -1,10 +1,10 @@
 package io.rutile.verify.cluster;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.ClusterClient;
 import io.rutile.backup.coordinator.CoordinatorContext;
 import io.rutile.backup.coordinator.ProgressListener;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.ErrorCategory;

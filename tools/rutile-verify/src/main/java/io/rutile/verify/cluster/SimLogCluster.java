@@ -1,7 +1,7 @@
 package io.rutile.verify.cluster;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.backup.log.LogCluster;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;

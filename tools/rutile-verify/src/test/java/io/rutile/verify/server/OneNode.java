@@ -17,12 +17,10 @@ import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.server.config.LiveConfig;
-import io.rutile.server.config.Machine;
-import io.rutile.server.config.TikvConfig;
+import io.rutile.server.node.LocalStore;
 import io.rutile.server.node.StoreNode;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,14 +69,8 @@ public final class OneNode implements AutoCloseable {
   }
 
   static LiveConfig storeConfig(PdServer pd, Path directory, Map<String, String> items) {
-    Map<String, String> all = new HashMap<>(TikvConfig.sharedMachine());
-    all.put("server.addr", "127.0.0.1:0");
-    all.put("server.status-addr", "127.0.0.1:0");
-    all.put("server.graceful-shutdown-timeout", "1s");
-    all.put("storage.data-dir", directory.resolve("tikv").toString());
-    all.put("pd.endpoints", pd.clientUrl());
-    all.putAll(items);
-    return new LiveConfig(TikvConfig.load(null, all, Machine.here()), null, level -> {});
+    LocalStore store = new LocalStore(directory.resolve("tikv")).pd(pd.clientUrl()).setAll(items);
+    return new LiveConfig(store.config(), null, level -> {});
   }
 
   /** A client of this cluster; close it before the cluster. */

@@ -1,9 +1,9 @@
 package io.rutile.engine.rocks.scan;
 
-import io.rutile.base.bytes.KeyRange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.testing.Seeds;

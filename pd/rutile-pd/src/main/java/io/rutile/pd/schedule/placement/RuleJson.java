@@ -1,7 +1,7 @@
 package io.rutile.pd.schedule.placement;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ReadableDuration;
 import java.time.DateTimeException;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.rutile.pd.schedule.schedulers;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.core.LongTree;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
