@@ -71,6 +71,23 @@ groups:
         expr: sum by (instance, type) (rate(tikv_critical_error_total{}[5m])) > 0
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} reports critical errors: {{ $labels.type }}."}
+      - alert: DataCorrupt
+        expr: sum by (instance) (increase(rutile_corruption_found_total{}[1h])) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has found corrupt data, which PD replaces from other stores. Check its disk."}
+      - alert: CorruptionNotRepaired
+        expr: rutile_corruptions{} > 0
+        for: 10m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} has corrupt data that is not being repaired. See the findings on the dashboard."}
+      - alert: ReplicasDiffer
+        expr: delta(rutile_replica_mismatches{}[1h]) > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} has seen the replicas of a region differ twice. One that a majority outvotes is replaced; the log names the region."}
+      - alert: ScrubOverdue
+        expr: time() - rutile_scrub_finished_timestamp_seconds{} > 14 * 86400 and on (instance) time() - process_start_time_seconds{job="tikv"} > 7 * 86400
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has not finished a scrub for two weeks. Check raftstore.scrub-interval and GET /scrub."}
       - alert: GarbageStays
         expr: >-
           sum(increase(tikv_gc_compaction_filter_perform{}[1d])) + sum(increase(tikv_gcworker_gc_tasks_vec{task="gc"}[1d])) == 0

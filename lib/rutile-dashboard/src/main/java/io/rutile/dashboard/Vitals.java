@@ -1,6 +1,7 @@
 package io.rutile.dashboard;
 
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param diskStallMillis age of the oldest disk write in flight
  * @param leaderlessRegions regions whose replica here has known no leader for a few seconds
  * @param logLagLimitMillis log backup lag that this store's flush interval no longer explains
+ * @param corruption what the store has found corrupt and not yet removed
+ * @param scrub null while the store starts, and from earlier releases
  */
 public record Vitals(
     long storeId,
@@ -20,11 +23,19 @@ public record Vitals(
     long slowWriteMillis,
     long diskStallMillis,
     List<Long> leaderlessRegions,
-    long logLagLimitMillis) {
+    long logLagLimitMillis,
+    List<String> corruption,
+    @Nullable Scrub scrub) {
+  /**
+   * @param percent of the running scrub
+   * @param finishedMillis when the last one finished; 0 if none has
+   */
+  public record Scrub(boolean running, int percent, long finishedMillis) {}
+
   public static final String PATH = DashboardFiles.ROOT + "/api/vitals";
 
   /** The answer of a store that is still starting. */
-  public static final Vitals STARTING = new Vitals(0, Disk.OK, 0, 0, List.of(), 0);
+  public static final Vitals STARTING = new Vitals(0, Disk.OK, 0, 0, List.of(), 0, List.of(), null);
 
   public enum Disk {
     OK,
@@ -34,5 +45,7 @@ public record Vitals(
 
   public Vitals {
     leaderlessRegions = List.copyOf(leaderlessRegions);
+    // Earlier releases do not send it.
+    corruption = List.copyOf(Objects.requireNonNullElse(corruption, List.of()));
   }
 }

@@ -44,6 +44,12 @@ function age(millis) {
   return seconds(Math.max(1, Math.round((serverMillis() - millis) / 1000)));
 }
 
+function scrub(last) {
+  if (!last) return '–';
+  if (last.running) return `${last.percent}% done`;
+  return last.finished_millis ? `${age(last.finished_millis)} ago` : 'never';
+}
+
 const COLUMNS = [
   { title: 'Store', sort: (row) => row.store.id, cell: ({ store }) => `${store.id}` },
   { title: 'State', sort: (row) => health.stores[row.store.id] || '', cell: state },
@@ -53,6 +59,7 @@ const COLUMNS = [
   { title: 'Leaders', number: true, sort: (row) => row.status.leader_count, cell: ({ status }) => count(status.leader_count) },
   { title: 'Regions', number: true, sort: (row) => row.status.region_count, cell: ({ status }) => count(status.region_count) },
   { title: 'Uptime', number: true, sort: ({ store }) => -store.start_timestamp, cell: ({ store }) => (store.start_timestamp && !isLost(store.id) ? age(store.start_timestamp * 1000) : '–') },
+  { title: 'Scrubbed', number: true, cell: ({ store }) => scrub(health.scrubs?.[store.id]) },
   { title: 'Heartbeat', number: true, cell: ({ store }) => (store.last_heartbeat ? `${age(Number(store.last_heartbeat) / 1e6)} ago` : 'never') },
 ];
 

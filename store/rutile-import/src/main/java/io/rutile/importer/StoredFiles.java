@@ -77,6 +77,11 @@ public final class StoredFiles implements ImportedFiles {
           .setCause(e)
           .log("failed to ingest SST files");
       return false;
+    } catch (EngineException e) {
+      if (!EngineException.isCorruption(e)) {
+        throw e;
+      }
+      return false; // the engine has reported it, and the replica is replaced
     } finally {
       links.forEach(StoredFiles::remove);
     }

@@ -51,6 +51,14 @@ public final class RegionErrors {
     return elsewhere("NotLeader", Error.newBuilder().setNotLeader(detail), text);
   }
 
+  /** NotLeader without a hint, on which every client tries another peer after a short backoff. */
+  public static RegionErrorException corruptReplica(long regionId, String cause) {
+    return elsewhere(
+        "NotLeader",
+        Error.newBuilder().setNotLeader(NotLeader.newBuilder().setRegionId(regionId)),
+        "the replica of region " + regionId + " on this store is corrupt: " + cause);
+  }
+
   public static RegionErrorException regionNotFound(long regionId) {
     return elsewhere(
         "RegionNotFound",

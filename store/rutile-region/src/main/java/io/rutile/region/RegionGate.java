@@ -45,6 +45,14 @@ public interface RegionGate {
     return null;
   }
 
+  /**
+   * What a client is told of a request that failed while reading a snapshot of the region. Corrupt
+   * data becomes a region error if another replica may serve the request.
+   */
+  default Throwable onReadFailure(long regionId, Throwable failure) {
+    return failure;
+  }
+
   /** Whether it is worth noting what keys of the region had before a write changes them. */
   default boolean wantsBefore(long regionId) {
     return false;

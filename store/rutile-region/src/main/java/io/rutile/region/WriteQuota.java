@@ -45,6 +45,11 @@ public final class WriteQuota implements RegionGate {
   }
 
   @Override
+  public Throwable onReadFailure(long regionId, Throwable failure) {
+    return gate.onReadFailure(regionId, failure);
+  }
+
+  @Override
   public CompletionStage<Void> setFlashback(RegionContext context, long startTs) {
     return gate.setFlashback(context, startTs);
   }

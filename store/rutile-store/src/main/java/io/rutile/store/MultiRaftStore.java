@@ -25,6 +25,8 @@ import io.rutile.store.apply.EntryEncoder;
 import io.rutile.store.apply.WriteFlags;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.Quarantine;
+import io.rutile.store.heal.Scrubber;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.peer.PeerCommand;
@@ -168,6 +170,28 @@ final class MultiRaftStore implements Store {
             .setPeer(image.self())
             .build();
     return new Leading(context, new KeyRange(image.start(), image.end()));
+  }
+
+  @Override
+  public Throwable onReadFailure(long regionId, Throwable failure) {
+    if (!store.quarantine().onReadFailure(regionId, failure)) {
+      return failure;
+    }
+    boolean alone =
+        region(regionId).filter(status -> status.region().getPeersCount() == 1).isPresent();
+    return alone
+        ? failure
+        : RegionErrors.corruptReplica(regionId, String.valueOf(failure.getMessage()));
+  }
+
+  @Override
+  public Scrubber scrubber() {
+    return agents.scrubber();
+  }
+
+  @Override
+  public Quarantine quarantine() {
+    return store.quarantine();
   }
 
   @Override
@@ -442,7 +466,7 @@ final class MultiRaftStore implements Store {
   @Override
   public CompletionStage<Void> checkConsistency(long regionId) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    offer(new PeerCommand.CheckConsistency(regionId, done), done);
+    offer(new PeerCommand.CheckConsistency(regionId, false, done), done);
     return done;
   }
 
@@ -481,7 +505,8 @@ final class MultiRaftStore implements Store {
                 changed.snapshots(),
                 ConfigRecords.with(
                     now.pools(),
-                    Map.of("raftstore.messages-per-tick", changed.pools().messagesPerTick()))));
+                    Map.of("raftstore.messages-per-tick", changed.pools().messagesPerTick())),
+                changed.scrub()));
     RaftstoreConfig.Snapshots snapshots = changed.snapshots();
     store
         .snapshotRegistry()

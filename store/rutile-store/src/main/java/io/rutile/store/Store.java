@@ -12,6 +12,8 @@ import io.rutile.region.RegionContext;
 import io.rutile.region.RegionGate;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.Quarantine;
+import io.rutile.store.heal.Scrubber;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.read.ReadProgress;
 import io.rutile.store.region.LocalKeys;
@@ -108,8 +110,7 @@ public interface Store extends RegionGate, AutoCloseable {
 
   /**
    * Has the replicas of a region that this store leads compared. The stage completes when each was
-   * told to, and fails with a region error; a replica that then differs from the leader's stops its
-   * store.
+   * told to, and fails with a region error; a replica that differs from the majority is replaced.
    */
   CompletionStage<Void> checkConsistency(long regionId);
 
@@ -131,6 +132,11 @@ public interface Store extends RegionGate, AutoCloseable {
 
   /** Every initialised region of this store, in key order. */
   List<RegionStatus> regions();
+
+  /** The corruption that this store has found and not yet repaired. */
+  Quarantine quarantine();
+
+  Scrubber scrubber();
 
   /** Safe timestamps of this store's peers. */
   ReadProgress readProgress();

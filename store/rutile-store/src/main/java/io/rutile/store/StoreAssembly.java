@@ -8,6 +8,7 @@ import io.rutile.store.disk.PatientEngine;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.Quarantine;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.loop.PeerBurial;
 import io.rutile.store.loop.PeerStarts;
@@ -61,6 +62,7 @@ public record StoreAssembly(
             new PatientEngine(options.engine(), disk, activity),
             options.raftLog(),
             directory,
+            new Quarantine(directory),
             new SharedSnapshots(options.engine()),
             options.pd(),
             new GlobalReplicationState(options.pd()),
@@ -85,7 +87,8 @@ public record StoreAssembly(
     PeerStarts starts = new PeerStarts(storeId, options.engine(), options.raftLog(), directory);
     PeerBurial.finishInterrupted(options.engine(), storeId);
     new SnapshotRecovery(options).run();
-    StoreAgents agents = new StoreAgents(context, starts, options.transport(), options.fatal());
+    StoreAgents agents =
+        new StoreAgents(context, starts, options.transport(), options.metrics(), options.fatal());
     for (RegionLocalState state : starts.stored()) {
       agents.load(state);
     }

@@ -17,12 +17,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replicas are compared: equal ones never differ, and a planted difference stops its store. */
+/** Replicas are compared: equal ones never differ, and a planted difference is found. */
 class ConsistencyTest {
   private static final long SECOND = SimClient.SECOND;
   @TempDir Path directory;
@@ -34,9 +35,9 @@ class ConsistencyTest {
   }
 
   /** Changes a value on one store behind the back of Raft. */
-  private static void damage(SimCluster cluster, int index, String key) {
+  private static void damage(SimCluster cluster, int index, String key, String value) {
     try (WriteBatch batch = cluster.engine(index).newWriteBatch()) {
-      batch.put(Cf.DEFAULT, SimClient.bytes("z" + key), SimClient.bytes("wrong"));
+      batch.put(Cf.DEFAULT, SimClient.bytes("z" + key), SimClient.bytes(value));
       cluster.engine(index).write(batch, true);
     }
   }
@@ -50,25 +51,65 @@ class ConsistencyTest {
         .toCompletableFuture();
   }
 
-  @Test
-  void aReplicaThatDiffersStopsItsStoreAndSaysWhatTheRegionIsLike() {
-    try (SimCluster cluster = cluster(71, Duration.ZERO)) {
-      SimClient client = new SimClient(cluster);
-      client.put("a", "1");
-      ReplicationTest.replicate(cluster, "a");
-      CompletableFuture<Void> sound = check(cluster, "a");
-      cluster.runNanos(5 * SECOND);
-      assertThat(sound).isCompleted();
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void theReplicaThatDiffersFromTheMajorityIsReportedEvenIfItLeads(int wrong) {
+    try (SimCluster cluster = replicated(71)) {
+      damage(cluster, wrong, "a", "wrong");
 
-      damage(cluster, 2, "a");
-      CompletableFuture<Void> told = check(cluster, "a");
-      assertThatThrownBy(() -> cluster.runNanos(5 * SECOND))
-          .isInstanceOf(CorruptionException.class)
-          .hasMessageContaining("consistency check failed, replicas differ")
-          .hasMessageContaining("applied")
-          .hasMessageContaining("in state Normal");
-      assertThat(told).isCompleted();
+      assertThat(cluster.runUntil(check(cluster, "a")::isDone, 5 * SECOND)).isTrue();
+      cluster.runNanos(20 * SECOND);
+      assertThat(reportingStores(cluster)).as("one check is no proof").isEmpty();
+      cluster.runNanos(50 * SECOND);
+
+      assertThat(reportingStores(cluster)).containsExactly(wrong);
+      assertThat(new SimClient(cluster).get("a")).isEqualTo("1");
     }
+  }
+
+  @Test
+  void aDifferenceThatPassesCostsNoReplica() {
+    try (SimCluster cluster = replicated(74)) {
+      damage(cluster, 2, "a", "2");
+      var _ = check(cluster, "a");
+      cluster.runNanos(5 * SECOND);
+      assertThat(cluster.store(2).quarantine().differences()).isOne();
+
+      damage(cluster, 0, "a", "2");
+      damage(cluster, 1, "a", "2");
+      cluster.runNanos(200 * SECOND);
+
+      assertThat(reportingStores(cluster)).isEmpty();
+    }
+  }
+
+  @Test
+  void withoutAMajorityNoReplicaIsReported() {
+    try (SimCluster cluster = replicated(75)) {
+      damage(cluster, 1, "a", "2");
+      damage(cluster, 2, "a", "3");
+      var _ = check(cluster, "a");
+
+      cluster.runNanos(200 * SECOND);
+
+      assertThat(cluster.store(0).quarantine().differences()).isEqualTo(2);
+      assertThat(reportingStores(cluster)).isEmpty();
+    }
+  }
+
+  private SimCluster replicated(long seed) {
+    SimCluster cluster = cluster(seed, Duration.ZERO);
+    cluster.allowDifferentReplicas();
+    new SimClient(cluster).put("a", "1");
+    ReplicationTest.replicate(cluster, "a");
+    return cluster;
+  }
+
+  private static List<Integer> reportingStores(SimCluster cluster) {
+    return IntStream.range(0, cluster.size())
+        .filter(i -> cluster.pd().storeStats(cluster.storeId(i)).getDamagedRegionsIdCount() > 0)
+        .boxed()
+        .toList();
   }
 
   @Test
@@ -79,7 +120,7 @@ class ConsistencyTest {
       ReplicationTest.replicate(cluster, "a");
       split(cluster, "m");
       cluster.runNanos(30 * SECOND);
-      damage(cluster, 1, "n");
+      damage(cluster, 1, "n", "wrong");
       assertThatThrownBy(() -> cluster.runNanos(60 * SECOND))
           .isInstanceOf(CorruptionException.class)
           .hasMessageContaining("consistency check failed, replicas differ");

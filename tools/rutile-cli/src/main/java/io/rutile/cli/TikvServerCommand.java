@@ -171,7 +171,7 @@ final class TikvServerCommand implements Callable<Integer> {
     }
     LiveConfig live = new LiveConfig(loaded, config, Logging::setLevel);
     return ForegroundProcess.run(
-        process -> process.opened(StoreNode.start(live, Fatal.haltProcess())));
+        process -> process.opened(new RestartingStore(live, Fatal.haltProcess())));
   }
 
   private Map<String, String> items() {

@@ -33,6 +33,11 @@ public final class EngineException extends RutileException {
     return kind;
   }
 
+  /** Whether the engine has met data that it cannot read. */
+  public static boolean isCorruption(Throwable failure) {
+    return failure instanceof EngineException engine && engine.kind == Kind.CORRUPTION;
+  }
+
   private static ErrorCategory categoryOf(Kind kind) {
     return switch (kind) {
       case IO, NO_SPACE, LOCKED, CLOSED -> ErrorCategory.RETRY_LATER;

@@ -104,6 +104,11 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
+  public FileIntegrity integrity() {
+    return engine.integrity();
+  }
+
+  @Override
   public ReadCounters readCounters() {
     return engine.readCounters();
   }

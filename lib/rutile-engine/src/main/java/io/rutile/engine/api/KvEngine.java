@@ -108,6 +108,10 @@ public interface KvEngine extends EngineReader, AutoCloseable {
 
   EngineStatistics statistics();
 
+  default FileIntegrity integrity() {
+    return FileIntegrity.NONE;
+  }
+
   /** Running totals for the calling thread. Cheap enough to read around every request. */
   default ReadCounters readCounters() {
     return ReadCounters.NONE;

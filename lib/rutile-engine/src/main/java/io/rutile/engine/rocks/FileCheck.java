@@ -1,27 +1,43 @@
 package io.rutile.engine.rocks;
 
 import io.rutile.base.text.Causes;
+import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
+import io.rutile.engine.rocks.ffi.NativeObjects;
+import io.rutile.engine.rocks.ffi.RocksErrors;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.DBOptions;
 import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
 /** Reads the data files of an engine one by one, also where the engine does not open. */
 public final class FileCheck {
+  /** RocksDB's minimum; listing the files needs none of them open. */
+  private static final int OPEN_FILES = 20;
+
   private FileCheck() {}
 
   /**
-   * Files whose blocks do not have their checksums, each with what is wrong.
+   * The data files that the MANIFEST lists and that are missing, and the SST files among them that
+   * fail their checksums, each with what is wrong. If the MANIFEST cannot be read, that is reported
+   * and all SST files in the directory are checked.
    *
    * @param directory of an engine that is not open
    * @param keys with which its files are encrypted; null for plain ones
@@ -30,20 +46,82 @@ public final class FileCheck {
     RocksLibrary.load();
     EncryptedEnvironment environment = keys == null ? null : EncryptedEnvironment.of(keys);
     Map<Path, String> damaged = new TreeMap<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.sst")) {
+    List<Path> files = sstFilesIn(directory);
+    try (Options options = EncryptedEnvironment.options(environment)) {
+      try {
+        files = listedFiles(directory, options);
+      } catch (RocksDBException e) {
+        damaged.put(directory.resolve(EngineDirectory.CURRENT), String.valueOf(e.getMessage()));
+      }
       for (Path file : files) {
-        try (Options options = EncryptedEnvironment.options(environment);
-            SstFileReader reader = new SstFileReader(options)) {
-          reader.open(file.toString());
-          reader.verifyChecksum();
-        } catch (RocksDBException e) {
-          damaged.put(file, String.valueOf(e.getMessage()));
+        String reason = isSst(file) || Files.notExists(file) ? verify(file, options) : null;
+        if (reason != null) {
+          damaged.put(file, reason);
         }
       }
+    }
+    return damaged;
+  }
+
+  /**
+   * What is wrong with an SST file; null if it is sound.
+   *
+   * @throws EngineException if the failure says nothing about the file, such as a lack of file
+   *     descriptors
+   */
+  static @Nullable String verify(Path file, Options options) {
+    try (SstFileReader reader = new SstFileReader(options)) {
+      reader.open(file.toString());
+      reader.verifyChecksum();
+      return null;
+    } catch (RocksDBException e) {
+      if (Files.notExists(file)) {
+        return file + " is missing";
+      }
+      if (RocksErrors.kindOf(e) == EngineException.Kind.IO) {
+        throw RocksErrors.translate(file + ": failed to verify", e);
+      }
+      String message = String.valueOf(e.getMessage());
+      return message.contains(file.toString()) ? message : file + ": " + message;
+    }
+  }
+
+  private static List<Path> listedFiles(Path directory, Options base) throws RocksDBException {
+    List<ColumnFamilyHandle> handles = new ArrayList<>();
+    try (DBOptions options = new DBOptions(base);
+        ColumnFamilyOptions family = new ColumnFamilyOptions()) {
+      options.setParanoidChecks(false).setMaxOpenFiles(OPEN_FILES).setSkipStatsUpdateOnDbOpen(true);
+      List<ColumnFamilyDescriptor> families = new ArrayList<>();
+      for (Cf cf : Cf.values()) {
+        families.add(
+            new ColumnFamilyDescriptor(cf.wireName().getBytes(StandardCharsets.UTF_8), family));
+      }
+      try (RocksDB database =
+          RocksDB.openReadOnly(options, directory.toString(), families, handles)) {
+        try {
+          return database.getLiveFiles(false).files.stream()
+              .map(name -> Path.of(directory.toString(), name))
+              .filter(file -> isSst(file) || file.toString().endsWith(".blob"))
+              .toList();
+        } finally {
+          NativeObjects.closeAll(handles);
+        }
+      }
+    }
+  }
+
+  private static boolean isSst(Path file) {
+    return file.toString().endsWith(".sst");
+  }
+
+  private static List<Path> sstFilesIn(Path directory) {
+    List<Path> found = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.sst")) {
+      files.forEach(found::add);
     } catch (IOException e) {
       throw new EngineException(
           EngineException.Kind.IO, directory + ": " + Causes.describe(e, directory), e);
     }
-    return damaged;
+    return found;
   }
 }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,7 +60,7 @@ final class RangeDeletions {
           public void deleteRange(Cf cf, byte[] start, byte[] end) {
             ranges.accept(new DeletedSpace.Span(cf, start, end));
             List<byte[]> stored = keys(engine, cf, start, end, keysMax);
-            if (stored.size() > keysMax) {
+            if (stored == null) {
               flushCovered(engine, cf, start, end);
               resolved.deleteRange(cf, start, end);
               resolved.delete(cf, start); // Required by BlockReader.writeRangeDeletions.
@@ -77,8 +78,8 @@ final class RangeDeletions {
     return resolved;
   }
 
-  /** The first keys of the range: all, or one more than {@code keysMax}. */
-  private static List<byte[]> keys(
+  /** The keys of the range; null if there are more than {@code keysMax}, or they are corrupt. */
+  private static @Nullable List<byte[]> keys(
       RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int keysMax) {
     List<byte[]> keys = new ArrayList<>();
     if (Arrays.equals(start, end)) {
@@ -91,8 +92,13 @@ final class RangeDeletions {
           valid = cursor.next()) {
         keys.add(cursor.key());
       }
+    } catch (EngineException e) {
+      if (!EngineException.isCorruption(e)) {
+        throw e;
+      }
+      return null;
     }
-    return keys;
+    return keys.size() > keysMax ? null : keys;
   }
 
   private static void flushCovered(RocksKvEngine engine, Cf cf, byte[] start, byte[] end) {

@@ -9,6 +9,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EngineStatistics;
+import io.rutile.engine.api.FileIntegrity;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadCounters;
@@ -22,6 +23,7 @@ import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.handle.UseGate;
 import io.rutile.engine.rocks.ffi.BackgroundThreads;
+import io.rutile.engine.rocks.ffi.CorruptionReports;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.PerfContext;
 import io.rutile.engine.rocks.ffi.RocksErrors;
@@ -42,6 +44,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IngestExternalFileOptions;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -85,6 +88,7 @@ public final class RocksKvEngine implements KvEngine {
   private final LiveOptions live;
   private final BlockReader blocks;
   private final RestingMemtables resting;
+  private final RocksIntegrity integrity;
   private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
   private volatile boolean level0Backlogged;
@@ -114,6 +118,10 @@ public final class RocksKvEngine implements KvEngine {
             new BlockReader.Source(
                 path, database, scanned, options.blockCache(), options::forFiles, files));
     blocks.setEnabled(config.blockReader());
+    this.integrity =
+        new RocksIntegrity(
+            new RocksIntegrity.Source(path, database, families, gate, options::forFiles, live));
+    CorruptionReports.add(integrity);
   }
 
   /**
@@ -415,6 +423,11 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
+  public FileIntegrity integrity() {
+    return integrity;
+  }
+
+  @Override
   public DiskUse diskUse() {
     run("failed to trim the block reader", blocks::trim);
     return call("failed to read disk usage", metrics::diskUse);
@@ -429,9 +442,12 @@ public final class RocksKvEngine implements KvEngine {
       children.forEach(NativeChild::close);
     }
     NativeObjects.closeAll(List.of(blocks, pointReads, synced, unsynced));
+    CorruptionReports.remove(integrity);
+    List<LiveFileMetaData> abandoned = integrity.abandoned();
     NativeObjects.closeAll(List.of(families));
     try {
       database.closeE();
+      integrity.remove(abandoned, files);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": failed to close the engine cleanly", e);
     } finally {

@@ -4,6 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.tree.SortedTree;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -13,10 +14,24 @@ final class MemoryIterator implements EngineIterator {
   private final byte[] lower;
   private final byte[] upper;
   private final BooleanSupplier ownerClosed;
+  private final BiConsumer<byte[], byte[]> onEntry;
   private SortedTree.@Nullable Node<byte[]> at;
   private boolean closed;
 
   MemoryIterator(SortedTree<byte[]> tree, byte[] lower, byte[] upper, BooleanSupplier ownerClosed) {
+    this(tree, lower, upper, ownerClosed, (_, _) -> {});
+  }
+
+  /**
+   * @param onEntry sees each entry that the cursor moves to, and may throw
+   */
+  MemoryIterator(
+      SortedTree<byte[]> tree,
+      byte[] lower,
+      byte[] upper,
+      BooleanSupplier ownerClosed,
+      BiConsumer<byte[], byte[]> onEntry) {
+    this.onEntry = onEntry;
     this.tree = tree;
     this.lower = lower;
     this.upper = upper;
@@ -84,6 +99,9 @@ final class MemoryIterator implements EngineIterator {
 
   private boolean moveTo(SortedTree.@Nullable Node<byte[]> node) {
     at = node != null && Bytes.inRange(node.key, lower, upper) ? node : null;
+    if (at != null) {
+      onEntry.accept(at.key, at.value);
+    }
     return at != null;
   }
 

@@ -1,12 +1,15 @@
 package io.rutile.engine.memory;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CorruptFile;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineMetric;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EngineStatistics;
+import io.rutile.engine.api.FileIntegrity;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
@@ -20,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,7 @@ public final class MemoryKvEngine implements KvEngine {
   private static final int MAX_UNSYNCED_WRITES = 1024;
 
   private final ArrayDeque<MemoryState> unsynced = new ArrayDeque<>();
+  private final MemoryFaults faults = new MemoryFaults(this::deleteRangeOf);
   private MemoryState durable;
   private volatile MemoryState current;
   private volatile long changes;
@@ -67,14 +72,42 @@ public final class MemoryKvEngine implements KvEngine {
     for (int i = 0; i < survivors; i++) {
       survivor = unsynced.removeFirst();
     }
-    return new MemoryKvEngine(survivor);
+    return successor(survivor);
   }
 
   /** Ends the process but not the machine: returns an engine with everything written so far. */
   public synchronized MemoryKvEngine restart() {
     requireOpen();
     end();
-    return new MemoryKvEngine(current);
+    return successor(current);
+  }
+
+  private MemoryKvEngine successor(MemoryState state) {
+    MemoryKvEngine next = new MemoryKvEngine(state);
+    next.faults.inherit(faults);
+    return next;
+  }
+
+  /** From now on a file spans {@code range}, and entries in {@code badBlock} cannot be read. */
+  public void corruptFile(Cf cf, KeyRange range, KeyRange badBlock) {
+    faults.addFile(cf, range, badBlock);
+  }
+
+  /** The current value of that key of the default CF cannot be read, and no file is to blame. */
+  public void corruptBlob(byte[] key) {
+    faults.addBlob(key, Objects.requireNonNull(current.tree(Cf.DEFAULT).get(key)));
+  }
+
+  @Override
+  public FileIntegrity integrity() {
+    return faults;
+  }
+
+  private synchronized void deleteRangeOf(CorruptFile file) {
+    KeyRange range = file.range();
+    publish(
+        current.with(file.cf(), current.tree(file.cf()).removeRange(range.start(), range.end())),
+        true);
   }
 
   @Override
@@ -91,7 +124,7 @@ public final class MemoryKvEngine implements KvEngine {
   @Override
   public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     requireOpen();
-    return new MemoryIterator(current.tree(cf), lower, upper, this::isClosed);
+    return iterator(current, cf, lower, upper);
   }
 
   @Override
@@ -224,6 +257,7 @@ public final class MemoryKvEngine implements KvEngine {
       }
     }
     current = next;
+    faults.onChange(next);
     if (changed) {
       changes++;
     }
@@ -243,9 +277,22 @@ public final class MemoryKvEngine implements KvEngine {
     }
   }
 
-  private static byte @Nullable [] read(MemoryState state, Cf cf, byte[] key) {
+  private byte @Nullable [] read(MemoryState state, Cf cf, byte[] key) {
     byte[] value = state.tree(cf).get(key);
-    return value == null ? null : value.clone();
+    if (value == null) {
+      return null;
+    }
+    faults.onRead(cf, key, value);
+    return value.clone();
+  }
+
+  private EngineIterator iterator(MemoryState state, Cf cf, byte[] lower, byte[] upper) {
+    return new MemoryIterator(
+        state.tree(cf),
+        lower,
+        upper,
+        this::isClosed,
+        (key, value) -> faults.onRead(cf, key, value));
   }
 
   /** A frozen state. */
@@ -262,7 +309,7 @@ public final class MemoryKvEngine implements KvEngine {
     @Override
     public byte @Nullable [] get(Cf cf, byte[] key) {
       requireOpen();
-      return read(state, cf, key);
+      return engine.read(state, cf, key);
     }
 
     @Override
@@ -273,7 +320,7 @@ public final class MemoryKvEngine implements KvEngine {
     @Override
     public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
       requireOpen();
-      return new MemoryIterator(state.tree(cf), lower, upper, engine::isClosed);
+      return engine.iterator(state, cf, lower, upper);
     }
 
     @Override

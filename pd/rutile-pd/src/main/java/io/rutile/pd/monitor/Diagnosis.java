@@ -1,5 +1,6 @@
 package io.rutile.pd.monitor;
 
+import io.rutile.dashboard.Vitals;
 import io.rutile.pd.monitor.Finding.Kind;
 import io.rutile.pd.monitor.Finding.Severity;
 import java.util.List;
@@ -11,18 +12,24 @@ import java.util.Map;
  * @param status {@code critical}, {@code warning}, {@code unknown} or {@code ok}
  * @param findings worst first
  * @param stores the condition of each store by ID
+ * @param scrubs the scrub of each store that reports one, by ID
  */
 public record Diagnosis(
     long millis,
     String status,
     List<Finding> findings,
     Map<Long, StoreCondition> stores,
-    int regions) {
+    int regions,
+    Map<Long, Vitals.Scrub> scrubs) {
+
+  Diagnosis withScrubs(Map<Long, Vitals.Scrub> byStore) {
+    return new Diagnosis(millis, status, findings, stores, regions, byStore);
+  }
 
   static Diagnosis of(
       long millis, List<Finding> findings, Map<Long, StoreCondition> stores, int regions) {
     List<Finding> sorted = findings.stream().sorted(Finding.WORST_FIRST).toList();
-    return new Diagnosis(millis, status(sorted), sorted, stores, regions);
+    return new Diagnosis(millis, status(sorted), sorted, stores, regions, Map.of());
   }
 
   private static String status(List<Finding> sorted) {

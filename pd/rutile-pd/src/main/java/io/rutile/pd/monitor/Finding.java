@@ -35,6 +35,7 @@ public record Finding(
     STORE_STARTING,
     DISK_STALLED,
     DISK_FULL,
+    DATA_CORRUPT,
     DISK_SLOW,
     REGIONS_ELECTING,
     REGIONS_UNDER_REPLICATED,
@@ -43,6 +44,7 @@ public record Finding(
     LOG_BACKUP,
     GC_STALLED,
     CLOCK_SKEW,
+    DATA_REPAIRED,
     STATUS_PORT_UNREACHABLE,
     UNKNOWN;
 

@@ -97,7 +97,15 @@ final class HealthCheck {
               "The cluster has no stores yet",
               "Start one with `rutile tikv-server --pd` and this PD's address."));
     }
-    diagnosis = Diagnosis.of(now, open.update(findings, now), conditions, regions);
+    diagnosis =
+        Diagnosis.of(now, open.update(findings, now), conditions, regions).withScrubs(scrubs());
+  }
+
+  private Map<Long, Vitals.Scrub> scrubs() {
+    Map<Long, Vitals.Scrub> scrubs = new TreeMap<>();
+    stores.forEach(
+        (id, watch) -> watch.vitals().map(Vitals::scrub).ifPresent(scrub -> scrubs.put(id, scrub)));
+    return scrubs;
   }
 
   private Optional<Finding> checkClock() {

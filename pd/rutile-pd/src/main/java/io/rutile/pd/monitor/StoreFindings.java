@@ -7,6 +7,7 @@ import io.rutile.pd.monitor.Finding.Kind;
 import io.rutile.pd.monitor.Finding.Severity;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Puts the problems of one store into words. */
 final class StoreFindings {
@@ -87,6 +88,7 @@ final class StoreFindings {
 
   private List<Finding> whileServing(List<Finding> known) {
     List<Finding> findings = new ArrayList<>(known);
+    corruption().ifPresent(findings::add);
     double lowSpaceRatio = image.config().schedule().lowSpaceRatio();
     if (store.isLowSpace(lowSpaceRatio, image.regions().onStore(store.id()))) {
       findings.add(lowOnSpace());
@@ -110,6 +112,35 @@ final class StoreFindings {
               .withDetails(watch.probeFailure()));
     }
     return findings;
+  }
+
+  private Optional<Finding> corruption() {
+    Finding finding =
+        switch (watch.corruption().state()) {
+          case NONE -> null;
+          case REPAIRING ->
+              finding(
+                  Kind.DATA_CORRUPT,
+                  Severity.WARNING,
+                  "has corrupt data",
+                  "PD is replacing the affected replicas. Check the disk and the kernel log (`dmesg`).");
+          case STUCK ->
+              finding(
+                  Kind.DATA_CORRUPT,
+                  Severity.CRITICAL,
+                  "has corrupt data that is not being repaired",
+                  "PD replaces a replica only while a majority of the others is sound, so bring back"
+                      + " any store that is down. Do not empty this store: it may hold the only"
+                      + " copy. See the fault model in the documentation.");
+          case REPAIRED ->
+              finding(
+                  Kind.DATA_REPAIRED,
+                  Severity.NOTICE,
+                  "had corrupt data in the last day, which was removed",
+                  "Check the disk and the kernel log (`dmesg`), and replace the disk if this recurs.");
+        };
+    return Optional.ofNullable(finding)
+        .map(found -> found.withDetails(watch.corruption().causes()));
   }
 
   private Finding lowOnSpace() {

@@ -26,6 +26,7 @@ final class StoreWatch {
   private static final int SLOW_HEARTBEATS = 2;
 
   private final @Nullable Probe probe;
+  private final CorruptionWatch corruption = new CorruptionWatch();
   private StoreInfo store;
   private @Nullable Vitals vitals;
   private long ticks;
@@ -63,6 +64,9 @@ final class StoreWatch {
     if (isProbeSilent()) {
       vitals = null;
     }
+    corruption.tick(
+        store.stats().getDamagedRegionsIdCount(),
+        vitals().map(Vitals::corruption).orElse(List.of()));
     if (isProbeSilent() || isStarting()) {
       servingSinceTick = ticks;
     }
@@ -124,6 +128,10 @@ final class StoreWatch {
 
   Optional<Vitals> vitals() {
     return Optional.ofNullable(vitals);
+  }
+
+  CorruptionWatch corruption() {
+    return corruption;
   }
 
   boolean hasAnswered() {

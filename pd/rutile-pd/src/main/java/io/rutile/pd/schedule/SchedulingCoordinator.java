@@ -5,6 +5,7 @@ import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreRegions;
 import io.rutile.pd.schedule.checker.CheckerKind;
+import io.rutile.pd.schedule.checker.DamagedPeers;
 import io.rutile.pd.schedule.checker.JointStateChecker;
 import io.rutile.pd.schedule.checker.MergeChecker;
 import io.rutile.pd.schedule.checker.ReplicaChecker;
@@ -14,7 +15,6 @@ import io.rutile.pd.schedule.hot.HotBuckets;
 import io.rutile.pd.schedule.hot.HotPeers;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorController;
-import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.placement.RegionLabels;
 import io.rutile.pd.schedule.placement.RuleSet;
 import io.rutile.pd.schedule.plan.Planning;
@@ -225,30 +225,13 @@ public final class SchedulingCoordinator implements Coordinator {
   @Override
   public void onStore(ClusterImage image, StoreStats stats) {
     hot.report(stats, image.regions()::region, image.nowNanos());
-    for (long regionId : stats.getDamagedRegionsIdList()) {
-      removeDamaged(image, regionId, stats.getStoreId());
-    }
-  }
-
-  /**
-   * A store that cannot read a region's files loses its peer, so that a sound one can take its
-   * place; not while another peer is down.
-   */
-  private void removeDamaged(ClusterImage image, long regionId, long storeId) {
-    RegionInfo region = image.regions().region(regionId);
-    if (region != null
-        && region.leader() != null
-        && region.peerOnStore(storeId) != null
-        && region.downPeers().stream().allMatch(down -> down.getPeer().getStoreId() == storeId)
-        && operators.operator(regionId) == null
-        && !isHalted(image)) {
-      Operator removal =
-          planning(image)
-              .plan("remove-damaged-peer", OperatorKind.ADMIN, region)
-              .remove(storeId)
-              .build();
-      if (removal != null) {
-        start(image, Proposal.of(removal));
+    if (stats.getDamagedRegionsIdCount() > 0 && !isHalted(image)) {
+      DamagedPeers damaged = new DamagedPeers(planning(image));
+      for (long regionId : stats.getDamagedRegionsIdList()) {
+        Operator removal = damaged.removal(regionId, stats.getStoreId());
+        if (removal != null) {
+          start(image, Proposal.of(removal));
+        }
       }
     }
   }

@@ -11,6 +11,7 @@ import io.rutile.pd.monitor.Fetcher.Reply;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.pdpb.StoreStats;
 import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -36,7 +37,7 @@ class StoreWatchTest {
   private long ticks;
 
   private static CompletableFuture<Reply> vitals(long id, Disk disk) {
-    Vitals vitals = new Vitals(id, disk, 0, 0, List.of(), 0);
+    Vitals vitals = new Vitals(id, disk, 0, 0, List.of(), 0, List.of(), null);
     return CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(vitals)));
   }
 
@@ -65,6 +66,36 @@ class StoreWatchTest {
     heartbeats = false;
     run(7);
     assertThat(condition()).isEqualTo(StoreCondition.DOWN);
+  }
+
+  @Test
+  void corruptionIsShownWhileItLastsAndForADayAfter() {
+    Vitals corrupt =
+        new Vitals(ID, Disk.OK, 0, 0, List.of(), 0, List.of("bad block in 7.sst"), null);
+    port = () -> CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(corrupt)));
+    run(4);
+    assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.REPAIRING);
+    run(5 * MINUTE);
+    assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.STUCK);
+
+    port = () -> vitals(ID, Disk.OK);
+    run(4);
+    assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.REPAIRED);
+    assertThat(watch.corruption().causes()).containsExactly("bad block in 7.sst");
+    for (int tick = 0; tick < 24 * 60 * MINUTE; tick++) {
+      watch.corruption().tick(0, List.of());
+    }
+    assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.NONE);
+  }
+
+  @Test
+  void vitalsOfAnEarlierReleaseAreRead() {
+    String json =
+        """
+        {"store_id":4,"slow_write_millis":0,"disk_stall_millis":0,"leaderless_regions":[],"log_lag_limit_millis":0}\
+        """;
+    assertThat(DashboardJson.read(json.getBytes(StandardCharsets.UTF_8), Vitals.class))
+        .hasValueSatisfying(read -> assertThat(read.corruption()).isEmpty());
   }
 
   @Test

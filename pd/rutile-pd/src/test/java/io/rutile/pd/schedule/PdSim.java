@@ -91,7 +91,7 @@ final class PdSim {
   /** Whether leaders say that they miss the peers of dead stores, as they do after a while. */
   boolean missesPeers = true;
 
-  /** Peers whose files cannot be read, by region. */
+  /** The regions of peers whose files cannot be read, by peer. */
   final Map<Long, Long> damaged = new TreeMap<>();
 
   int orders;
@@ -255,7 +255,7 @@ final class PdSim {
                 TimeInterval.newBuilder()
                     .setStartTimestamp(nowSeconds - REPORT_SECONDS)
                     .setEndTimestamp(nowSeconds));
-    damaged.forEach((regionId, peerId) -> {
+    damaged.forEach((peerId, regionId) -> {
       if (regions.get(regionId).getPeersList().stream()
           .anyMatch(peer -> peer.getId() == peerId && peer.getStoreId() == id)) {
         stats.addDamagedRegionsId(regionId);

@@ -88,12 +88,32 @@ class PdSimTest {
     sim.addRegions(2, 1, 1, 2, 3);
     sim.runSeconds(5);
     long broken = sim.regions.get(1L).getPeers(0).getId();
-    sim.damaged.put(1L, broken);
+    sim.damaged.put(broken, 1L);
 
     sim.runSeconds(120);
 
     assertFullyReplicated(sim, 3);
     assertThat(sim.regions.get(1L).getPeersList()).noneMatch(peer -> peer.getId() == broken);
+  }
+
+  @Test
+  void keepsADamagedPeerUntilASoundMajorityCanSpareIt() {
+    PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
+    for (long id = 1; id <= 3; id++) {
+      sim.addStore(id);
+    }
+    sim.addRegions(2, 1, 1, 2, 3);
+    var peers = sim.regions.get(1L).getPeersList();
+    sim.damaged.put(peers.get(0).getId(), 1L);
+    sim.damaged.put(peers.get(1).getId(), 1L);
+
+    sim.runSeconds(120);
+    assertThat(sim.regions.get(1L).getPeersList()).isEqualTo(peers);
+
+    sim.damaged.remove(peers.get(1).getId());
+    sim.runSeconds(120);
+    assertFullyReplicated(sim, 3);
+    assertThat(sim.regions.get(1L).getPeersList()).doesNotContain(peers.get(0));
   }
 
   @Test

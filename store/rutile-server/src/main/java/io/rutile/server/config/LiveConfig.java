@@ -36,6 +36,7 @@ public final class LiveConfig implements OnlineConfig {
   private final ConfigMapper<TikvConfig> mapper = TikvConfig.mapper();
   private final @Nullable Path file;
   private final List<Consumer<TikvConfig>> listeners = new CopyOnWriteArrayList<>();
+  private final Consumer<String> logLevel;
   private volatile TikvConfig current;
 
   /**
@@ -47,10 +48,16 @@ public final class LiveConfig implements OnlineConfig {
   public LiveConfig(TikvConfig started, @Nullable Path file, Consumer<String> logLevel) {
     this.current = started;
     this.file = file;
+    this.logLevel = logLevel;
     onChange(config -> {
       logLevel.accept(config.log().level());
       Redaction.set(Redaction.Mode.of(config.security().redactInfoLog()));
     });
+  }
+
+  /** The current settings, for a store that starts again in this process. */
+  public LiveConfig withoutListeners() {
+    return new LiveConfig(current, file, logLevel);
   }
 
   public TikvConfig current() {

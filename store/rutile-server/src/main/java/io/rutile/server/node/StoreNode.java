@@ -44,6 +44,7 @@ import io.rutile.server.service.StoreServices;
 import io.rutile.server.status.DashboardRoutes;
 import io.rutile.server.status.LoadSampler;
 import io.rutile.server.status.Readiness;
+import io.rutile.server.status.ScrubRoutes;
 import io.rutile.server.status.StatusRoutes;
 import io.rutile.server.status.VitalsSource;
 import io.rutile.store.RegionStatus;
@@ -65,7 +66,9 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -426,6 +429,7 @@ public final class StoreNode implements AutoCloseable {
             metrics, readiness, live, this::region, () -> "store " + storeId + " at " + address);
     Router router = routes.router();
     dashboard.addTo(router);
+    new ScrubRoutes(serving::get).addTo(router);
     Endpoint endpoint =
         Endpoint.of(config.server().statusAddr(), config.server().advertiseStatusAddr());
     HttpServer http =
@@ -559,6 +563,11 @@ public final class StoreNode implements AutoCloseable {
   /** {@code host:port} of the status port that others are told; empty when there is none. */
   public String statusAddress() {
     return statusAddress;
+  }
+
+  /** Completes when a repair can only finish by closing this store and starting another. */
+  public CompletionStage<Void> restartNeeded() {
+    return Objects.requireNonNull(serving.get()).quarantine().reopenNeeded();
   }
 
   public long storeId() {

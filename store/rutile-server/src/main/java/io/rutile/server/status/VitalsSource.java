@@ -4,6 +4,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.dashboard.Vitals;
 import io.rutile.store.Store;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.ScrubStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -36,6 +37,7 @@ public final class VitalsSource implements Supplier<Vitals> {
   @Override
   public Vitals get() {
     StoreHealth health = store.health();
+    ScrubStatus scrub = store.scrubber().status();
     return new Vitals(
         store.storeId(),
         switch (health.diskVerdict()) {
@@ -46,7 +48,9 @@ public final class VitalsSource implements Supplier<Vitals> {
         TimeUnit.NANOSECONDS.toMillis(health.disk().slowWriteNanos()),
         TimeUnit.NANOSECONDS.toMillis(health.disk().pendingWriteNanos()),
         leaderlessRegions(),
-        logLagLimit.get().toMillis());
+        logLagLimit.get().toMillis(),
+        store.quarantine().causes(),
+        new Vitals.Scrub(scrub.running(), scrub.percent(), scrub.finishedMillis()));
   }
 
   private synchronized List<Long> leaderlessRegions() {

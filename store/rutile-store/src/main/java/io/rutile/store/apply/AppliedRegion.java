@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.eraftpb.ConfChange;
@@ -202,6 +203,10 @@ final class AppliedRegion implements EntryReader.Visitor {
               return;
             }
             services.listener().hashComputed(hashed.id(), hashed.self().getId(), index, hash);
+          } catch (EngineException e) {
+            if (!services.listener().readFailed(hashed.id(), e)) {
+              throw e;
+            }
           }
         });
   }

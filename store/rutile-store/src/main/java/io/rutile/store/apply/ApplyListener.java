@@ -25,6 +25,13 @@ public interface ApplyListener {
    */
   void dataMissing(long regionId);
 
+  /**
+   * A read of the region has failed. Returns false unless that is corruption, which is repaired.
+   */
+  default boolean readFailed(long regionId, RuntimeException failure) {
+    return false;
+  }
+
   /** Nobody takes in the region that was brought to a stand for a merge: it goes on. */
   void thaw(long sourceId);
 }

@@ -74,7 +74,7 @@ public final class ConsistencyHash {
   static RegionHash regionHash(
       EngineReader data, Region region, long safePoint, RecordReader records) {
     byte[] hash = of(data, region, safePoint, records);
-    return new RegionHash(hash, hash);
+    return new RegionHash(hash, hash, true);
   }
 
   /** Reads everything in the region's range; blocks on the disk. */

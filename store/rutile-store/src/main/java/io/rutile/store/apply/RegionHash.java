@@ -7,14 +7,16 @@ import java.util.Arrays;
 /**
  * What the data of a replica hashes to. TiKV up to 8.1 and later ones may disagree about a row with
  * many new versions ({@link MvccHash}); then there are two answers, each right for one of them.
+ *
+ * @param isExchanged whether it is of Rutile's own method, whose hashes the replicas exchange
  */
-public record RegionHash(byte[] hash, byte[] ofOlderTikv) {
+public record RegionHash(byte[] hash, byte[] ofOlderTikv, boolean isExchanged) {
   static RegionHash of(long checksum) {
     return of(checksum, checksum);
   }
 
   static RegionHash of(long checksum, long ofOlderTikv) {
-    return new RegionHash(bytes(checksum), bytes(ofOlderTikv));
+    return new RegionHash(bytes(checksum), bytes(ofOlderTikv), false);
   }
 
   private static byte[] bytes(long checksum) {

@@ -3,6 +3,7 @@ package io.rutile.store.loop;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.store.apply.ApplyListener;
 import io.rutile.store.apply.RegionHash;
+import io.rutile.store.heal.Quarantine;
 import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.StoreCommand;
 import java.util.List;
@@ -13,7 +14,8 @@ import java.util.function.Consumer;
  *
  * @param toLoop sends a command to the loop of the region that it is for
  */
-record ApplyMessages(Consumer<StoreCommand> toLoop) implements ApplyListener {
+record ApplyMessages(Consumer<StoreCommand> toLoop, Quarantine quarantine)
+    implements ApplyListener {
   @Override
   public void hashComputed(long regionId, long peerId, long index, RegionHash hash) {
     toLoop.accept(new PeerCommand.HashComputed(regionId, peerId, index, hash));
@@ -27,6 +29,11 @@ record ApplyMessages(Consumer<StoreCommand> toLoop) implements ApplyListener {
   @Override
   public void dataMissing(long regionId) {
     toLoop.accept(new PeerCommand.DataMissing(regionId));
+  }
+
+  @Override
+  public boolean readFailed(long regionId, RuntimeException failure) {
+    return quarantine.onReadFailure(regionId, failure);
   }
 
   @Override

@@ -37,7 +37,7 @@ final class ConsistencyRounds {
     Long oldest = choose(now);
     if (oldest != null) {
       checkedNanos.put(oldest, now);
-      toPeer.accept(new PeerCommand.CheckConsistency(oldest, new CompletableFuture<>()));
+      toPeer.accept(new PeerCommand.CheckConsistency(oldest, false, new CompletableFuture<>()));
     }
   }
 

@@ -1,10 +1,13 @@
 package io.rutile.store.loop;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.peer.StoreContext;
+import io.rutile.store.region.LocalRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +25,8 @@ final class SnapshotAdmission {
     }
     boolean room =
         store.disk().usage() != DiskSpace.Usage.ALREADY_FULL
-            && !store.engine().isLevel0Backlogged();
+            && !store.engine().isLevel0Backlogged()
+            && !isQuarantined(message.getRegionId(), store);
     return RaftMessage.newBuilder()
         .setRegionId(message.getRegionId())
         .setFromPeer(message.getToPeer())
@@ -34,5 +38,19 @@ final class SnapshotAdmission {
                 .setSnapGenPrecheckPassed(
                     room && store.snapshotRegistry().reserve(message.getRegionId())))
         .build();
+  }
+
+  /** Judges by the range that the region had here last, since the question names none. */
+  private static boolean isQuarantined(long regionId, StoreContext store) {
+    if (!store.directory().isQuarantined(Bytes.EMPTY, Bytes.EMPTY)) {
+      return false;
+    }
+    RegionLocalState last = LocalRecords.regionState(store.engine(), regionId);
+    return last != null
+        && store
+            .directory()
+            .isQuarantined(
+                last.getRegion().getStartKey().toByteArray(),
+                last.getRegion().getEndKey().toByteArray());
   }
 }

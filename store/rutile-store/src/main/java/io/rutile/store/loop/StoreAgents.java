@@ -1,5 +1,6 @@
 package io.rutile.store.loop;
 
+import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.thread.Fatal;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
@@ -12,6 +13,8 @@ import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.ApplyServices;
 import io.rutile.store.apply.ApplyWorker;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.Healer;
+import io.rutile.store.heal.Scrubber;
 import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
@@ -24,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -59,10 +63,15 @@ public final class StoreAgents implements AutoCloseable {
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final StoreReporter reporter;
   private final RecoveryPlans recovery;
+  private final Scrubber scrubber;
   private volatile boolean closed;
 
   public StoreAgents(
-      StoreContext context, PeerStarts starts, RaftTransport transport, Fatal fatal) {
+      StoreContext context,
+      PeerStarts starts,
+      RaftTransport transport,
+      MetricRegistry metrics,
+      Fatal fatal) {
     this.context = context;
     this.starts = starts;
     this.transport = new SiteTransport(transport, context.replication());
@@ -108,7 +117,44 @@ public final class StoreAgents implements AutoCloseable {
     standalone.add(context.liveness());
     standalone.addAll(context.workers().all());
     standalone.add(new HealthWatch(context, loopMailboxes, context.liveness()::setUnfit));
+    standalone.add(healer(metrics));
+    this.scrubber =
+        new Scrubber(
+            new Scrubber.Parts(
+                context.engine(),
+                context.directory(),
+                context.clock(),
+                () -> context.config().scrub(),
+                this::compare),
+            metrics);
+    standalone.add(scrubber);
     agents.addAll(standalone);
+  }
+
+  private Healer healer(MetricRegistry metrics) {
+    return new Healer(
+        new Healer.Parts(
+            context.engine(),
+            context.directory(),
+            context.quarantine(),
+            context.clock(),
+            regionId -> toLoop(new PeerCommand.Evacuate(regionId)),
+            context.workers()::scan,
+            regionId ->
+                toLoop(
+                    new PeerCommand.CheckConsistency(regionId, true, new CompletableFuture<>()))),
+        metrics);
+  }
+
+  /** The hash is computed by the scan worker, so a task behind it marks its end. */
+  private CompletionStage<Void> compare(long regionId) {
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    toLoop(new PeerCommand.CheckConsistency(regionId, true, asked));
+    return asked.thenRunAsync(() -> {}, context.workers()::scan);
+  }
+
+  public Scrubber scrubber() {
+    return scrubber;
   }
 
   /** Each worker gathers the results of a flush and sends them to each loop as one command. */
@@ -135,7 +181,7 @@ public final class StoreAgents implements AutoCloseable {
             }
           }
         },
-        new ApplyMessages(this::toLoop),
+        new ApplyMessages(this::toLoop, context.quarantine()),
         context.workers()::scan,
         context.workers()::install,
         context.imports());

@@ -3,7 +3,6 @@ package io.rutile.store.loop;
 import io.rutile.base.clock.Ticker;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.eraftpb.MessageType;
-import io.rutile.proto.eraftpb.Snapshot;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.raftserverpb.RaftMessage;
@@ -22,7 +21,6 @@ import io.rutile.store.peer.SplitParts;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.RegionImage;
-import io.rutile.store.snapshot.SnapshotBuilder;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotRegistry;
 import io.rutile.store.snapshot.SnapshotSource;
@@ -491,24 +489,10 @@ public final class StoreLoop implements Agent, PeerHost {
     long wished = store.clock().monotonicNanos();
     store
         .workers()
-        .build(() -> {
-          long began = store.clock().monotonicNanos();
-          store.metrics().snapshots().makes(began - wished);
-          Snapshot made =
-              SnapshotBuilder.build(
-                  store.engine(),
-                  store.workers()::throttleBuild,
-                  store.snapshotRegistry().directory(),
-                  regionId,
-                  PeerStart::confStateOf);
-          if (made != null) {
-            long bytes = SnapshotFiles.dataOf(made).getFileSize();
-            store.metrics().snapshots().made(store.clock().monotonicNanos() - began, bytes);
-          } else {
-            store.metrics().snapshots().notMade();
-          }
-          mailbox.offer(new PeerCommand.SnapshotBuilt(regionId, made));
-        });
+        .build(() ->
+            mailbox.offer(
+                new PeerCommand.SnapshotBuilt(
+                    regionId, SnapshotBuilds.run(store, regionId, wished))));
   }
 
   @Override

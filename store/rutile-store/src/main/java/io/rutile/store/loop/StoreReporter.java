@@ -13,6 +13,7 @@ import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -37,6 +38,7 @@ public final class StoreReporter {
   private volatile boolean stopping;
   private boolean stoppingTold;
   private Condition reportedCondition = Condition.FIT;
+  private List<Long> reportedCorrupt = List.of();
 
   /** The placement driver may wait for it with writes at a stand: a new one is reported at once. */
   private @Nullable StoreDRAutoSyncStatus reportedReplication;
@@ -76,12 +78,18 @@ public final class StoreReporter {
     StoreReport step = recovered.getAndSet(null);
     boolean switched = !Objects.equals(store.replication().taken(), reportedReplication);
     Condition condition = store.health().condition();
-    boolean news = switched || condition != reportedCondition || (stopping && !stoppingTold);
+    List<Long> corrupt = store.quarantine().regionIds();
+    boolean news =
+        switched
+            || !corrupt.equals(reportedCorrupt)
+            || condition != reportedCondition
+            || (stopping && !stoppingTold);
     if (now - nextNanos < 0 && step == null && !news) {
       return;
     }
     stoppingTold = stopping;
     reportedCondition = condition;
+    reportedCorrupt = corrupt;
     nextNanos = now + store.config().heartbeat().store().toNanos();
     report(step);
   }
@@ -127,6 +135,7 @@ public final class StoreReporter {
             .setStartTime((int) startSeconds)
             .setIsBusy(reportedCondition != Condition.FIT)
             .setIsStopping(stoppingTold)
+            .addAllDamagedRegionsId(reportedCorrupt)
             .setInterval(
                 TimeInterval.newBuilder()
                     .setStartTimestamp(lastSeconds)

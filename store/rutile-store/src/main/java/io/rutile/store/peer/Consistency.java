@@ -25,17 +25,18 @@ import org.slf4j.LoggerFactory;
  * Compares the replicas of a region. Owned by: store loop.
  *
  * <p>The leader proposes ComputeHash; every replica hashes its data as it is after that entry, on a
- * worker. When the leader's hash is there it travels in VerifyHash, and a replica whose own differs
- * stops its store: what it would serve is not what was written, and which of the replicas is wrong
- * only a person can tell. The hash may be told before a slow replica has computed its own, so what
- * comes first waits for the other.
+ * worker. Among Rutile stores the replicas then exchange their hashes ({@link HashVotes}). Where
+ * TiKV may hold a replica, or an earlier release leads, only the leader's hash travels, in
+ * VerifyHash. A replica whose own differs then stops its store, since it cannot tell which of the
+ * two is wrong. The hash may be told before a slow replica has computed its own, so what comes
+ * first waits for the other.
  *
  * <p>Old versions are collected by each replica for itself, so what may be gone is not hashed: the
  * leader names a safe point up to which it has collected, and a replica that has collected beyond
  * it sits this check out. Where TiKV may hold a replica, all hash as it does ({@link HashMethod}).
  *
- * <p>The one thing that may make sound replicas differ is UnsafeDestroyRange, which passes by Raft
- * and reaches the stores at different times, as in TiKV: no check should run meanwhile.
+ * <p>UnsafeDestroyRange bypasses Raft and makes sound replicas differ for a while, so the scrub
+ * never uses VerifyHash.
  */
 final class Consistency {
   private static final Logger LOG = LoggerFactory.getLogger(Consistency.class);
@@ -48,15 +49,18 @@ final class Consistency {
 
   private final Replica replica;
   private final AdminProposer proposer;
+  private final HashVotes votes;
   private @Nullable Hashed own;
   private @Nullable Told told;
 
-  Consistency(Replica replica, AdminProposer proposer) {
+  Consistency(Replica replica, AdminProposer proposer, HashVotes votes) {
+    this.votes = votes;
     this.proposer = proposer;
     this.replica = replica;
   }
 
-  void check(CompletableFuture<Void> done) {
+  void check(PeerCommand.CheckConsistency check) {
+    CompletableFuture<Void> done = check.done();
     if (!replica.node().isLeader()) {
       done.completeExceptionally(
           RequestChecks.notLeader(replica.image(), replica.node().leaderId()));
@@ -69,12 +73,17 @@ final class Consistency {
         .pd()
         .allStores()
         .whenComplete((stores, failure) -> {
-          if (failure == null) {
-            boolean mixed = !stores.stream().allMatch(Consistency::isRutile);
-            host.post(regionId, new PeerCommand.AskHashes(regionId, mixed, done));
-          } else {
+          if (failure != null) {
             done.completeExceptionally(
                 RegionErrors.serverIsBusy("the store list is not available from PD"));
+            return;
+          }
+          boolean mixed = !stores.stream().allMatch(Consistency::isRutile);
+          if (mixed && check.scrub()) {
+            done.completeExceptionally(
+                RegionErrors.serverIsBusy("the cluster has stores other than Rutile's"));
+          } else {
+            host.post(regionId, new PeerCommand.AskHashes(regionId, mixed, done));
           }
         });
   }
@@ -108,7 +117,9 @@ final class Consistency {
     Hashed mine = new Hashed(computed.index(), computed.hash());
     own = mine;
     compare();
-    if (replica.node().isLeader() && mine.hash().isCertain()) {
+    if (computed.hash().isExchanged()) {
+      votes.onComputed(mine.index(), mine.hash().hash());
+    } else if (replica.node().isLeader() && mine.hash().isCertain()) {
       RegionErrorException error =
           proposer.propose(
               AdminRequest.newBuilder()

@@ -37,7 +37,7 @@ final class Maintenance {
 
   void on(PeerCommand.Maintenance command) {
     switch (command) {
-      case PeerCommand.CheckConsistency check -> consistency.check(check.done());
+      case PeerCommand.CheckConsistency check -> consistency.check(check);
       case PeerCommand.AskHashes ask -> consistency.ask(ask);
       case PeerCommand.HashComputed computed -> consistency.onComputed(computed);
       case PeerCommand.ForceLeader order -> forced.enter(order.failedStores(), order.done());

@@ -146,10 +146,11 @@ public final class Peer {
     this.failover = new Failover(replica, leadership, writes, start.mayOweLease(store));
     this.hibernation =
         new Hibernation(replica, leadership.support(), links, readies, reads, this::isQuiet);
-    this.messages = new PeerMessages(replica, merge, leaderWatch, hibernation, snapshots);
+    HashVotes votes = new HashVotes(replica, links);
+    this.messages = new PeerMessages(replica, merge, leaderWatch, hibernation, snapshots, votes);
     this.requests =
         new PeerRequests(replica, leadership, admin, writes, reads, disks, this::onTakenForLeader);
-    this.consistency = new Consistency(replica, proposer);
+    this.consistency = new Consistency(replica, proposer, votes);
     this.outcomes =
         new AdminOutcomes(
             replica, logGc, consistency, offers, membership, splits, merge, mergeTarget);

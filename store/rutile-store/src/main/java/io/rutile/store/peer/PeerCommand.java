@@ -113,9 +113,10 @@ public sealed interface PeerCommand extends StoreCommand {
   /**
    * Result of looking at a region's size. May be lost: it is looked at again.
    *
-   * @param found its size, where it should be split, and where its buckets begin
+   * @param found its size, where it should be split, and where its buckets begin; null if it cannot
+   *     be read
    */
-  record SizeChecked(long regionId, RegionEpoch epoch, SplitScan.Result found)
+  record SizeChecked(long regionId, RegionEpoch epoch, SplitScan.@Nullable Result found)
       implements PeerCommand {}
 
   /**
@@ -183,9 +184,11 @@ public sealed interface PeerCommand extends StoreCommand {
   /**
    * Somebody wants the region's replicas compared.
    *
+   * @param scrub refuses where a difference would stop a store
    * @param done when every replica has been told to
    */
-  record CheckConsistency(long regionId, CompletableFuture<Void> done) implements Maintenance {
+  record CheckConsistency(long regionId, boolean scrub, CompletableFuture<Void> done)
+      implements Maintenance {
     @Override
     public void refuse(RegionErrorException reason) {
       done.completeExceptionally(reason);
@@ -257,7 +260,7 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** The store is not fit to lead. May be lost: the next sweep repeats it. */
+  /** The store or this replica is not fit to lead. May be lost: it is repeated. */
   record Evacuate(long regionId) implements PeerCommand {}
 
   /** The locks that a leader transfer to this successor waited for are replicated. */

@@ -13,13 +13,16 @@ final class PeerMessages {
   private final LeaderWatch leaderWatch;
   private final Hibernation hibernation;
   private final PeerSnapshots snapshots;
+  private final HashVotes votes;
 
   PeerMessages(
       Replica replica,
       PeerMerge merge,
       LeaderWatch leaderWatch,
       Hibernation hibernation,
-      PeerSnapshots snapshots) {
+      PeerSnapshots snapshots,
+      HashVotes votes) {
+    this.votes = votes;
     this.replica = replica;
     this.merge = merge;
     this.leaderWatch = leaderWatch;
@@ -41,6 +44,7 @@ final class PeerMessages {
       case MsgHibernateResponse -> hibernation.onResponse(from, extra.getIndex());
       case MsgSnapGenPrecheckResponse ->
           snapshots.onPrecheck(from, extra.getSnapGenPrecheckPassed());
+      case MsgAvailabilityResponse -> votes.onMessage(message);
       case MsgRegionWakeUp -> replica.wake();
       default -> {}
     }

@@ -5,6 +5,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.flight.FlightEvents;
+import io.rutile.engine.api.EngineException;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.CheckPolicy;
@@ -113,18 +114,30 @@ final class Splits {
         .workers()
         .scan(() -> {
           long began = store.clock().monotonicNanos();
-          SplitScan.Result found = SplitScan.run(store.engine(), image, config(), force);
+          SplitScan.Result found = measure(store, image, force);
           store.metrics().loops().splitChecked(store.clock().monotonicNanos() - began);
           host.post(image.id(), new PeerCommand.SizeChecked(image.id(), image.epoch(), found));
         });
   }
 
+  /** Null if the replica is corrupt. Runs on a worker. */
+  private SplitScan.@Nullable Result measure(StoreContext store, RegionImage image, boolean force) {
+    try {
+      return SplitScan.run(store.engine(), image, config(), force);
+    } catch (EngineException e) {
+      if (!store.quarantine().onReadFailure(image.id(), e)) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
   void onSizeChecked(PeerCommand.SizeChecked checked) {
     checkRunning = false;
-    if (!checked.epoch().equals(replica.image().epoch())) {
+    SplitScan.Result found = checked.found();
+    if (found == null || !checked.epoch().equals(replica.image().epoch())) {
       return;
     }
-    SplitScan.Result found = checked.found();
     reporter.onMeasured(found.bytes(), found.keys());
     if (found.splitKeys().isEmpty()) {
       buckets.onLook(found.bucketKeys());

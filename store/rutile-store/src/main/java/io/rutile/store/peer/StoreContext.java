@@ -10,6 +10,7 @@ import io.rutile.store.agent.Workers;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.Quarantine;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.read.SharedSnapshots;
@@ -37,6 +38,7 @@ public record StoreContext(
     KvEngine engine,
     RaftLog raftLog,
     RegionDirectory directory,
+    Quarantine quarantine,
     SharedSnapshots snapshots,
     PdGateway pd,
     GlobalReplicationState replication,

@@ -29,6 +29,11 @@ public final class LocalKeys {
     return new byte[] {LOCAL, 0x7f};
   }
 
+  /** Progress of the scrub. TiKV uses no key with this second byte. */
+  public static byte[] scrub() {
+    return new byte[] {LOCAL, 0x7d};
+  }
+
   public static byte[] applyState(long regionId) {
     return regionKey(RAFT_PREFIX, regionId, APPLY_SUFFIX);
   }

@@ -1,6 +1,7 @@
 package io.rutile.store.region;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.metapb.Region;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,9 @@ public final class RegionDirectory {
 
   /** Ranges of removed peers whose data has yet to be deleted. */
   private final List<RegionImage> clearing = new ArrayList<>();
+
+  /** Ranges with corrupt data. */
+  private volatile List<KeyRange> quarantined = List.of();
 
   private final Map<Long, Long> splitClaims = new HashMap<>();
 
@@ -82,12 +87,13 @@ public final class RegionDirectory {
    * before, until {@link #putRange} or {@link #releaseRange}.
    *
    * @param others regions that have to give way for it, whose ranges are reserved as well
-   * @return false when another region has reserved keys of them, or they are being cleared
+   * @return false when another region has reserved keys of them, or they are being cleared or are
+   *     quarantined
    */
   public synchronized boolean claimRange(RegionImage image, List<RegionImage> others) {
     List<RegionImage> wanted = new ArrayList<>(others);
     wanted.add(image);
-    if (overlap(clearing, wanted)) {
+    if (overlap(clearing, wanted) || isQuarantined(image.start(), image.end())) {
       return false;
     }
     for (Map.Entry<Long, List<RegionImage>> claim : rangeClaims.entrySet()) {
@@ -117,6 +123,23 @@ public final class RegionDirectory {
 
   public synchronized void endClearing(RegionImage image) {
     clearing.remove(image);
+  }
+
+  /** Refuses snapshots in these ranges: dropping a corrupt file would take their data with it. */
+  public synchronized void setQuarantined(List<KeyRange> ranges) {
+    quarantined = List.copyOf(ranges);
+  }
+
+  public boolean isQuarantined(byte[] start, byte[] end) {
+    return quarantined.stream()
+        .anyMatch(range -> Bytes.overlap(range.start(), range.end(), start, end));
+  }
+
+  /** Whether no region holds, has reserved or is clearing keys of [start, end). */
+  public synchronized boolean isFree(byte[] start, byte[] end) {
+    return overlapping(start, end).isEmpty()
+        && Stream.concat(clearing.stream(), rangeClaims.values().stream().flatMap(List::stream))
+            .noneMatch(image -> Bytes.overlap(image.start(), image.end(), start, end));
   }
 
   public synchronized void releaseRange(long regionId) {

@@ -17,7 +17,8 @@ public record RaftstoreConfig(
     Heartbeat heartbeat,
     Peers peers,
     Snapshots snapshots,
-    Pools pools) {
+    Pools pools,
+    ScrubConfig scrub) {
 
   /** The Raft log. */
   @Section("raftstore")

@@ -103,6 +103,7 @@ public final class SnapshotBuilder {
       }
       return meta.build();
     } catch (EngineException e) {
+      SnapshotFiles.delete(directory, SnapshotFiles.Kind.OUTGOING, key);
       if (!StoreDisk.isFull(e)) {
         throw e;
       }
@@ -110,7 +111,6 @@ public final class SnapshotBuilder {
           .addKeyValue("region_id", region.getId())
           .setCause(e)
           .log("failed to generate snapshot: disk is full");
-      SnapshotFiles.delete(directory, SnapshotFiles.Kind.OUTGOING, key);
       return null;
     }
   }

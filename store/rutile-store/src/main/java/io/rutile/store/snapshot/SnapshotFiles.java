@@ -149,6 +149,27 @@ public final class SnapshotFiles {
     }
   }
 
+  /**
+   * Checks a received snapshot again, since it may have waited on disk. A plain file has no
+   * checksums of its own.
+   *
+   * @throws CorruptionException when a file is missing or has changed
+   */
+  static void requireIntact(DataFiles files, Path directory, String key, RaftSnapshotData data) {
+    received(directory, key);
+    try {
+      for (Part part : parts(directory, Kind.INCOMING, key, data.getMeta().getCfFilesList())) {
+        verify(files, part.path(), part.described());
+      }
+    } catch (SnapshotException e) {
+      throw new CorruptionException(
+          "KV:Raftstore:Snapshot",
+          "a received snapshot is corrupt and was not installed; restart the store to get another: "
+              + e.getMessage(),
+          e);
+    }
+  }
+
   static Cf familyOf(SnapshotCFFile file) {
     return Cf.ofWireName(file.getCf())
         .filter(cf -> cf != Cf.RAFT)

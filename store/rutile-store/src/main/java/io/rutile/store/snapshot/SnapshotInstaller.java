@@ -2,6 +2,7 @@ package io.rutile.store.snapshot;
 
 import io.rutile.base.flight.FlightEvents;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
@@ -52,7 +53,11 @@ public final class SnapshotInstaller {
     Region region = SnapshotFiles.dataOf(snapshot).getRegion();
     long index = snapshot.getMetadata().getIndex();
     long term = snapshot.getMetadata().getTerm();
-    SnapshotFiles.received(directory, SnapshotFiles.key(region.getId(), term, index));
+    SnapshotFiles.requireIntact(
+        engine.files(),
+        directory,
+        SnapshotFiles.key(region.getId(), term, index),
+        SnapshotFiles.dataOf(snapshot));
     try (WriteBatch batch = engine.newWriteBatch()) {
       putState(batch, region, PeerState.Applying);
       batch.put(
@@ -133,6 +138,11 @@ public final class SnapshotInstaller {
     try (EngineIterator it = engine.iterator(cf, start, end, ReadOptions.DEFAULT)) {
       it.seekToFirst();
       return it.valid();
+    } catch (EngineException e) {
+      if (!EngineException.isCorruption(e)) {
+        throw e;
+      }
+      return true;
     }
   }
 

@@ -31,6 +31,7 @@ import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.Quarantine;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.peer.StoreCommand;
@@ -86,6 +87,7 @@ class StoreLoopTest {
         engine,
         log,
         regions,
+        new Quarantine(regions),
         new SharedSnapshots(engine),
         pd,
         new GlobalReplicationState(pd),

@@ -69,6 +69,22 @@ class SnapshotInstallerTest {
   }
 
   @Test
+  void aFileThatChangesAfterItWasReceivedIsNotInstalled() throws Exception {
+    putOldData();
+    Snapshot snapshot = receive();
+    Path file = SnapshotFiles.file(directory, SnapshotFiles.Kind.INCOMING, KEY, Cf.WRITE);
+    byte[] contents = Files.readAllBytes(file);
+    contents[contents.length / 2] ^= 4;
+    Files.write(file, contents);
+    long changes = engine.changes();
+
+    assertThatThrownBy(() -> SnapshotInstaller.install(engine, directory, snapshot, List.of()))
+        .hasMessageContainingAll(file.toString(), "was not installed");
+
+    assertThat(engine.changes()).isEqualTo(changes);
+  }
+
+  @Test
   void receivingAgainLeavesALinkedFileIntact() throws Exception {
     receive();
     Path received = SnapshotFiles.file(directory, SnapshotFiles.Kind.INCOMING, KEY, Cf.WRITE);

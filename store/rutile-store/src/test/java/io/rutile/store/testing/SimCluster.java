@@ -1,6 +1,7 @@
 package io.rutile.store.testing;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.KvEngine;
@@ -142,6 +143,7 @@ public final class SimCluster implements AutoCloseable {
   private final Path directory;
   private final Uppers uppers;
   private final List<Node> nodes = new ArrayList<>();
+  private boolean replicasMayDiffer;
 
   public SimCluster(long seed, int stores, RaftstoreConfig config, Path directory) {
     this(seed, stores, 0, config, directory, (index, clock) -> Upper.NONE, SimPd::new);
@@ -265,6 +267,11 @@ public final class SimCluster implements AutoCloseable {
     return nodes.get(index).engine;
   }
 
+  /** The engine below the indexes, to be corrupted. */
+  public MemoryKvEngine data(int index) {
+    return nodes.get(index).data;
+  }
+
   /** The Raft log of a store, to be damaged while it is down. */
   public RaftLog log(int index) {
     return nodes.get(index).log;
@@ -381,6 +388,7 @@ public final class SimCluster implements AutoCloseable {
     boolean worked = network.deliver() | driver.turn();
     for (Node node : nodes) {
       worked |= node.turn();
+      requireEqualReplicas(node);
     }
     if (worked) {
       return;
@@ -390,6 +398,21 @@ public final class SimCluster implements AutoCloseable {
       next = Math.min(next, node.nextTurnNanos());
     }
     clock.advanceTo(Math.min(next, latestNanos));
+  }
+
+  /** The test makes replicas differ on purpose. */
+  public void allowDifferentReplicas() {
+    replicasMayDiffer = true;
+  }
+
+  /** A store would quietly replace the replica, and so hide the bug that made it differ. */
+  private void requireEqualReplicas(Node node) {
+    StoreAssembly running = node.running;
+    if (!replicasMayDiffer && running != null && running.store().quarantine().differences() > 0) {
+      throw new CorruptionException(
+          "KV:Raftstore:Inconsistent",
+          "consistency check failed, replicas differ: see the log of store " + node.storeId);
+    }
   }
 
   public void runNanos(long nanos) {

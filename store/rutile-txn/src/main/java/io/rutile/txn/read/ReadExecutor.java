@@ -123,7 +123,7 @@ public final class ReadExecutor {
    * gets the outcome of each read exactly once.
    */
   public <R> void executeAll(List<Read<R>> reads, Sink<R> sink) {
-    Group<R> group = new Group<>(reads, sink, Asker.gone());
+    Group<R> group = new Group<>(gate, reads, sink, Asker.gone());
     Context context = reads.getFirst().context();
     RegionContext regionContext = withDeadline(context, clock);
     Turn turn = groups.turn(context);
@@ -228,6 +228,7 @@ public final class ReadExecutor {
 
   /** The reads of one task that are not answered yet. Owned by the thread that runs the task. */
   private static final class Group<R> {
+    private final RegionGate gate;
     private final List<Read<R>> reads;
     private final Sink<R> sink;
     private final BooleanSupplier gone;
@@ -235,7 +236,8 @@ public final class ReadExecutor {
     /** Positions of the reads that are open, in order. */
     private int[] open;
 
-    Group(List<Read<R>> reads, Sink<R> sink, BooleanSupplier gone) {
+    Group(RegionGate gate, List<Read<R>> reads, Sink<R> sink, BooleanSupplier gone) {
+      this.gate = gate;
       this.reads = reads;
       this.sink = sink;
       this.gone = gone;
@@ -284,7 +286,7 @@ public final class ReadExecutor {
           response = reads.get(index).read(snapshot, memory);
         } catch (RuntimeException | Error e) {
           memory.close();
-          refuse(index, e);
+          refuse(index, gate.onReadFailure(taken.regionId(), e));
           sink.settled();
           continue;
         }

@@ -319,7 +319,7 @@ final class CommandRun<R extends Message> {
 
   private void fail(Throwable failure) {
     try {
-      switch (failure) {
+      switch (scheduler.parts().gate().onReadFailure(context.regionId(), failure)) {
         case RegionErrorException e -> answer(work.regionError(e.error()), null);
         case RutileException e -> answer(work.refused(e), null);
         default -> answer(null, failure);

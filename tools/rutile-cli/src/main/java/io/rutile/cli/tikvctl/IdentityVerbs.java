@@ -39,7 +39,7 @@ final class IdentityVerbs {
       mixinStandardHelpOptions = true,
       description =
           "Checks all SST files of a stopped store, even one that fails to start, and"
-              + " lists the corrupt ones.")
+              + " lists the corrupt and missing ones.")
   static final class BadFiles implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 

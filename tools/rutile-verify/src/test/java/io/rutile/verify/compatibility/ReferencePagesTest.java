@@ -17,6 +17,7 @@ import io.rutile.server.status.DashboardRoutes;
 import io.rutile.server.status.LoadSampler;
 import io.rutile.server.status.OnlineConfig;
 import io.rutile.server.status.Readiness;
+import io.rutile.server.status.ScrubRoutes;
 import io.rutile.server.status.StatusRoutes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -211,6 +212,7 @@ class ReferencePagesTest {
     MetricRegistry metrics = new MetricRegistry();
     Router router =
         new StatusRoutes(metrics, new Readiness(), none, id -> Optional.empty(), () -> "").router();
+    new ScrubRoutes(() -> null).addTo(router);
     LoadSampler load = new LoadSampler(Clock.system(), metrics);
     new DashboardRoutes(Clock.system(), load, none, Map::of, Optional::empty).addTo(router);
     return router;

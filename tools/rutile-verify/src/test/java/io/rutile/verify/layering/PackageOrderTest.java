@@ -23,7 +23,7 @@ class PackageOrderTest {
       List.of(
           Set.of(".settings", ".agent", ".disk"),
           Set.of(".region", ".liveness"),
-          Set.of(".pd", ".snapshot"),
+          Set.of(".pd", ".snapshot", ".heal"),
           Set.of(".read", ".transport"),
           Set.of(".apply"),
           Set.of(".peer"),

@@ -76,8 +76,8 @@ public final class NativeCompactionFilters {
               Symbols.find("rocksdb_options_set_compaction_filter_factory"),
               FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG));
 
-  private static final long JVM = runningJvm();
-  private static final long DETACH_THREAD = detachFunction();
+  static final long JVM = runningJvm();
+  static final long DETACH_THREAD = detachFunction();
   private static final long NAME = Arena.global().allocateFrom("rutile").address();
   private static final long NAME_OF = upcall("nameOf", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG));
   private static final long FACTORY_GONE =

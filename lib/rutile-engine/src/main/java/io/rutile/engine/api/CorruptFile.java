@@ -1,0 +1,11 @@
+package io.rutile.engine.api;
+
+import io.rutile.base.bytes.KeyRange;
+
+/**
+ * A data file of the engine that has failed verification.
+ *
+ * @param range covers every key that the file holds or deletes
+ * @param reason what the engine found, with the file's path
+ */
+public record CorruptFile(String name, Cf cf, KeyRange range, String reason) {}

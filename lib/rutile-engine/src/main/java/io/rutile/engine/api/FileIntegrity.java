@@ -1,0 +1,76 @@
+package io.rutile.engine.api;
+
+import java.util.List;
+
+/**
+ * Finds an engine's corrupt data files and drops them. A failed read or compaction only raises a
+ * suspicion; a file counts as corrupt once it has also failed verification. Thread-safe. All
+ * methods but {@link #onSuspicion} may block on disk.
+ */
+public interface FileIntegrity {
+  /** For engines without data files. */
+  FileIntegrity NONE =
+      new FileIntegrity() {
+        @Override
+        public void onSuspicion(Runnable listener) {}
+
+        @Override
+        public List<DataFile> files() {
+          return List.of();
+        }
+
+        @Override
+        public void verify(String name) {}
+
+        @Override
+        public List<CorruptFile> inspect() {
+          return List.of();
+        }
+
+        @Override
+        public boolean takeBlobSuspicion() {
+          return false;
+        }
+
+        @Override
+        public Drop drop(CorruptFile file) {
+          return Drop.DONE;
+        }
+      };
+
+  record DataFile(String name, long bytes) {}
+
+  /** What became of a file that was given up. */
+  enum Drop {
+    DONE,
+    /** It stays for a compaction or an older snapshot; ask again. */
+    LATER,
+    /** It goes, and nothing else with it, when the engine is closed. */
+    AT_CLOSE
+  }
+
+  /** Sets the listener that is told when {@link #inspect} may have news. It must not block. */
+  void onSuspicion(Runnable listener);
+
+  /** The files that the engine needs, whether or not they are on disk. */
+  List<DataFile> files();
+
+  /** Reads a whole file and checks its checksums. {@link #inspect} reports a failure. */
+  void verify(String name);
+
+  /** Verifies the suspected files, and returns all corrupt files that the engine still needs. */
+  List<CorruptFile> inspect();
+
+  /**
+   * Whether a compaction has met a corrupt value in a blob file since the last call. Its key is not
+   * known; only reading the values finds it.
+   */
+  boolean takeBlobSuspicion();
+
+  /**
+   * Removes the file without reading it. Other data of its column family within its range may go
+   * with it, and older versions may reappear there. So from the first call on, nothing may need or
+   * write that range, and the caller deletes it after this call.
+   */
+  Drop drop(CorruptFile file);
+}

@@ -1,0 +1,261 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.text.Causes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CorruptFile;
+import io.rutile.engine.api.DataFiles;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.FileIntegrity;
+import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.ffi.CorruptionReports;
+import io.rutile.engine.rocks.ffi.RocksErrors;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * The corrupt SST files of one open database. What is known of them lives in memory: after a
+ * restart, the next read, compaction or scrub finds them again. Thread-safe.
+ */
+final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener {
+  /** The open database. Its native objects are used within the gate. */
+  record Source(
+      Path directory,
+      RocksDB database,
+      ColumnFamilyHandle[] families,
+      UseGate gate,
+      Supplier<Options> fileOptions,
+      LiveOptions live) {}
+
+  private final Source source;
+  private final Set<String> suspects = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean blobSuspected = new AtomicBoolean();
+  private volatile Runnable listener = () -> {};
+
+  /** Guarded by {@code this}, like the fields below. */
+  private final Map<String, CorruptFile> corrupt = new TreeMap<>();
+
+  /** The sequence number at which each file was first given up. */
+  private final Map<String, Long> abandonedAt = new HashMap<>();
+
+  /** Column families whose compactions are paused, since they keep claiming a corrupt file. */
+  private final Set<Cf> paused = EnumSet.noneOf(Cf.class);
+
+  RocksIntegrity(Source source) {
+    this.source = source;
+  }
+
+  @Override
+  public void onSstError(String name) {
+    if (suspects.add(name)) {
+      listener.run();
+    }
+  }
+
+  @Override
+  public void onBlobCompactionError() {
+    blobSuspected.set(true);
+    listener.run();
+  }
+
+  @Override
+  public void onSuspicion(Runnable told) {
+    listener = told;
+  }
+
+  @Override
+  public boolean takeBlobSuspicion() {
+    return blobSuspected.getAndSet(false);
+  }
+
+  @Override
+  public List<DataFile> files() {
+    return call(this::liveFiles).entrySet().stream()
+        .map(file -> new DataFile(file.getKey(), file.getValue().size()))
+        .toList();
+  }
+
+  @Override
+  public void verify(String name) {
+    if (call(() -> check(name))) {
+      listener.run();
+    }
+  }
+
+  /** Returns whether the file is corrupt. One that a compaction has deleted meanwhile is not. */
+  private boolean check(String name) {
+    String reason;
+    try (Options options = source.fileOptions().get()) {
+      reason = FileCheck.verify(source.directory().resolve(name), options);
+    }
+    LiveFileMetaData file = reason == null ? null : liveFiles().get(name);
+    if (reason == null || file == null) {
+      return false;
+    }
+    KeyRange range = new KeyRange(file.smallestKey(), Bytes.next(file.largestKey()));
+    synchronized (this) {
+      corrupt.putIfAbsent(name, new CorruptFile(name, familyOf(file), range, reason));
+    }
+    return true;
+  }
+
+  @Override
+  public List<CorruptFile> inspect() {
+    return call(() -> {
+      for (String name : List.copyOf(suspects)) {
+        suspects.remove(name);
+        if (!isKnown(name)) {
+          check(name);
+        }
+      }
+      return stillNeeded();
+    });
+  }
+
+  private synchronized boolean isKnown(String name) {
+    return corrupt.containsKey(name);
+  }
+
+  private synchronized List<CorruptFile> stillNeeded() throws RocksDBException {
+    if (!corrupt.isEmpty()) {
+      corrupt.keySet().retainAll(liveFiles().keySet());
+      abandonedAt.keySet().retainAll(corrupt.keySet());
+    }
+    for (Cf cf : List.copyOf(paused)) {
+      if (abandonedAt.keySet().stream().map(corrupt::get).noneMatch(file -> file.cf() == cf)) {
+        setPaused(cf, false);
+      }
+    }
+    return List.copyOf(corrupt.values());
+  }
+
+  @Override
+  public Drop drop(CorruptFile file) {
+    return call(() -> tryDrop(file));
+  }
+
+  private synchronized Drop tryDrop(CorruptFile file) throws RocksDBException {
+    RocksDB database = source.database();
+    LiveFileMetaData live = liveFiles().get(file.name());
+    if (live == null) {
+      return Drop.DONE;
+    }
+    if (!corrupt.containsKey(file.name())) {
+      throw new IllegalArgumentException(file.name() + " has not failed verification");
+    }
+    long since = abandonedAt.computeIfAbsent(file.name(), _ -> database.getLatestSequenceNumber());
+    if (live.level() == 0) {
+      return Drop.AT_CLOSE;
+    }
+    // Deleting files ignores snapshots, which would silently miss rows.
+    long oldest = database.getLongProperty("rocksdb.oldest-snapshot-sequence");
+    if (oldest != 0 && oldest < since) {
+      return Drop.LATER;
+    }
+    database.deleteFilesInRanges(
+        source.families()[file.cf().ordinal()],
+        List.of(live.smallestKey(), live.largestKey()),
+        true);
+    if (liveFiles().containsKey(file.name())) {
+      setPaused(file.cf(), true);
+      return Drop.LATER;
+    }
+    stillNeeded();
+    return Drop.DONE;
+  }
+
+  private void setPaused(Cf cf, boolean pause) throws RocksDBException {
+    if (pause == paused.contains(cf)) {
+      return;
+    }
+    boolean disabled = pause || source.live().current().of(cf).disableAutoCompactions();
+    source
+        .database()
+        .setOptions(
+            source.families()[cf.ordinal()],
+            MutableColumnFamilyOptions.builder().setDisableAutoCompactions(disabled).build());
+    if (pause) {
+      paused.add(cf);
+    } else {
+      paused.remove(cf);
+    }
+  }
+
+  /**
+   * The first half of closing, once the gate is shut: stops compactions if files were given up, and
+   * lists those files with the levels in which they stay.
+   */
+  synchronized List<LiveFileMetaData> abandoned() {
+    if (abandonedAt.isEmpty()) {
+      return List.of();
+    }
+    source.database().cancelAllBackgroundWork(true);
+    Map<String, LiveFileMetaData> files = liveFiles();
+    files.keySet().retainAll(abandonedAt.keySet());
+    return List.copyOf(files.values());
+  }
+
+  /** The second half, once the database has closed cleanly. */
+  void remove(List<LiveFileMetaData> abandoned, DataFiles files) {
+    try {
+      for (LiveFileMetaData file : abandoned) {
+        long number = Long.parseLong(nameOf(file).replace(".sst", ""));
+        ManifestEdits.removeFile(source.directory(), files, familyOf(file), file.level(), number);
+      }
+    } catch (IOException e) {
+      throw new EngineException(
+          EngineException.Kind.IO,
+          source.directory()
+              + ": failed to drop a corrupt file: "
+              + Causes.describe(e, source.directory()),
+          e);
+    }
+  }
+
+  private Map<String, LiveFileMetaData> liveFiles() {
+    Map<String, LiveFileMetaData> files = new TreeMap<>();
+    source.database().getLiveFilesMetaData().forEach(file -> files.put(nameOf(file), file));
+    return files;
+  }
+
+  /** RocksDB's names begin with a slash. */
+  private static String nameOf(LiveFileMetaData file) {
+    return file.fileName().substring(file.fileName().lastIndexOf('/') + 1);
+  }
+
+  private static Cf familyOf(LiveFileMetaData file) {
+    return Cf.ofWireName(new String(file.columnFamilyName(), StandardCharsets.UTF_8)).orElseThrow();
+  }
+
+  private <T> T call(Query<T> query) {
+    int slot = source.gate().enter();
+    try {
+      return query.get();
+    } catch (RocksDBException e) {
+      throw RocksErrors.translate(source.directory() + ": failed to handle a corrupt file", e);
+    } finally {
+      source.gate().exit(slot);
+    }
+  }
+
+  private interface Query<T> {
+    T get() throws RocksDBException;
+  }
+}

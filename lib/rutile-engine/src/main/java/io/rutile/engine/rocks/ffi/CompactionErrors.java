@@ -1,0 +1,120 @@
+package io.rutile.engine.rocks.ffi;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.util.Collections;
+import org.rocksdb.DBOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a database writable when a compaction meets a corrupt file. RocksDB would refuse all writes
+ * until it is reopened, although a failed compaction has changed nothing. Only a listener of the C
+ * API can clear that error; RocksDB then retries the compaction every second.
+ *
+ * <p>The upcall attaches RocksDB's thread to the JVM, which would hang the process at exit (see
+ * {@link NativeCompactionFilters}). So a second listener is the JVM's function that detaches the
+ * calling thread. It does nothing on a thread that has Java frames.
+ *
+ * <p>Invariant: no exception leaves the upcall, since that would end the process.
+ */
+// Calls into C are what this class is for; the upcall is found by name and has a fixed signature.
+@SuppressWarnings({"restricted", "UnusedMethod", "UnusedVariable"})
+public final class CompactionErrors {
+  private static final Logger LOG = LoggerFactory.getLogger(CompactionErrors.class);
+
+  /** RocksDB's {@code BackgroundErrorReason::kCompaction}. */
+  private static final int COMPACTION = 1;
+
+  /** A listener is its state, its destructor and ten callbacks, none of which may be null. */
+  private static final int LISTENER_ARGUMENTS = 12;
+
+  private static final int ERROR_CALLBACK = 9;
+
+  private static final FunctionDescriptor ONE_POINTER = FunctionDescriptor.ofVoid(JAVA_LONG);
+  private static final FunctionDescriptor TWO_POINTERS =
+      FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG);
+  private static final MethodHandle NEW_LISTENER =
+      Symbols.function(
+          "eventlistener_create",
+          FunctionDescriptor.of(
+              JAVA_LONG,
+              Collections.nCopies(LISTENER_ARGUMENTS, JAVA_LONG).toArray(MemoryLayout[]::new)));
+  private static final MethodHandle ADD_LISTENER =
+      Symbols.function("options_add_eventlistener", TWO_POINTERS);
+  private static final MethodHandle GET_ERROR =
+      Symbols.function("status_ptr_get_error", TWO_POINTERS);
+  private static final MethodHandle RESET = Symbols.function("reset_status", ONE_POINTER);
+  private static final MethodHandle FREE = Symbols.function("free", ONE_POINTER);
+
+  /** A C function without effects, for the other events. */
+  private static final long IGNORE =
+      Linker.nativeLinker().defaultLookup().findOrThrow("labs").address();
+
+  private static final long ON_ERROR = upcall();
+
+  private CompactionErrors() {}
+
+  /** Call after {@link DBOptions#setListeners}, which replaces all listeners. */
+  public static void install(DBOptions options) {
+    add(options, ON_ERROR);
+    add(options, NativeCompactionFilters.DETACH_THREAD);
+  }
+
+  /** The C API's options start with the database's, and the call touches nothing else. */
+  private static void add(DBOptions options, long onError) {
+    Long[] arguments = Collections.nCopies(LISTENER_ARGUMENTS, IGNORE).toArray(Long[]::new);
+    arguments[0] = NativeCompactionFilters.JVM;
+    arguments[ERROR_CALLBACK] = onError;
+    try {
+      long listener = (long) NEW_LISTENER.invokeWithArguments((Object[]) arguments);
+      ADD_LISTENER.invokeExact(options.getNativeHandle(), listener);
+    } catch (Throwable e) {
+      throw Symbols.failure(e);
+    }
+  }
+
+  private static void onError(long state, int reason, long status) {
+    try {
+      if (reason == COMPACTION && CorruptionReports.onCompactionError(messageOf(status))) {
+        RESET.invokeExact(status);
+      }
+    } catch (Throwable e) {
+      LOG.error("failed to examine a background error of the engine", e);
+    }
+  }
+
+  private static String messageOf(long status) throws Throwable {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment place = arena.allocate(JAVA_LONG);
+      GET_ERROR.invokeExact(status, place.address());
+      long text = place.get(JAVA_LONG, 0);
+      if (text == 0) {
+        return "";
+      }
+      String message = MemorySegment.ofAddress(text).reinterpret(Long.MAX_VALUE).getString(0);
+      FREE.invokeExact(text);
+      return message;
+    }
+  }
+
+  private static long upcall() {
+    FunctionDescriptor descriptor = FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT, JAVA_LONG);
+    try {
+      MethodHandle target =
+          MethodHandles.lookup()
+              .findStatic(CompactionErrors.class, "onError", descriptor.toMethodType());
+      return Linker.nativeLinker().upcallStub(target, descriptor, Arena.global()).address();
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package io.rutile.engine.memory;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CorruptFile;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.FileIntegrity;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+
+/**
+ * The corrupt files of a {@link MemoryKvEngine}. They outlive restarts, but the knowledge of them
+ * does not. Dropping one deletes its whole range, so that dropping it too early loses data.
+ */
+final class MemoryFaults implements FileIntegrity {
+  private record Fault(CorruptFile file, KeyRange badBlock) {}
+
+  private final Map<String, Fault> faults = new ConcurrentSkipListMap<>();
+  private final Map<byte[], byte[]> badBlobs = new ConcurrentSkipListMap<>(Bytes.ORDER);
+  private final Set<String> found = ConcurrentHashMap.newKeySet();
+  private final Consumer<CorruptFile> deleteRange;
+  private volatile Runnable listener = () -> {};
+  private int files;
+
+  MemoryFaults(Consumer<CorruptFile> deleteRange) {
+    this.deleteRange = deleteRange;
+  }
+
+  void inherit(MemoryFaults before) {
+    faults.putAll(before.faults);
+    badBlobs.putAll(before.badBlobs);
+    files = before.files;
+  }
+
+  void addFile(Cf cf, KeyRange range, KeyRange badBlock) {
+    String name = (100_000 + files++) + ".sst";
+    faults.put(name, new Fault(new CorruptFile(name, cf, range, "bad block in " + name), badBlock));
+  }
+
+  void addBlob(byte[] key, byte[] value) {
+    badBlobs.put(key, value);
+  }
+
+  /** A blob is identified by its key and value, and is gone once the key was deleted. */
+  void onChange(MemoryState state) {
+    if (!badBlobs.isEmpty()) {
+      badBlobs.keySet().removeIf(key -> state.tree(Cf.DEFAULT).get(key) == null);
+    }
+  }
+
+  /** Fails the read of a stored entry that is corrupt. */
+  void onRead(Cf cf, byte[] key, byte[] value) {
+    if (faults.isEmpty() && badBlobs.isEmpty()) {
+      return;
+    }
+    for (Fault fault : faults.values()) {
+      KeyRange block = fault.badBlock();
+      if (fault.file().cf() == cf && Bytes.inRange(key, block.start(), block.end())) {
+        verify(fault.file().name());
+        throw new EngineException(EngineException.Kind.CORRUPTION, fault.file().reason());
+      }
+    }
+    if (cf == Cf.DEFAULT && Arrays.equals(badBlobs.get(key), value)) {
+      throw new EngineException(EngineException.Kind.CORRUPTION, "Blob CRC mismatch");
+    }
+  }
+
+  @Override
+  public void onSuspicion(Runnable told) {
+    listener = told;
+  }
+
+  @Override
+  public List<DataFile> files() {
+    return faults.keySet().stream().map(name -> new DataFile(name, 1 << 20)).toList();
+  }
+
+  @Override
+  public void verify(String name) {
+    if (faults.containsKey(name) && found.add(name)) {
+      listener.run();
+    }
+  }
+
+  @Override
+  public List<CorruptFile> inspect() {
+    return faults.values().stream()
+        .map(Fault::file)
+        .filter(file -> found.contains(file.name()))
+        .toList();
+  }
+
+  @Override
+  public boolean takeBlobSuspicion() {
+    return false;
+  }
+
+  @Override
+  public Drop drop(CorruptFile file) {
+    if (faults.remove(file.name()) != null) {
+      deleteRange.accept(file);
+    }
+    return Drop.DONE;
+  }
+}

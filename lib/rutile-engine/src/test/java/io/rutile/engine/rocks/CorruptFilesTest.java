@@ -1,0 +1,292 @@
+package io.rutile.engine.rocks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.testing.FirstSeed;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CorruptFile;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.FileIntegrity;
+import io.rutile.engine.api.FileIntegrity.Drop;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.crypt.DataCipher;
+import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.crypt.MasterKey;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An engine with a corrupt file finds it, stays writable, and drops it without reading it. */
+class CorruptFilesTest {
+  private static final int KEYS = 100;
+
+  private final SplittableRandom random = new SplittableRandom(FirstSeed.get());
+  @TempDir Path directory;
+  private RocksConfig config = RocksConfig.small();
+  private @Nullable FileKeys keys;
+
+  @Test
+  void aFileIsDroppedOnceOlderSnapshotsAreClosedAndItsNeighborsStay() throws IOException {
+    try (RocksKvEngine engine = open()) {
+      AtomicInteger told = new AtomicInteger();
+      engine.integrity().onSuspicion(told::incrementAndGet);
+      writeCompacted(engine, "a");
+      Path file = writeCompacted(engine, "b");
+      writeCompacted(engine, "c");
+      flipMiddle(file);
+
+      assertThatThrownBy(() -> readAll(engine, "b")).matches(EngineException::isCorruption);
+      assertThat(told).hasPositiveValue();
+      CorruptFile corrupt = onlyCorruptFile(engine);
+      assertThat(corrupt.reason()).contains(file.toString(), "checksum");
+      assertThat(corrupt.range().start()).isEqualTo(key("b", 0));
+      assertThat(corrupt.range().end()).isEqualTo(Bytes.next(key("b", KEYS - 1)));
+
+      try (EngineSnapshot _ = engine.snapshot()) {
+        deleteAll(engine, "b");
+        assertThat(engine.integrity().drop(corrupt)).isEqualTo(Drop.LATER);
+        assertThat(file).exists();
+      }
+      await().until(() -> engine.integrity().drop(corrupt) == Drop.DONE);
+
+      assertThat(engine.integrity().inspect()).isEmpty();
+      assertThat(readAll(engine, "a") + readAll(engine, "c")).isEqualTo(2 * KEYS);
+      assertThat(readAll(engine, "b")).isZero();
+      engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
+    }
+  }
+
+  @Test
+  void aCompactionThatMeetsTheFileReportsItAndWritesContinue() throws IOException {
+    config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 1));
+    try (RocksKvEngine engine = open()) {
+      flipMiddle(writeCompacted(engine, "b"));
+
+      writeFlushed(engine, "b");
+
+      await().until(() -> !engine.integrity().inspect().isEmpty());
+      writeFlushed(engine, "c");
+      assertThat(readAll(engine, "c")).isEqualTo(KEYS);
+      CorruptFile corrupt = onlyCorruptFile(engine);
+      await().until(() -> engine.integrity().drop(corrupt) == Drop.DONE);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFileInLevel0GoesWhenTheEngineCloses(boolean encrypted) throws IOException {
+    keys = encrypted ? newKeys() : null;
+    Path file;
+    try (RocksKvEngine engine = open()) {
+      writeFlushed(engine, "a");
+      file = writeFlushed(engine, "b");
+      writeFlushed(engine, "c");
+      flipMiddle(file);
+      engine.integrity().verify(file.getFileName().toString());
+      deleteAll(engine, "b");
+
+      assertThat(engine.integrity().drop(onlyCorruptFile(engine))).isEqualTo(Drop.AT_CLOSE);
+    }
+    try (RocksKvEngine engine = open()) {
+      await().until(() -> Files.notExists(file));
+      engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
+      assertThat(readAll(engine, "a") + readAll(engine, "c")).isEqualTo(2 * KEYS);
+      assertThat(readAll(engine, "b")).isZero();
+    }
+  }
+
+  @Test
+  void aCorruptFileThatWasNotGivenUpOutlivesTheEngine() throws IOException {
+    Path file;
+    try (RocksKvEngine engine = open()) {
+      file = writeFlushed(engine, "b");
+      flipMiddle(file);
+      engine.integrity().verify(file.getFileName().toString());
+      onlyCorruptFile(engine);
+    }
+    try (RocksKvEngine engine = open()) {
+      assertThat(engine.get(Cf.DEFAULT, key("b", 0))).isNotNull();
+    }
+  }
+
+  @Test
+  void onlyFilesThatTheEngineNeedsCanBeMissing() throws IOException {
+    try (RocksKvEngine engine = open()) {
+      Path replaced = writeFlushed(engine, "a");
+      Path lost = writeCompacted(engine, "a");
+      FileIntegrity integrity = engine.integrity();
+      integrity.verify(replaced.getFileName().toString());
+      integrity.verify(lost.getFileName().toString());
+      assertThat(integrity.inspect()).isEmpty();
+
+      Files.delete(lost);
+      integrity.files().forEach(file -> integrity.verify(file.name()));
+
+      assertThat(onlyCorruptFile(engine).reason()).isEqualTo(lost + " is missing");
+    }
+  }
+
+  @Test
+  void aCompactionThatMeetsACorruptBlobSaysSoAndWritesContinue() throws IOException {
+    config =
+        config.with(
+            Map.of("rocksdb.titan.enabled", true, "rocksdb.defaultcf.titan.min-blob-size", 100L));
+    try (RocksKvEngine engine = open()) {
+      for (String prefix : List.of("a", "b", "c", "d", "e")) {
+        writeFlushed(engine, prefix);
+      }
+      for (Path blobs : files(".blob")) {
+        flipMiddle(blobs);
+      }
+
+      assertThatThrownBy(() -> engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true))
+          .matches(EngineException::isCorruption);
+
+      assertThat(engine.integrity().takeBlobSuspicion()).isTrue();
+      writeFlushed(engine, "f");
+      assertThat(readAll(engine, "f")).isEqualTo(KEYS);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theOfflineCheckComparesWithTheManifest(boolean encrypted) throws IOException {
+    keys = encrypted ? newKeys() : null;
+    Path lost;
+    Path flipped;
+    try (RocksKvEngine engine = open()) {
+      writeFlushed(engine, "a");
+      lost = writeFlushed(engine, "b");
+      flipped = writeFlushed(engine, "c");
+    }
+    Files.writeString(db().resolve("999999.sst"), "left by an interrupted compaction");
+    assertThat(FileCheck.damaged(db(), keys)).isEmpty();
+
+    Files.delete(lost);
+    flipMiddle(flipped);
+
+    assertThat(FileCheck.damaged(db(), keys))
+        .containsOnlyKeys(lost, flipped)
+        .containsEntry(lost, lost + " is missing");
+  }
+
+  @Test
+  void aManifestRecordIsSplitAtTheEndOfABlock() {
+    byte[] edit = {1, 2, 3, 4, 5, 6};
+    int block = 32 * 1024;
+    assertThat(ManifestEdits.record(edit, block - 13)).hasSize(13).endsWith(edit);
+    assertThat(ManifestEdits.record(edit, block - 6))
+        .hasSize(19)
+        .startsWith(new byte[6])
+        .endsWith(ManifestEdits.record(edit, 0));
+    ByteBuffer split =
+        ByteBuffer.wrap(ManifestEdits.record(edit, block - 9)).order(ByteOrder.LITTLE_ENDIAN);
+    assertThat(List.of(split.getShort(4), split.get(6), split.getShort(13), split.get(15)))
+        .containsExactly((short) 2, (byte) 2, (short) 4, (byte) 4);
+  }
+
+  private FileKeys newKeys() throws IOException {
+    MasterKey master =
+        MasterKey.read(Files.writeString(directory.resolve("master"), "ab".repeat(32) + "\n"));
+    return FileKeys.open(
+        directory,
+        master,
+        Optional.empty(),
+        DataCipher.AES256_CTR,
+        Duration.ofDays(7),
+        Clock.system());
+  }
+
+  private Path db() {
+    return directory.resolve("db");
+  }
+
+  private RocksKvEngine open() {
+    return RocksKvEngine.open(db(), config, Map.of(), keys);
+  }
+
+  private static CorruptFile onlyCorruptFile(RocksKvEngine engine) {
+    List<CorruptFile> found = engine.integrity().inspect();
+    assertThat(found).hasSize(1);
+    return found.getFirst();
+  }
+
+  private Path writeFlushed(RocksKvEngine engine, String prefix) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      for (int i = 0; i < KEYS; i++) {
+        byte[] value = new byte[1000];
+        random.nextBytes(value);
+        batch.put(Cf.DEFAULT, key(prefix, i), value);
+      }
+      engine.write(batch, false);
+    }
+    engine.flush(Cf.DEFAULT);
+    return newestFile(engine);
+  }
+
+  private Path writeCompacted(RocksKvEngine engine, String prefix) {
+    writeFlushed(engine, prefix);
+    engine.compactRange(Cf.DEFAULT, key(prefix, 0), key(prefix, KEYS), true);
+    return newestFile(engine);
+  }
+
+  private Path newestFile(RocksKvEngine engine) {
+    return db().resolve(engine.integrity().files().getLast().name());
+  }
+
+  private static void deleteAll(RocksKvEngine engine, String prefix) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.deleteRange(Cf.DEFAULT, key(prefix, 0), key(prefix, KEYS));
+      engine.write(batch, true);
+    }
+  }
+
+  /** Returns how many of the keys have a value. */
+  private static int readAll(RocksKvEngine engine, String prefix) {
+    int found = 0;
+    for (int i = 0; i < KEYS; i++) {
+      found += engine.get(Cf.DEFAULT, key(prefix, i)) == null ? 0 : 1;
+    }
+    return found;
+  }
+
+  private List<Path> files(String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(db())) {
+      return files.filter(file -> file.toString().endsWith(suffix)).toList();
+    }
+  }
+
+  private static void flipMiddle(Path path) throws IOException {
+    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+      file.seek(file.length() / 2);
+      int old = file.read();
+      file.seek(file.length() / 2);
+      file.write(old ^ 4);
+    }
+  }
+
+  private static byte[] key(String prefix, int number) {
+    return (prefix + (1000 + number)).getBytes(UTF_8);
+  }
+}

@@ -1,0 +1,61 @@
+package io.rutile.pd.monitor;
+
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Remembers the corruption that one store reports. A repair takes seconds, but the disk that caused
+ * it stays suspect, so it is shown for a day.
+ *
+ * <p>Owned by: the health check's thread.
+ */
+final class CorruptionWatch {
+  private static final long MEMORY_TICKS = Duration.ofDays(1).dividedBy(Probe.TICK);
+
+  /** Longer than a repair takes to remove its replicas, unless PD is refusing to. */
+  private static final long STUCK_TICKS = Duration.ofMinutes(5).dividedBy(Probe.TICK);
+
+  private static final int CAUSES_MAX = 8;
+
+  enum State {
+    NONE,
+    REPAIRING,
+    STUCK,
+    REPAIRED
+  }
+
+  private final Set<String> causes = new LinkedHashSet<>();
+  private long corruptTicks;
+  private long soundTicks = MEMORY_TICKS;
+
+  /**
+   * @param replicas how many the store's last heartbeat listed as corrupt
+   * @param reported the causes in its vitals
+   */
+  void tick(int replicas, List<String> reported) {
+    boolean corrupt = replicas > 0 || !reported.isEmpty();
+    corruptTicks = corrupt ? corruptTicks + 1 : 0;
+    soundTicks = corrupt ? 0 : soundTicks + 1;
+    if (soundTicks >= MEMORY_TICKS) {
+      causes.clear();
+    }
+    for (String cause : reported) {
+      if (causes.size() < CAUSES_MAX) {
+        causes.add(cause);
+      }
+    }
+  }
+
+  State state() {
+    if (corruptTicks > 0) {
+      return corruptTicks >= STUCK_TICKS ? State.STUCK : State.REPAIRING;
+    }
+    return soundTicks < MEMORY_TICKS ? State.REPAIRED : State.NONE;
+  }
+
+  List<String> causes() {
+    return List.copyOf(causes);
+  }
+}

@@ -1,0 +1,78 @@
+package io.rutile.store.heal;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CorruptFile;
+import io.rutile.store.region.DataKeys;
+
+/**
+ * Confirmed corruption on this store. It is tied to a key range, not to a region, so it follows
+ * splits and merges.
+ */
+sealed interface Corruption {
+  /** What was found, for the operator. */
+  String cause();
+
+  /** The label of the metrics. */
+  String type();
+
+  static Corruption of(CorruptFile file) {
+    byte[] start = file.range().start();
+    byte[] end = file.range().end();
+    if (file.cf() == Cf.RAFT || start.length == 0 || start[0] < DataKeys.PREFIX) {
+      return new OfMetadata(file);
+    }
+    // A file's range includes the end of a range deletion, which may be the end of all data.
+    byte[] from = start[0] == DataKeys.PREFIX ? DataKeys.origin(start) : Bytes.EMPTY;
+    byte[] to = end[0] == DataKeys.PREFIX ? DataKeys.origin(end) : Bytes.EMPTY;
+    return new OfFile(file, new KeyRange(from, to));
+  }
+
+  /** Corruption that is repaired by replacing every replica in a range of region keys. */
+  sealed interface OfData extends Corruption {
+    KeyRange range();
+  }
+
+  /** An SST file of region data. */
+  record OfFile(CorruptFile file, KeyRange range) implements OfData {
+    @Override
+    public String cause() {
+      return file.reason();
+    }
+
+    @Override
+    public String type() {
+      return "sst";
+    }
+  }
+
+  /** A replica that cannot be read although its SST files are sound: a value in a blob file. */
+  record Unreadable(KeyRange range, String cause) implements OfData {
+    @Override
+    public String type() {
+      return "blob";
+    }
+  }
+
+  /** A replica whose data differs from that of the majority. */
+  record Outvoted(KeyRange range, String cause) implements OfData {
+    @Override
+    public String type() {
+      return "replica";
+    }
+  }
+
+  /** An SST file of the store's own records, which no other store has. */
+  record OfMetadata(CorruptFile file) implements Corruption {
+    @Override
+    public String cause() {
+      return file.reason() + " (the store's own metadata)";
+    }
+
+    @Override
+    public String type() {
+      return "metadata";
+    }
+  }
+}

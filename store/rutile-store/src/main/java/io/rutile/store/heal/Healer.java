@@ -1,0 +1,313 @@
+package io.rutile.store.heal;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CorruptFile;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.FileIntegrity;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.store.agent.Agent;
+import io.rutile.store.agent.Mailbox;
+import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.ReadView;
+import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.region.RegionHandle;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes corruption from suspicion to repair:
+ *
+ * <ol>
+ *   <li>It confirms the suspicion and {@linkplain Quarantine quarantines} the key range.
+ *   <li>It asks the replicas in that range to transfer their leadership, again and again.
+ *   <li>PD hears of them in the store heartbeat, and removes those that a sound majority can spare.
+ *   <li>Once no replica is left in the range, the corrupt file is dropped and the range released.
+ *   <li>PD adds new peers, with new IDs, here or elsewhere.
+ * </ol>
+ *
+ * <p>Invariants: the healer never removes a replica. It drops a file only if the stored region
+ * states show no replica in the file's range, and no snapshot enters the range until the file is
+ * gone. Nothing is persisted, so after a crash the corruption is simply found again.
+ *
+ * <p>Owned by: its own thread, which may block on disk.
+ */
+public final class Healer implements Agent {
+  private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /**
+   * @param evacuate has the leader of a region offer it to the other voters
+   * @param background runs a compaction
+   * @param compare has the replicas of a region compared, if this store leads it
+   */
+  public record Parts(
+      KvEngine engine,
+      RegionDirectory directory,
+      Quarantine quarantine,
+      Clock clock,
+      LongConsumer evacuate,
+      Consumer<Runnable> background,
+      LongConsumer compare) {}
+
+  private record Recheck(long regionId, long dueNanos) {}
+
+  private final Parts parts;
+  private final KvEngine engine;
+  private final Quarantine quarantine;
+  private final HealMetrics metrics;
+  private final List<Corruption> known = new ArrayList<>();
+
+  /** Files that go when the engine is closed. */
+  private final Set<String> awaitingClose = new HashSet<>();
+
+  private final ArrayDeque<Recheck> rechecks = new ArrayDeque<>();
+  private long nextNanos = Long.MAX_VALUE;
+
+  public Healer(Parts parts, MetricRegistry registry) {
+    this.parts = parts;
+    this.engine = parts.engine();
+    this.quarantine = parts.quarantine();
+    this.metrics = new HealMetrics(registry, quarantine);
+    engine.integrity().onSuspicion(quarantine::wake);
+    quarantine.wake(); // a compaction may have failed while the store was starting
+  }
+
+  @Override
+  public String name() {
+    return "healer";
+  }
+
+  @Override
+  public Mailbox<Boolean> mailbox() {
+    return quarantine.wakeups();
+  }
+
+  @Override
+  public long nextTurnNanos() {
+    return nextNanos;
+  }
+
+  @Override
+  public boolean turn() {
+    boolean woken = false;
+    while (mailbox().poll() != null) {
+      woken = true;
+    }
+    long now = parts.clock().monotonicNanos();
+    boolean due = now >= nextNanos;
+    if (!woken && !due) {
+      return false;
+    }
+    int before = known.size();
+    boolean failed = false;
+    try {
+      takeVerdicts(now);
+      inspectFiles();
+      probeSuspect();
+      if (due || known.size() > before) {
+        evacuate();
+        List.copyOf(known).forEach(this::removeIfUnused);
+      }
+    } catch (EngineException e) {
+      LOG.warn("failed to repair corrupt data; retrying", e);
+      failed = true;
+    }
+    if (known.isEmpty() && rechecks.isEmpty() && !quarantine.hasSuspects() && !failed) {
+      nextNanos = Long.MAX_VALUE;
+    } else if (due || nextNanos == Long.MAX_VALUE) {
+      nextNanos = parts.clock().monotonicNanos() + RETRY_NANOS;
+    }
+    return true;
+  }
+
+  /** Every store that saw a difference schedules the second check, since any may lead by then. */
+  private void takeVerdicts(long now) {
+    for (Long id = quarantine.takeDisputed(); id != null; id = quarantine.takeDisputed()) {
+      rechecks.add(new Recheck(id, now + RECHECK_NANOS));
+    }
+    while (!rechecks.isEmpty() && now >= rechecks.getFirst().dueNanos()) {
+      parts.compare().accept(rechecks.remove().regionId());
+    }
+    for (var verdict = quarantine.takeVerdict();
+        verdict != null;
+        verdict = quarantine.takeVerdict()) {
+      KeyRange range = verdict.range();
+      if (known.stream()
+          .noneMatch(
+              old -> old instanceof Corruption.Outvoted same && same.range().equals(range))) {
+        add(verdict);
+      }
+    }
+  }
+
+  /** A corrupt file may also vanish by itself, when its range is destroyed or was compacted. */
+  private void inspectFiles() {
+    List<Corruption> files = engine.integrity().inspect().stream().map(Corruption::of).toList();
+    for (Corruption old : List.copyOf(known)) {
+      if (fileOf(old) != null && !files.contains(old)) {
+        release(old);
+      }
+    }
+    files.stream().filter(file -> !known.contains(file)).forEach(this::add);
+    if (engine.integrity().takeBlobSuspicion() && known.isEmpty() && !quarantine.hasSuspects()) {
+      parts.directory().images().forEach(image -> quarantine.suspect(image.id(), ""));
+    }
+  }
+
+  /** Reads one suspected replica, unless a known file explains its failure. */
+  private void probeSuspect() {
+    Map.Entry<Long, String> suspect = quarantine.takeSuspect();
+    ReadView view = suspect == null ? null : viewOf(suspect.getKey());
+    if (suspect == null
+        || view == null
+        || quarantine.covers(view.image())
+        || isExplained(suspect.getValue())
+        || ReplicaProbe.run(engine, view.image()) == null) {
+      return;
+    }
+    // Only a failure that repeats is worth a replica.
+    EngineException failure = ReplicaProbe.run(engine, view.image());
+    inspectFiles();
+    if (failure != null && !isExplained(String.valueOf(failure.getMessage()))) {
+      add(
+          new Corruption.Unreadable(
+              new KeyRange(view.image().start(), view.image().end()),
+              "region " + suspect.getKey() + ": " + failure.getMessage()));
+    }
+  }
+
+  private boolean isExplained(String failure) {
+    return known.stream()
+        .map(Healer::fileOf)
+        .anyMatch(file -> file != null && failure.contains(file.name()));
+  }
+
+  private void evacuate() {
+    for (long regionId : quarantine.regionIds()) {
+      ReadView view = viewOf(regionId);
+      if (view != null && view.leader()) {
+        parts.evacuate().accept(regionId);
+      }
+    }
+  }
+
+  private void removeIfUnused(Corruption corruption) {
+    switch (corruption) {
+      case Corruption.OfFile file -> {
+        if (!awaitingClose.contains(file.file().name()) && isUnused(file.range())) {
+          drop(file);
+        }
+      }
+      case Corruption.Unreadable replica -> {
+        if (isUnused(replica.range())) {
+          release(replica);
+          parts.background().accept(() -> compact(replica.range()));
+        }
+      }
+      case Corruption.Outvoted replica -> {
+        if (isUnused(replica.range())) {
+          release(replica);
+        }
+      }
+      case Corruption.OfMetadata _ -> {}
+    }
+  }
+
+  /**
+   * The directory has gaps while a split or a snapshot changes the owner of a range, so the stored
+   * states decide. A snapshot holds its claim until its state is stored, hence the order.
+   */
+  private boolean isUnused(KeyRange range) {
+    return parts.directory().isFree(range.start(), range.end())
+        && LocalRecords.regionStates(engine).stream()
+            .filter(state -> state.getState() != PeerState.Tombstone)
+            .noneMatch(state ->
+                Bytes.overlap(
+                    range.start(),
+                    range.end(),
+                    state.getRegion().getStartKey().toByteArray(),
+                    state.getRegion().getEndKey().toByteArray()));
+  }
+
+  private void drop(Corruption.OfFile corruption) {
+    CorruptFile file = corruption.file();
+    engine.syncWal(); // no crash may bring a replica back without its data
+    FileIntegrity.Drop outcome = engine.integrity().drop(file);
+    if (outcome == FileIntegrity.Drop.LATER) {
+      return;
+    }
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      KeyRange range = corruption.range();
+      batch.deleteRange(file.cf(), DataKeys.of(range.start()), DataKeys.endOf(range.end()));
+      engine.write(batch, true);
+    }
+    if (outcome == FileIntegrity.Drop.DONE) {
+      release(corruption);
+    } else {
+      LOG.atWarn()
+          .addKeyValue("file", file.name())
+          .log("no replica needs the corrupt file any more; a restart of the store drops it");
+      awaitingClose.add(file.name());
+      quarantine.needReopen();
+    }
+  }
+
+  /** Blob garbage collection fails at a corrupt value until a compaction has dropped its key. */
+  private void compact(KeyRange range) {
+    try {
+      for (Cf cf : Cf.data()) {
+        engine.compactRange(cf, DataKeys.of(range.start()), DataKeys.endOf(range.end()), false);
+      }
+    } catch (EngineException e) {
+      LOG.warn("failed to compact the range of a corrupt replica", e);
+    }
+  }
+
+  private void add(Corruption corruption) {
+    known.add(corruption);
+    quarantine.publish(known);
+    metrics.onFound(corruption);
+    LOG.atError()
+        .addKeyValue("cause", corruption.cause())
+        .addKeyValue("corrupt_replicas", quarantine.regionIds().size())
+        .log("corruption confirmed; asking PD to replace the affected replicas");
+  }
+
+  private void release(Corruption corruption) {
+    known.remove(corruption);
+    quarantine.publish(known);
+    metrics.onRemoved(corruption);
+    LOG.atInfo().addKeyValue("cause", corruption.cause()).log("corrupt data removed");
+  }
+
+  private @Nullable ReadView viewOf(long regionId) {
+    RegionHandle handle = parts.directory().handle(regionId);
+    return handle == null ? null : handle.view();
+  }
+
+  private static @Nullable CorruptFile fileOf(Corruption corruption) {
+    return switch (corruption) {
+      case Corruption.OfFile data -> data.file();
+      case Corruption.OfMetadata metadata -> metadata.file();
+      case Corruption.Unreadable _, Corruption.Outvoted _ -> null;
+    };
+  }
+}

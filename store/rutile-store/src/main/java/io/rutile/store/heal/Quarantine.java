@@ -1,0 +1,157 @@
+package io.rutile.store.heal;
+
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.EngineException;
+import io.rutile.store.agent.Mailbox;
+import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The corruption that a store knows of, as its {@link Healer} last published it, and the way to
+ * report more. A replica in a quarantined range avoids leading and is reported to PD. It still
+ * votes, applies and serves what it can read, since it may be the only copy. Thread-safe.
+ */
+public final class Quarantine {
+  private final RegionDirectory directory;
+  private final Mailbox<Boolean> wakeups = new Mailbox<>();
+  private final ConcurrentSkipListMap<Long, String> suspects = new ConcurrentSkipListMap<>();
+  private final CompletableFuture<Void> reopen = new CompletableFuture<>();
+  private final Queue<Corruption.Outvoted> verdicts = new ConcurrentLinkedQueue<>();
+  private final Queue<Long> disputed = new ConcurrentLinkedQueue<>();
+  private final AtomicLong differences = new AtomicLong();
+  private final AtomicLong repeatedDifferences = new AtomicLong();
+  private volatile List<Corruption> known = List.of();
+
+  public Quarantine(RegionDirectory directory) {
+    this.directory = directory;
+  }
+
+  /**
+   * Takes note of a failed read of a replica.
+   *
+   * @return false if the failure is not corruption, and so is the caller's to handle
+   */
+  public boolean onReadFailure(long regionId, Throwable failure) {
+    if (!EngineException.isCorruption(failure)) {
+      return false;
+    }
+    suspect(regionId, String.valueOf(failure.getMessage()));
+    return true;
+  }
+
+  /** A check has found that the replicas of a region differ; the first time, it is repeated. */
+  public void onReplicasDiffer(long regionId, boolean repeated) {
+    differences.incrementAndGet();
+    if (repeated) {
+      repeatedDifferences.incrementAndGet();
+    } else {
+      disputed.add(regionId);
+      wake();
+    }
+  }
+
+  /** The replica here has differed from the majority twice, last at that log index. */
+  public void onOutvoted(RegionImage image, long index) {
+    verdicts.add(
+        new Corruption.Outvoted(
+            new KeyRange(image.start(), image.end()),
+            "region "
+                + image.id()
+                + " differs from the majority of its replicas at index "
+                + index));
+    wake();
+  }
+
+  /** How many checks have found replicas that differ, here or elsewhere. */
+  public long differences() {
+    return differences.get();
+  }
+
+  long repeatedDifferences() {
+    return repeatedDifferences.get();
+  }
+
+  Corruption.@Nullable Outvoted takeVerdict() {
+    return verdicts.poll();
+  }
+
+  @Nullable Long takeDisputed() {
+    return disputed.poll();
+  }
+
+  public boolean covers(RegionImage image) {
+    return image.initialized() && directory.isQuarantined(image.start(), image.end());
+  }
+
+  /** The regions whose replicas here have to be replaced, in order. */
+  public List<Long> regionIds() {
+    TreeSet<Long> ids = new TreeSet<>();
+    for (KeyRange range : ranges(known)) {
+      directory.overlapping(range.start(), range.end()).forEach(image -> ids.add(image.id()));
+    }
+    return List.copyOf(ids);
+  }
+
+  /** What is corrupt, a line each. */
+  public List<String> causes() {
+    return known.stream().map(Corruption::cause).toList();
+  }
+
+  /** Completes when a repair can only finish by closing the engine and opening it again. */
+  public CompletionStage<Void> reopenNeeded() {
+    return reopen.minimalCompletionStage();
+  }
+
+  void needReopen() {
+    reopen.complete(null);
+  }
+
+  void suspect(long regionId, String failure) {
+    if (suspects.putIfAbsent(regionId, failure) == null) {
+      wake();
+    }
+  }
+
+  /** A region and the failure that it met; null if there is none. */
+  Map.@Nullable Entry<Long, String> takeSuspect() {
+    return suspects.pollFirstEntry();
+  }
+
+  boolean hasSuspects() {
+    return !suspects.isEmpty();
+  }
+
+  void wake() {
+    wakeups.offer(true);
+  }
+
+  Mailbox<Boolean> wakeups() {
+    return wakeups;
+  }
+
+  void publish(List<Corruption> current) {
+    directory.setQuarantined(ranges(current));
+    known = List.copyOf(current);
+  }
+
+  private static List<KeyRange> ranges(List<Corruption> corruptions) {
+    List<KeyRange> ranges = new ArrayList<>();
+    for (Corruption corruption : corruptions) {
+      if (corruption instanceof Corruption.OfData data) {
+        ranges.add(data.range());
+      }
+    }
+    return ranges;
+  }
+}

@@ -1,0 +1,13 @@
+package io.rutile.store.heal;
+
+/**
+ * What a store's scrub is doing. The JSON of this record is a public API.
+ *
+ * @param percent of the running scrub, by estimated bytes; 0 if none is running
+ * @param files verified by the running or last scrub since the store started
+ * @param regions whose replicas it has asked to compare themselves
+ * @param skipped files and regions that it could not check
+ * @param finishedMillis when the last scrub finished; 0 if none has
+ */
+public record ScrubStatus(
+    boolean running, int percent, long files, long regions, long skipped, long finishedMillis) {}

@@ -1,0 +1,327 @@
+package io.rutile.store.heal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.FileIntegrity.DataFile;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.store.agent.Agent;
+import io.rutile.store.agent.Mailbox;
+import io.rutile.store.heal.ScrubRecord.Phase;
+import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.ReadView;
+import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.region.RegionHandle;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.settings.ScrubConfig;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks for corruption before a reader meets it. A scrub verifies every SST file of the store, then
+ * has the replicas of each region that the store leads hash their data, which also reads their blob
+ * files. What it finds goes to the {@link Healer}.
+ *
+ * <p>It checks one file or region at a time, and then pauses for as long as those bytes take at its
+ * rate. Files that are written during a scrub are left to the next one.
+ *
+ * <p>Owned by: its own thread, which may block on disk. Any thread may call {@link #request} and
+ * {@link #status}.
+ */
+public final class Scrubber implements Agent {
+  private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
+
+  /** A store that was never scrubbed first gets time to settle. */
+  private static final long FIRST_DELAY_NANOS = TimeUnit.HOURS.toNanos(1);
+
+  /** How soon an idle scrubber notices a changed interval. */
+  private static final long POLL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final long MIN_BYTES_PER_SECOND = 1 << 20;
+
+  /** What even an empty file or region counts as, since it costs a wakeup or a Raft entry. */
+  private static final long MIN_STEP_BYTES = 1 << 20;
+
+  /** File numbers have leading zeros only up to six digits. */
+  private static final Comparator<String> FILE_ORDER =
+      Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
+
+  /**
+   * @param compare has a region's replicas compared; completes once this store has hashed its own
+   */
+  public record Parts(
+      KvEngine engine,
+      RegionDirectory directory,
+      Clock clock,
+      Supplier<ScrubConfig> config,
+      LongFunction<CompletionStage<Void>> compare) {}
+
+  /** None is lost. */
+  public enum Event {
+    REQUESTED,
+    COMPARED,
+    NOT_COMPARED
+  }
+
+  private final Parts parts;
+  private final Clock clock;
+  private final Mailbox<Event> mailbox = new Mailbox<>();
+  private final ArrayDeque<DataFile> files = new ArrayDeque<>();
+  private final long openedNanos;
+  private volatile ScrubStatus status;
+  private ScrubRecord record;
+  private long nextNanos;
+
+  // The running scrub.
+  private boolean planned;
+  private boolean requested;
+  private boolean comparing;
+  private boolean lastAsked;
+  private long totalBytes;
+  private long doneBytes;
+  private long verified;
+  private long compared;
+  private long skipped;
+
+  public Scrubber(Parts parts, MetricRegistry registry) {
+    this.parts = parts;
+    this.clock = parts.clock();
+    this.record = ScrubRecord.read(parts.engine());
+    this.openedNanos = clock.monotonicNanos();
+    this.nextNanos = openedNanos + POLL_NANOS;
+    this.status =
+        new ScrubStatus(record.phase() != Phase.IDLE, 0, 0, 0, 0, record.finishedMillis());
+    registry
+        .gauge(
+            "rutile_scrub_finished_timestamp_seconds",
+            "When the last scrub finished, in Unix time; 0 if none has.")
+        .labels()
+        .callback(() -> status.finishedMillis() / 1e3);
+    registry
+        .gauge("rutile_scrub_progress", "Progress of the running scrub, from 0 to 1.")
+        .labels()
+        .callback(() -> status.percent() / 1e2);
+  }
+
+  /** Starts a scrub at the full rate. A scheduled one that is running starts over. */
+  public void request() {
+    mailbox.offer(Event.REQUESTED);
+  }
+
+  public ScrubStatus status() {
+    return status;
+  }
+
+  @Override
+  public String name() {
+    return "scrub";
+  }
+
+  @Override
+  public Mailbox<Event> mailbox() {
+    return mailbox;
+  }
+
+  @Override
+  public long nextTurnNanos() {
+    return comparing ? Long.MAX_VALUE : nextNanos;
+  }
+
+  @Override
+  public boolean turn() {
+    Event event = mailbox.poll();
+    if (event == null && (comparing || clock.monotonicNanos() < nextNanos)) {
+      return false;
+    }
+    try {
+      if (event == null) {
+        step();
+      } else {
+        on(event);
+      }
+    } catch (EngineException e) {
+      LOG.warn("scrub step failed", e);
+      skipped++;
+      nextNanos = clock.monotonicNanos() + POLL_NANOS;
+    }
+    boolean running = record.phase() != Phase.IDLE;
+    int percent = running ? (int) Math.min(99, 100 * doneBytes / Math.max(1, totalBytes)) : 0;
+    status =
+        new ScrubStatus(running, percent, verified, compared, skipped, record.finishedMillis());
+    return true;
+  }
+
+  private void on(Event event) {
+    switch (event) {
+      case REQUESTED -> {
+        if (!requested) {
+          requested = true;
+          begin();
+        }
+      }
+      case COMPARED -> compared++;
+      case NOT_COMPARED -> skipped++;
+    }
+    comparing &= event == Event.REQUESTED;
+  }
+
+  private void step() {
+    nextNanos = clock.monotonicNanos() + POLL_NANOS;
+    if (!requested && parts.config().get().interval().isZero()) {
+      return;
+    }
+    if (record.phase() != Phase.IDLE && !planned) {
+      plan();
+    }
+    switch (record.phase()) {
+      case IDLE -> {
+        if (isDue()) {
+          begin();
+        }
+      }
+      case FILES -> verifyNextFile();
+      case REGIONS -> compareNextRegion();
+    }
+  }
+
+  private boolean isDue() {
+    long intervalMillis = parts.config().get().interval().toMillis();
+    if (record.startedMillis() == 0) {
+      long upNanos = clock.monotonicNanos() - openedNanos;
+      return upNanos >= Math.min(FIRST_DELAY_NANOS, TimeUnit.MILLISECONDS.toNanos(intervalMillis));
+    }
+    // A start in the far future was recorded by a wrong clock.
+    return Math.abs(clock.wallMillis() - record.startedMillis()) >= intervalMillis;
+  }
+
+  private void begin() {
+    record = new ScrubRecord(clock.wallMillis(), record.finishedMillis(), Phase.FILES, Bytes.EMPTY);
+    planned = false;
+    lastAsked = false;
+    verified = 0;
+    compared = 0;
+    skipped = 0;
+    doneBytes = 0;
+    nextNanos = clock.monotonicNanos();
+    LOG.atInfo().addKeyValue("requested", requested).log("scrub started");
+  }
+
+  /** Sizes the whole scrub, and finds what is left of it after a restart. */
+  private void plan() {
+    files.clear();
+    totalBytes = 0;
+    doneBytes = 0;
+    boolean inFiles = record.phase() == Phase.FILES;
+    String last = new String(record.position(), UTF_8);
+    for (DataFile file :
+        parts.engine().integrity().files().stream()
+            .sorted(Comparator.comparing(DataFile::name, FILE_ORDER))
+            .toList()) {
+      boolean pending = inFiles && FILE_ORDER.compare(file.name(), last) > 0;
+      if (pending) {
+        files.add(file);
+      }
+      count(file.bytes(), pending);
+    }
+    for (RegionImage image : parts.directory().images()) {
+      if (leads(image)) {
+        count(sizeOf(image), inFiles || Bytes.compare(image.start(), record.position()) >= 0);
+      }
+    }
+    planned = true;
+  }
+
+  private void count(long bytes, boolean pending) {
+    totalBytes += Math.max(bytes, MIN_STEP_BYTES);
+    doneBytes += pending ? 0 : Math.max(bytes, MIN_STEP_BYTES);
+  }
+
+  private void verifyNextFile() {
+    DataFile file = files.poll();
+    if (file == null) {
+      save(record.at(Phase.REGIONS, Bytes.EMPTY));
+      nextNanos = clock.monotonicNanos();
+      return;
+    }
+    pace(file.bytes());
+    parts.engine().integrity().verify(file.name());
+    verified++;
+    save(record.at(Phase.FILES, file.name().getBytes(UTF_8)));
+  }
+
+  /** No key follows the last region, hence the flag; a restart merely checks that region again. */
+  private void compareNextRegion() {
+    RegionImage next =
+        parts.directory().overlapping(record.position(), Bytes.EMPTY).stream()
+            .filter(this::leads)
+            .findFirst()
+            .orElse(null);
+    if (next == null || lastAsked) {
+      finish();
+      return;
+    }
+    pace(sizeOf(next));
+    lastAsked = next.end().length == 0;
+    save(record.at(Phase.REGIONS, lastAsked ? next.start() : next.end()));
+    comparing = true;
+    parts
+        .compare()
+        .apply(next.id())
+        .whenComplete(
+            (_, failure) -> mailbox.offer(failure == null ? Event.COMPARED : Event.NOT_COMPARED));
+  }
+
+  private void finish() {
+    requested = false;
+    save(new ScrubRecord(record.startedMillis(), clock.wallMillis(), Phase.IDLE, Bytes.EMPTY));
+    LOG.atInfo()
+        .addKeyValue("files", verified)
+        .addKeyValue("regions", compared)
+        .addKeyValue("skipped", skipped)
+        .log("scrub finished");
+  }
+
+  private void pace(long bytes) {
+    ScrubConfig config = parts.config().get();
+    double rate = (double) config.maxBytesPerSecond();
+    if (!requested) {
+      double sufficient = totalBytes / (config.interval().toMillis() / 2e3);
+      rate = Math.min(rate, Math.max(sufficient, (double) MIN_BYTES_PER_SECOND));
+    }
+    long counted = Math.max(bytes, MIN_STEP_BYTES);
+    doneBytes += counted;
+    nextNanos = clock.monotonicNanos() + (long) (counted / rate * 1e9);
+  }
+
+  private void save(ScrubRecord changed) {
+    record = changed;
+    changed.write(parts.engine());
+  }
+
+  private boolean leads(RegionImage image) {
+    RegionHandle handle = parts.directory().handle(image.id());
+    ReadView view = handle == null ? null : handle.view();
+    return view != null && view.leader();
+  }
+
+  private long sizeOf(RegionImage image) {
+    long bytes = 0;
+    for (Cf cf : Cf.data()) {
+      bytes +=
+          parts
+              .engine()
+              .approximateSize(cf, DataKeys.of(image.start()), DataKeys.endOf(image.end()));
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,27 @@
+package io.rutile.store.settings;
+
+import io.rutile.base.config.Section;
+import io.rutile.base.config.Setting;
+import java.time.Duration;
+
+/** The scrub, which looks for corruption before a reader meets it. */
+@Section("raftstore")
+public record ScrubConfig(
+    @Setting(
+            key = "scrub-interval",
+            about =
+                "Interval between scrubs, which verify all SST files and compare replicas; 0 to"
+                    + " scrub only on request.",
+            byDefault = "168h",
+            online = true)
+        Duration interval,
+    @Setting(
+            key = "scrub-max-bytes-per-sec",
+            about =
+                "Read rate of a requested scrub, per second. A scheduled one is slower if it can"
+                    + " still finish in half its interval.",
+            byDefault = "64MB",
+            min = "1MB",
+            bytes = true,
+            online = true)
+        long maxBytesPerSecond) {}

@@ -1,0 +1,231 @@
+package io.rutile.store;
+
+import static io.rutile.store.SimClient.SECOND;
+import static io.rutile.store.SimClient.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.testing.FirstSeed;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.region.RegionErrorException;
+import io.rutile.store.heal.ScrubStatus;
+import io.rutile.store.heal.Scrubber;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a store does about corrupt data. The test plays PD. */
+class CorruptionTest {
+  /** A key in each of three regions. The corrupt file spans the first two. */
+  private static final List<String> KEYS = List.of("a", "h", "t");
+
+  private static final int BAD = 0;
+
+  @TempDir Path directory;
+  private RaftstoreConfig config = RaftstoreConfig.defaults();
+  private SimCluster cluster;
+  private SimClient client;
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void theAffectedReplicasStopLeadingAreReportedAndAreRebuiltOnTheSameStore() {
+    start(3, true);
+    corruptFile("za");
+
+    assertThat(read("a"))
+        .isInstanceOfSatisfying(
+            RegionErrorException.class, e -> assertThat(e.error().hasNotLeader()).isTrue());
+    assertThat(cluster.runUntil(() -> !leads("a") && !leads("h"), SECOND)).isTrue();
+    assertThat(client.get("a")).isEqualTo("a");
+    assertThat(leads("t")).isTrue();
+    cluster.runNanos(2 * SECOND);
+    assertThat(reported()).containsExactlyInAnyOrder(region("a").getId(), region("h").getId());
+
+    ReplicationTest.transferLeader(cluster, region("h").getId(), badPeer("h"));
+    for (int i = 0; i < 300; i++) {
+      cluster.runNanos(SECOND / 100);
+      assertThat(leads("h")).isFalse();
+    }
+
+    removeBadPeer("a");
+    addLearner("a", BAD);
+    cluster.runNanos(30 * SECOND);
+    assertThat(stored(BAD, "h")).as("the file stays for the other replica").isTrue();
+    assertThat(cluster.store(BAD).region(region("a").getId())).as("no snapshot yet").isEmpty();
+
+    removeBadPeer("h");
+    KEYS.forEach(key -> ReplicationTest.replicate(cluster, key));
+    assertThat(KEYS).allMatch(key -> stored(BAD, key));
+    assertThat(reported()).isEmpty();
+    assertThat(cluster.store(BAD).quarantine().causes()).isEmpty();
+  }
+
+  @Test
+  void theOnlyCopyIsKeptAndServesWhatItCanRead() {
+    start(1, false);
+    corruptFile("za");
+
+    assertThat(read("a")).isInstanceOf(EngineException.class).hasMessageContaining(".sst");
+
+    cluster.runNanos(60 * SECOND);
+    assertThat(reported()).hasSize(2);
+    assertThat(client.get("h")).isEqualTo("h");
+    client.put("i", "new");
+    assertThat(client.get("i")).isEqualTo("new");
+  }
+
+  @Test
+  void aSnapshotThatCannotBeBuiltDoesNotStopTheStore() {
+    start(2, false);
+    corruptFile("za");
+
+    addLearner("a", 1);
+    cluster.runNanos(20 * SECOND);
+
+    assertThat(reported()).contains(region("a").getId());
+    assertThat(client.get("t")).isEqualTo("t");
+  }
+
+  @Test
+  void aCorruptBlobCostsOnlyItsReplica() {
+    start(3, true);
+    cluster.data(BAD).corruptBlob(bytes("zh"));
+
+    assertThat(read("h")).isInstanceOf(RegionErrorException.class);
+
+    assertThat(cluster.runUntil(() -> !leads("h"), SECOND)).isTrue();
+    cluster.runNanos(2 * SECOND);
+    assertThat(reported()).containsExactly(region("h").getId());
+    removeBadPeer("h");
+    ReplicationTest.replicate(cluster, "h");
+    assertThat(KEYS).allMatch(key -> stored(BAD, key));
+    assertThat(reported()).isEmpty();
+  }
+
+  @Test
+  void aRequestedScrubFindsACorruptFileAndACorruptBlobOnAFollower() {
+    start(3, true);
+    corruptFile("zi");
+    cluster.data(1).corruptBlob(bytes("zt"));
+    Scrubber scrubber = cluster.store(BAD).scrubber();
+
+    scrubber.request();
+
+    assertThat(cluster.runUntil(() -> scrubber.status().percent() > 0, SECOND)).isTrue();
+    cluster.runNanos(5 * SECOND);
+    assertThat(scrubber.status().running()).isFalse();
+    assertThat(scrubber.status().files()).isOne();
+    assertThat(scrubber.status().finishedMillis()).isPositive();
+    assertThat(reported()).hasSize(2);
+    assertThat(cluster.store(1).quarantine().regionIds()).containsExactly(region("t").getId());
+  }
+
+  @Test
+  void scrubsRunByThemselvesAtTheirIntervalAndResumeAfterARestart() {
+    config = config.with("raftstore.scrub-interval", Duration.ofMinutes(5));
+    start(1, false);
+    assertThat(cluster.runUntil(() -> scrub().regions() == 2, 300 * SECOND)).isTrue();
+
+    restart();
+    assertThat(scrub().running()).isTrue();
+    assertThat(cluster.runUntil(() -> !scrub().running(), 70 * SECOND)).isTrue();
+    assertThat(scrub().regions()).as("the region that was left").isOne();
+
+    long finished = scrub().finishedMillis();
+    restart();
+    assertThat(scrub().finishedMillis()).isEqualTo(finished);
+    assertThat(cluster.runUntil(() -> scrub().running(), 150 * SECOND)).isFalse();
+    assertThat(cluster.runUntil(() -> scrub().regions() == 3, 200 * SECOND)).isTrue();
+  }
+
+  private ScrubStatus scrub() {
+    return cluster.store(BAD).scrubber().status();
+  }
+
+  private void restart() {
+    cluster.stop(BAD);
+    cluster.start(BAD);
+  }
+
+  private void start(int stores, boolean replicated) {
+    cluster = new SimCluster(FirstSeed.get(), stores, config, directory);
+    client = new SimClient(cluster);
+    KEYS.forEach(key -> client.put(key, key));
+    Region whole = region("a");
+    var _ =
+        cluster
+            .store(BAD)
+            .splitRegion(whole.getId(), whole.getRegionEpoch(), List.of(bytes("g"), bytes("p")));
+    cluster.runNanos(5 * SECOND);
+    if (replicated) {
+      KEYS.forEach(key -> ReplicationTest.replicate(cluster, key));
+    }
+    cluster.runNanos(60 * SECOND); // the regions hibernate
+    assertThat(KEYS).allMatch(this::leads);
+  }
+
+  private void corruptFile(String badKey) {
+    cluster
+        .data(BAD)
+        .corruptFile(
+            Cf.DEFAULT,
+            new KeyRange(bytes("za"), bytes("zj")),
+            new KeyRange(bytes(badKey), bytes(badKey + "~")));
+  }
+
+  /** What a client is told of a read on the corrupt store. */
+  private Throwable read(String key) {
+    Throwable failure = catchThrowable(() -> stored(BAD, key));
+    return cluster.store(BAD).onReadFailure(region(key).getId(), failure);
+  }
+
+  private boolean stored(int store, String key) {
+    return cluster.engine(store).get(Cf.DEFAULT, bytes("z" + key)) != null;
+  }
+
+  private Region region(String key) {
+    return ReplicationTest.where(cluster, key).getRegion();
+  }
+
+  private boolean leads(String key) {
+    return ReplicationTest.where(cluster, key).getLeader().getStoreId() == cluster.storeId(BAD);
+  }
+
+  private List<Long> reported() {
+    return cluster.pd().storeStats(cluster.storeId(BAD)).getDamagedRegionsIdList();
+  }
+
+  private Peer badPeer(String key) {
+    return cluster.store(BAD).region(region(key).getId()).orElseThrow().peer();
+  }
+
+  private void removeBadPeer(String key) {
+    ReplicationTest.change(cluster, region(key).getId(), ConfChangeType.RemoveNode, badPeer(key));
+    cluster.runNanos(2 * SECOND);
+  }
+
+  private void addLearner(String key, int store) {
+    Peer learner =
+        Peer.newBuilder()
+            .setId(cluster.pd().allocId())
+            .setStoreId(cluster.storeId(store))
+            .setRole(PeerRole.Learner)
+            .build();
+    ReplicationTest.change(cluster, region(key).getId(), ConfChangeType.AddLearnerNode, learner);
+  }
+}

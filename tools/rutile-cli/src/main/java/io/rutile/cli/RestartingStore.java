@@ -1,0 +1,71 @@
+package io.rutile.cli;
+
+import io.rutile.base.thread.Fatal;
+import io.rutile.server.config.LiveConfig;
+import io.rutile.server.node.StoreNode;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The store of a {@code tikv-server} process. When a repair needs the engine closed, the store
+ * stops in good order and starts again within the process, so no supervisor has to. Thread-safe.
+ */
+final class RestartingStore implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RestartingStore.class);
+
+  private final Fatal fatal;
+
+  /** Guarded by {@code this}, like the fields below. */
+  private LiveConfig live;
+
+  private StoreNode node;
+  private boolean closed;
+
+  /** Starts the store and waits until it serves. */
+  RestartingStore(LiveConfig live, Fatal fatal) {
+    this.fatal = fatal;
+    this.live = live;
+    this.node = StoreNode.start(live, fatal);
+    watch(node);
+  }
+
+  private void watch(StoreNode running) {
+    running
+        .restartNeeded()
+        .thenRun(() -> Thread.ofPlatform().name("store-restart").start(this::restart));
+  }
+
+  private void restart() {
+    try {
+      LiveConfig next;
+      synchronized (this) {
+        if (closed) {
+          return;
+        }
+        LOG.warn("restarting the store to finish a repair");
+        node.close();
+        next = live.withoutListeners();
+        live = next;
+      }
+      // Unlocked, since a start may wait for PD and must not hold up a shutdown.
+      adopt(StoreNode.start(next, fatal));
+    } catch (RuntimeException | Error e) {
+      fatal.stop("failed to restart the store after a repair", e);
+    }
+  }
+
+  private synchronized void adopt(StoreNode started) {
+    node = started;
+    if (closed) {
+      started.close();
+    } else {
+      watch(started);
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    node.close();
+  }
+}
