@@ -25,7 +25,7 @@ abstract class Aggregation extends Executor {
   private final Column[] results;
   private final MemoryAccount memory;
   private int reservedGroups;
-  int[] groups = new int[ROWS_MAX];
+  int[] groups = {};
 
   /** The parts of an aggregation, made ready before its schema is known. */
   record Parts(Term[] keys, AggregateCall[] calls, List<FieldType> schema) {

@@ -24,7 +24,7 @@ final class Groups {
   /** The group's number and 1, 0 for an empty slot. */
   private int[] slots = new int[FIRST_SLOTS];
 
-  private int[] rowHashes = new int[Executor.ROWS_MAX];
+  private int[] rowHashes = {};
   private int count;
 
   /** In place of hashes and slots when the key is one number, as most are. */

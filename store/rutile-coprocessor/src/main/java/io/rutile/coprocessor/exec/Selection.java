@@ -13,7 +13,7 @@ final class Selection extends Executor {
   private final Executor source;
   private final Term[] conditions;
   private final OwnWarnings warnings = new OwnWarnings();
-  private int[] kept = new int[ROWS_MAX];
+  private int[] kept = {};
 
   Selection(Execution execution, Executor source, List<Expr> conditions) {
     super(execution, source.schema());

@@ -206,7 +206,8 @@ public final class Column {
    */
   public void resize(int rows) {
     if (rows > nulls.length) {
-      grow(rows);
+      // A scan that reads through an iterator adds one row at a time.
+      grow(Math.max(rows, 2 * nulls.length));
     }
     size = rows;
   }

@@ -20,15 +20,16 @@ public final class RowBlock implements RowSink {
   private static final int KEPT_BYTES = 4 * FULL_BYTES;
 
   private static final int FIRST_ROWS = 32;
+  private static final int FIRST_BYTES_MAX = 4 << 10;
 
   /** Of a row in the arrays of ends and timestamps. */
   private static final int ROW_BYTES = 2 * Integer.BYTES + Long.BYTES;
 
   private final MemoryAccount memory;
   private int size;
-  private byte[] keys = new byte[FIRST_ROWS * 32];
+  private byte[] keys = {};
   private int[] keyEnds = new int[FIRST_ROWS + 1];
-  private byte[] values = new byte[FIRST_ROWS * 128];
+  private byte[] values = {};
   private int[] valueEnds = new int[FIRST_ROWS + 1];
   private long[] commitTs = new long[FIRST_ROWS];
   private long storedBytes;
@@ -180,6 +181,9 @@ public final class RowBlock implements RowSink {
   }
 
   private byte[] room(byte[] array, int used, int length) {
-    return memory.ensureCapacity(array, (long) used + length);
+    // Most scans read their rows in place and never use their block, so it starts without room.
+    long first = Math.min((long) FIRST_ROWS * length, FIRST_BYTES_MAX);
+    return memory.ensureCapacity(
+        array, array.length == 0 ? Math.max(length, first) : (long) used + length);
   }
 }
