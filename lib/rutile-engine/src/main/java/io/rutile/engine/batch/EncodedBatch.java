@@ -29,7 +29,8 @@ public final class EncodedBatch implements WriteBatch {
 
   /** What {@link #forEachKey} calls for each operation on one family, in order. */
   public interface KeyVisitor {
-    void put(byte[] key);
+    /** The value is {@code buffer[valueFrom, valueTo)}, and only valid during the call. */
+    void put(byte[] key, byte[] buffer, int valueFrom, int valueTo);
 
     void delete(byte[] key);
 
@@ -217,8 +218,10 @@ public final class EncodedBatch implements WriteBatch {
       } else if (single) {
         visitor.delete(at.bytes());
       } else if (tag == PUT || tag == FAMILY_PUT) {
-        visitor.put(at.bytes());
-        at.skip();
+        byte[] key = at.bytes();
+        int length = at.varint();
+        visitor.put(key, buffer, at.position, at.position + length);
+        at.position += length;
       } else {
         visitor.deleteRange(at.bytes(), at.bytes());
       }

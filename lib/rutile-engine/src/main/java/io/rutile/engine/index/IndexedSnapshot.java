@@ -39,7 +39,7 @@ final class IndexedSnapshot extends ForwardingReader implements EngineSnapshot {
 
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
-    return cf == Cf.LOCK && locks != null && locks.excludes(key) ? null : plain.get(cf, key);
+    return cf == Cf.LOCK && locks != null ? locks.get(key) : plain.get(cf, key);
   }
 
   @Override

@@ -12,9 +12,11 @@ import io.rutile.engine.locks.Place.OneLock;
 import io.rutile.engine.locks.Place.Stretch;
 import io.rutile.engine.tree.SortedTree;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -38,6 +40,10 @@ import org.jspecify.annotations.Nullable;
  * of the engine's snapshot; else both are taken once more while nobody may strike off. So a
  * snapshot answers what the engine's would, whoever reads it and whatever for.
  *
+ * <p><b>Records.</b> The index also keeps a lock's record, which spares its commit a read of the
+ * engine. A snapshot may use it if its write ended before the snapshot was taken and no other write
+ * to the key has begun since.
+ *
  * <p><b>Memory is bounded.</b> When there are too many places, neighbours become one {@link
  * Stretch}, in which the engine is asked. At the start all keys are one. {@link #learn} looks into
  * stretches and replaces those with few locks by single keys again.
@@ -51,6 +57,11 @@ public final class LockIndex implements WriteTracker {
   /** How long writes to the lock family may be made to wait for a look into a stretch. */
   private static final long QUIET_MILLIS = 5;
 
+  /** Records are kept only while there are fewer places, so they take 4 MiB at most. */
+  private static final int RECORDS_MAX = 4096;
+
+  private static final int RECORD_BYTES_MAX = 1 << 10;
+
   private final Supplier<? extends EngineSnapshot> engine;
   private final int placesMax;
   private final int neighbours;
@@ -61,6 +72,9 @@ public final class LockIndex implements WriteTracker {
   private final Lock learning = new ReentrantLock();
   private volatile LockMap map = LockMap.unknown(0);
   private volatile boolean closed;
+
+  /** Counts the writes that have ended. */
+  private final AtomicLong now = new AtomicLong();
 
   /**
    * @param engine takes the engine's own snapshots
@@ -117,6 +131,7 @@ public final class LockIndex implements WriteTracker {
 
   /** A snapshot of the engine that knows where it holds no locks. */
   public LockView snapshot() {
+    long time = now.get();
     long losses = map.losses();
     EngineSnapshot taken = engine.get();
     LockMap then = map;
@@ -127,7 +142,7 @@ public final class LockIndex implements WriteTracker {
         then = map;
       }
     }
-    return new LockView(this, taken, then);
+    return new LockView(this, taken, then, time);
   }
 
   private synchronized Change begin(EncodedBatch batch) {
@@ -141,9 +156,10 @@ public final class LockIndex implements WriteTracker {
   }
 
   private synchronized void end(Change change, boolean written) {
+    long time = now.incrementAndGet();
     SortedTree<Place> places = map.places();
     for (Touched touched : change.locks) {
-      if (touched.lock.endWrite(written) && !touched.lock.replaced) {
+      if (touched.lock.endWrite(written, time) && !touched.lock.replaced) {
         places = places.remove(touched.key);
       }
     }
@@ -335,16 +351,18 @@ public final class LockIndex implements WriteTracker {
     }
 
     @Override
-    public void put(byte[] key) {
+    public void put(byte[] key, byte[] buffer, int valueFrom, int valueTo) {
       lastPut = key;
+      boolean keeps = places.size() < RECORDS_MAX && valueTo - valueFrom <= RECORD_BYTES_MAX;
+      byte[] record = keeps ? Arrays.copyOfRange(buffer, valueFrom, valueTo) : null;
       SortedTree.Node<Place> at = new LockMap(places, 0).at(key);
       if (at != null) {
-        touch(at, key, true);
+        touch(at, key, true, record);
         return;
       }
       OneLock lock = new OneLock();
       places = places.put(key, lock);
-      lock.beginWrite(this, true);
+      lock.beginWrite(this, true, record);
       locks.add(new Touched(key, lock));
     }
 
@@ -352,15 +370,16 @@ public final class LockIndex implements WriteTracker {
     public void delete(byte[] key) {
       SortedTree.Node<Place> at = new LockMap(places, 0).at(key);
       if (at != null) {
-        touch(at, key, false);
+        touch(at, key, false, null);
       }
     }
 
-    private void touch(SortedTree.Node<Place> at, byte[] key, boolean puts) {
+    private void touch(
+        SortedTree.Node<Place> at, byte[] key, boolean puts, byte @Nullable [] record) {
       switch (at.value) {
         case Stretch stretch -> stretch.touch(key);
         case OneLock lock -> {
-          if (lock.beginWrite(this, puts)) {
+          if (lock.beginWrite(this, puts, record)) {
             locks.add(new Touched(key, lock));
           }
         }
@@ -374,7 +393,7 @@ public final class LockIndex implements WriteTracker {
           at = places.after(at.key)) {
         switch (at.value) {
           case Stretch stretch -> stretch.touchAll();
-          case OneLock lock -> touch(at, at.key, false);
+          case OneLock lock -> touch(at, at.key, false, null);
         }
       }
     }

@@ -121,10 +121,13 @@ final class LockIterator implements EngineIterator {
     }
     switch (place.value) {
       case OneLock lock -> {
-        if (singles == null) {
-          singles = new NeighborLookup(snapshot.engine(), Cf.LOCK);
+        value = snapshot.kept(lock);
+        if (value == null) {
+          if (singles == null) {
+            singles = new NeighborLookup(snapshot.engine(), Cf.LOCK);
+          }
+          value = singles.get(place.key);
         }
-        value = singles.get(place.key);
         key = value == null ? null : place.key.clone();
         return key != null;
       }

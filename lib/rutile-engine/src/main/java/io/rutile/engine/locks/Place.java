@@ -20,6 +20,9 @@ abstract sealed class Place {
   /** The least key behind it; empty when there is none. */
   abstract byte[] end(byte[] first);
 
+  /** A lock record, and the index's {@linkplain LockIndex#now time} when its write had ended. */
+  record Settled(byte[] record, long time) {}
+
   /** One key, which bears a lock or is about to. */
   static final class OneLock extends Place {
     /** Writes under way that touch the key. */
@@ -28,11 +31,23 @@ abstract sealed class Place {
     private @Nullable Object lastWriter;
     private boolean put;
 
+    /** What the last write puts, unless that is not to be kept. */
+    private byte @Nullable [] pending;
+
+    /** Null from the start of each write to the key, and until one has ended without overlap. */
+    private volatile @Nullable Settled settled;
+
     /** Two writes overlapped, and nobody can say which of them the engine took last. */
     private boolean contested;
 
-    /** A write that puts or deletes the lock begins; true when it did not touch it before. */
-    boolean beginWrite(Object writer, boolean puts) {
+    /**
+     * A write that puts or deletes the lock begins; true when it did not touch it before.
+     *
+     * @param record what it puts, if that is to be kept
+     */
+    boolean beginWrite(Object writer, boolean puts, byte @Nullable [] record) {
+      settled = null;
+      pending = record;
       put = puts;
       if (lastWriter == writer) {
         return false;
@@ -43,13 +58,25 @@ abstract sealed class Place {
     }
 
     /** The write has ended; returns whether the lock is gone for certain. */
-    boolean endWrite(boolean written) {
+    boolean endWrite(boolean written, long time) {
       boolean gone = written && !put && !contested;
+      if (written && !contested && pending != null) {
+        settled = new Settled(pending, time);
+      }
+      pending = null;
       if (--writers == 0) {
         contested = false;
         lastWriter = null;
       }
       return gone;
+    }
+
+    /**
+     * The record in a snapshot that was taken after that time, or null if the engine has to say.
+     */
+    byte @Nullable [] recordAt(long time) {
+      Settled known = settled;
+      return known != null && known.time <= time ? known.record.clone() : null;
     }
 
     @Override
