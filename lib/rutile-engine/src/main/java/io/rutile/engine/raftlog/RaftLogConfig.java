@@ -34,7 +34,7 @@ public record RaftLogConfig(
             key = "batch-compression-threshold",
             about =
                 "Size from which Raft log entries are compressed with zstd; 0 disables compression.",
-            byDefault = "1KB",
+            byDefault = "4KB",
             bytes = true)
         long compressionThresholdBytes) {
 

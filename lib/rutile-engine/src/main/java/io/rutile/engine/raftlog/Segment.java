@@ -36,6 +36,7 @@ final class Segment {
   private static final int GROWTH_BYTES = 1 << 20;
   private static final int LARGE_FRAME_BYTES = 32 << 10;
   private static final int STAGING_BYTES = 256 << 10;
+  private static final int PAGE_BYTES = 4 << 10;
   private static final int GATE_STRIPES = 4;
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 << 10).asReadOnlyBuffer();
 
@@ -142,8 +143,11 @@ final class Segment {
     int done = 0;
     while (done < length) {
       int part = Math.min(length - done, staging.capacity());
-      staging.clear().put(frame, done, part).flip();
-      file.write(staging, position + done);
+      staging.clear().put(frame, done, part);
+      if (done + part == length && !file.isEncrypted()) {
+        padLastPage(position + done, staging);
+      }
+      file.write(staging.flip(), position + done);
       done += part;
     }
     long end = position + length;
@@ -155,6 +159,22 @@ final class Segment {
       allocated = grown;
     }
     position = end;
+  }
+
+  /**
+   * Extends a write that begins a page to the end of that page. Otherwise the kernel would first
+   * read the page from the disk, unless it is still cached from when the file was filled. Encrypted
+   * padding would expose the key stream of the next frames, so only plain files are padded.
+   */
+  private void padLastPage(long from, ByteBuffer staging) {
+    long end = from + staging.position();
+    long pageEnd = (end + PAGE_BYTES - 1) & -PAGE_BYTES;
+    int padding = (int) (pageEnd - end);
+    if (pageEnd - PAGE_BYTES >= position
+        && pageEnd <= allocated
+        && padding <= staging.remaining()) {
+      staging.put(ZEROS.slice(0, padding));
+    }
   }
 
   /** Overwrites [from, to) with zeros. */

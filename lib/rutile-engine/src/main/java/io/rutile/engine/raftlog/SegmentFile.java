@@ -76,6 +76,10 @@ final class SegmentFile implements Closeable {
     }
   }
 
+  boolean isEncrypted() {
+    return cipher != null;
+  }
+
   long size() throws IOException {
     long[] size = new long[1];
     uninterrupted(open -> size[0] = open.size());
