@@ -9,12 +9,13 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.DoubleAdder;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /** Counts of observations by upper bounds. Safe for use by any thread. */
 public final class Histogram extends MetricFamily<Histogram.Child> {
   private static final double NANOS_PER_SECOND = 1e9;
+  private static final int STRIPES =
+      Integer.highestOneBit(Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, 8));
 
   private final double[] bounds;
 
@@ -48,9 +49,7 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
   /** How many observations each bucket has so far, by label values. */
   public Map<List<String>, long[]> counts() {
     Map<List<String>, long[]> counts = new HashMap<>();
-    children()
-        .forEach((labels, child) ->
-            counts.put(labels, Arrays.stream(child.counts).mapToLong(LongAdder::sum).toArray()));
+    children().forEach((labels, child) -> counts.put(labels, child.counts()));
     return counts;
   }
 
@@ -72,21 +71,29 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
             .map(entry -> {
               Child child = entry.getValue();
               return new HistogramDataPointSnapshot(
-                  child.buckets(), child.sum.sum(), labelsOf(entry.getKey()), Exemplars.EMPTY, 0L);
+                  child.buckets(), child.sum(), labelsOf(entry.getKey()), Exemplars.EMPTY, 0L);
             })
             .toList());
   }
 
-  /** One set of buckets; keep it where it is used. */
+  /**
+   * One set of buckets; keep it where it is used. A request observes a dozen values, each time with
+   * a cold CPU cache, so everything that an observation changes lies in one array. Threads are
+   * spread over stripes of it.
+   */
   public static final class Child {
     private final double[] bounds;
-    private final LongAdder[] counts;
-    private final DoubleAdder sum = new DoubleAdder();
+
+    /** For each stripe the bits of the sum, then the count of each bucket. */
+    private final AtomicLongArray cells;
 
     private Child(double[] bounds) {
       this.bounds = bounds;
-      this.counts = new LongAdder[bounds.length + 1];
-      Arrays.setAll(counts, i -> new LongAdder());
+      this.cells = new AtomicLongArray(STRIPES * stripeLength());
+    }
+
+    private int stripeLength() {
+      return bounds.length + 2;
     }
 
     public void observe(double value) {
@@ -96,8 +103,13 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
     /** Observes the same value {@code times} times. */
     public void observe(double value, int times) {
       int at = Arrays.binarySearch(bounds, value);
-      counts[at >= 0 ? at : -at - 1].add(times);
-      sum.add(value * times);
+      int stripe = ((int) Thread.currentThread().threadId() & (STRIPES - 1)) * stripeLength();
+      cells.getAndAdd(stripe + 1 + (at >= 0 ? at : -at - 1), times);
+      long sum;
+      do {
+        sum = cells.get(stripe);
+      } while (!cells.weakCompareAndSetVolatile(
+          stripe, sum, Double.doubleToRawLongBits(Double.longBitsToDouble(sum) + value * times)));
     }
 
     /** Observes a time span in the base unit of Prometheus, seconds. */
@@ -111,18 +123,33 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
     }
 
     public long count() {
-      long total = 0;
-      for (LongAdder count : counts) {
-        total += count.sum();
+      return Arrays.stream(counts()).sum();
+    }
+
+    private long[] counts() {
+      long[] counts = new long[bounds.length + 1];
+      for (int stripe = 0; stripe < cells.length(); stripe += stripeLength()) {
+        for (int i = 0; i < counts.length; i++) {
+          counts[i] += cells.get(stripe + 1 + i);
+        }
       }
-      return total;
+      return counts;
+    }
+
+    private double sum() {
+      double sum = 0;
+      for (int stripe = 0; stripe < cells.length(); stripe += stripeLength()) {
+        sum += Double.longBitsToDouble(cells.get(stripe));
+      }
+      return sum;
     }
 
     private ClassicHistogramBuckets buckets() {
       ClassicHistogramBuckets.Builder builder = ClassicHistogramBuckets.builder();
+      long[] counts = counts();
       for (int i = 0; i < counts.length; i++) {
         double bound = i < bounds.length ? bounds[i] : Double.POSITIVE_INFINITY;
-        builder.bucket(bound, counts[i].sum());
+        builder.bucket(bound, counts[i]);
       }
       return builder.build();
     }

@@ -6,8 +6,10 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.txn.mvcc.CfStatistics;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.pool.Priority;
+import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** What the scheduler counts, by kind of command. Names and labels are TiKV's. */
@@ -18,7 +20,7 @@ public final class SchedulerMetrics {
   private final CompatCounter stages;
   private final CompatCounter tooBusy;
   private final CompatCounter commands;
-  private final CompatCounter priorities;
+  private final Map<Priority, CompatCounter.Child> priorities = new EnumMap<>(Priority.class);
   private final Histogram durations;
   private final Histogram latchWaits;
   private final Histogram processing;
@@ -39,11 +41,11 @@ public final class SchedulerMetrics {
             "tikv_scheduler_too_busy_total",
             "Commands rejected because the scheduler was too busy",
             "type");
-    priorities =
+    CompatCounter byPriority =
         registry.counter(
             "tikv_scheduler_commands_pri_total", "Scheduler commands, by priority", "priority");
     for (Priority priority : Priority.values()) {
-      priorities.labels(priority.name().toLowerCase(Locale.ROOT));
+      priorities.put(priority, byPriority.labels(priority.name().toLowerCase(Locale.ROOT)));
     }
     commands =
         registry.counter(
@@ -93,7 +95,7 @@ public final class SchedulerMetrics {
 
   /** Counts a command that begins. */
   void began(Priority priority) {
-    priorities.labels(priority.name().toLowerCase(Locale.ROOT)).increment();
+    Objects.requireNonNull(priorities.get(priority)).increment();
   }
 
   void tooBusy(String tag) {
