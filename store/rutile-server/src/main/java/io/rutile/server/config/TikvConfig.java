@@ -182,8 +182,7 @@ public record TikvConfig(
     boolean scarce = memory.memtableBytes() < rocksdb.fullMemtablesBytes();
     items.put(BLOCK_CACHE, String.valueOf(memory.blockCacheBytes()));
     items.put(MEMTABLES, scarce ? memory.memtableBytes() + "" : "0");
-    items.put(
-        "server.grpc-concurrency", String.valueOf(Math.max(Math.clamp(cores, 2, 5), cores / 2)));
+    items.put("server.grpc-concurrency", String.valueOf(eventLoops(cores)));
     String jobs = "rocksdb.max-background-jobs";
     int jobCount = open.contains(jobs) ? Math.clamp(cores - 1, 2, 9) : rocksdb.maxBackgroundJobs();
     items.put(jobs, String.valueOf(jobCount));
@@ -199,6 +198,11 @@ public record TikvConfig(
     items.putAll(CdcSettings.derived(machine.heapBytes()));
     items.putAll(LogSettings.derived(machine.heapBytes()));
     return items;
+  }
+
+  /** On two cores, a second event loop only halves the batches that each wakeup serves. */
+  private static int eventLoops(int cores) {
+    return cores <= 2 ? 1 : Math.max(Math.min(cores, 5), cores / 2);
   }
 
   /** Where the memory of that machine goes. */
