@@ -1,9 +1,11 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.ReadOptions;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadTier;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
@@ -32,9 +34,14 @@ final class CursorOptions {
   CursorOptions(byte[] lower, byte[] upper, ReadOptions how, @Nullable Snapshot snapshot, Use use) {
     parts.add(reads);
     reads.setFillCache(how.fillCache());
-    if (use == Use.NEARBY) {
+    boolean cacheOnly = CacheOnlyReads.isActive();
+    if (cacheOnly) {
+      reads.setReadTier(ReadTier.BLOCK_CACHE_TIER);
+    }
+    if (use == Use.NEARBY || cacheOnly) {
       reads.setMaxSkippableInternalKeys(NEARBY_SKIPPED_MAX);
-    } else if (use == Use.ROW) {
+    }
+    if (use == Use.ROW) {
       reads.setPrefixSameAsStart(true);
     }
     if (snapshot != null) {

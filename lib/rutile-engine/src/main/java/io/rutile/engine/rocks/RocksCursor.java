@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.handle.UseGate;
@@ -13,7 +14,6 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.RocksIteratorInterface;
 import org.rocksdb.SstFileReaderIterator;
-import org.rocksdb.Status;
 
 /**
  * A RocksDB iterator behind its gate. Whether it stands on an entry is remembered here: RocksDB
@@ -23,6 +23,7 @@ abstract class RocksCursor extends NativeChild implements EngineIterator, Guarde
   private final RocksIteratorInterface moves;
   private final AbstractRocksIterator<?> handle;
   private final List<AutoCloseable> with;
+  private final boolean cacheOnly = CacheOnlyReads.isActive();
   private @Nullable AutoCloseable attached;
   private boolean valid;
   private boolean gaveUp;
@@ -188,6 +189,11 @@ abstract class RocksCursor extends NativeChild implements EngineIterator, Guarde
     return gaveUp;
   }
 
+  /** A cursor that missed an index block or a table may keep missing it after it is cached. */
+  boolean isReusable() {
+    return !(cacheOnly && gaveUp);
+  }
+
   @Override
   void free() {
     if (attached != null) {
@@ -212,8 +218,11 @@ abstract class RocksCursor extends NativeChild implements EngineIterator, Guarde
     try {
       moves.status();
     } catch (RocksDBException e) {
-      if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete) {
+      if (RocksErrors.isIncomplete(e)) {
         gaveUp = true;
+        if (cacheOnly) {
+          throw CacheOnlyReads.abandon();
+        }
         return;
       }
       throw RocksErrors.translate(engine().name() + ": scan failed", e);

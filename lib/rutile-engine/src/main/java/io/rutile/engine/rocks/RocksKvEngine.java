@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.DataFiles;
@@ -78,8 +79,7 @@ public final class RocksKvEngine implements KvEngine {
   private final ColumnFamilyHandle[] families;
   private final UseGate gate;
   private final Set<NativeChild> children = ConcurrentHashMap.newKeySet();
-  private final org.rocksdb.ReadOptions pointReads =
-      new org.rocksdb.ReadOptions().setValueSizeSoftLimit(MULTI_GET_BYTES);
+  private final PointReads pointReads = new PointReads(null);
   private final WriteOptions synced = new WriteOptions().setSync(true);
   private final WriteOptions unsynced = new WriteOptions();
   private final RocksMetrics metrics;
@@ -488,10 +488,13 @@ public final class RocksKvEngine implements KvEngine {
     snapshot.close();
   }
 
-  byte @Nullable [] read(Cf cf, org.rocksdb.ReadOptions how, byte[] key) {
+  byte @Nullable [] read(Cf cf, PointReads how, byte[] key) {
     try {
-      return database.get(family(cf), how, key);
+      return database.get(family(cf), how.options(), key);
     } catch (RocksDBException e) {
+      if (RocksErrors.isIncomplete(e) && CacheOnlyReads.isActive()) {
+        throw CacheOnlyReads.abandon();
+      }
       throw RocksErrors.translate(name + ": read failed", e);
     }
   }
@@ -501,13 +504,20 @@ public final class RocksKvEngine implements KvEngine {
    * could not be read, or that RocksDB skipped because the values passed the size limit, as for one
    * that is absent; so what comes back null is read again alone, which tells them apart.
    */
-  byte[] @Nullable [] readAll(Cf cf, org.rocksdb.ReadOptions how, List<byte[]> keys) {
+  byte[] @Nullable [] readAll(Cf cf, PointReads how, List<byte[]> keys) {
     if (keys.isEmpty()) {
       return new byte[0][];
     }
+    if (CacheOnlyReads.isActive()) {
+      // RocksDB's MultiGet reads blocks from files even in the cache-only tier.
+      return EngineReader.readMissing(
+          new byte[keys.size()] @Nullable [], i -> read(cf, how, keys.get(i)));
+    }
     List<byte[]> found;
     try {
-      found = database.multiGetAsList(how, Collections.nCopies(keys.size(), family(cf)), keys);
+      found =
+          database.multiGetAsList(
+              how.options(), Collections.nCopies(keys.size(), family(cf)), keys);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": read failed", e);
     }

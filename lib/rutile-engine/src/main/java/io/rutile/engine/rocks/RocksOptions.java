@@ -160,6 +160,8 @@ final class RocksOptions implements AutoCloseable {
         .setDbWriteBufferSize(config.dbWriteBufferBytes())
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setEnablePipelinedWrite(false)
+        // Otherwise closing an iterator, on an event loop too, may delete obsolete files.
+        .setAvoidUnnecessaryBlockingIO(true)
         .setInfoLogLevel(InfoLogLevel.INFO_LEVEL)
         .setMaxLogFileSize(INFO_LOG_BYTES)
         .setKeepLogFileNum(INFO_LOG_FILES)

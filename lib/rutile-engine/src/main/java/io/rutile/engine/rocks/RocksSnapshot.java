@@ -1,6 +1,7 @@
 package io.rutile.engine.rocks;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
@@ -28,23 +29,42 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** Cursors are pooled by the ordinal of their column family, and those of rows after these. */
   private static final int ROW_POOL = Cf.values().length;
 
+  /** A cursor keeps its read tier, so cache-only cursors have a second set of pools. */
+  private static final int POOLS_PER_TIER = ROW_POOL + 1;
+
   private final AtomicReferenceArray<@Nullable RocksCursor> idle =
-      new AtomicReferenceArray<>((ROW_POOL + 1) * IDLE_MAX);
+      new AtomicReferenceArray<>(2 * POOLS_PER_TIER * IDLE_MAX);
   private final Snapshot snapshot;
-  private final org.rocksdb.ReadOptions pointReads;
+  private volatile @Nullable PointReads pointReads;
 
   RocksSnapshot(RocksKvEngine engine, Snapshot snapshot) {
     super(engine, new UseGate("the snapshot", 1));
     this.snapshot = snapshot;
-    this.pointReads =
-        new org.rocksdb.ReadOptions().setSnapshot(snapshot).setValueSizeSoftLimit(MULTI_GET_BYTES);
+  }
+
+  /**
+   * Created on first use: under writes, a snapshot serves a request or two, mostly with cursors.
+   */
+  private PointReads pointReads() {
+    PointReads options = pointReads;
+    return options != null ? options : createPointReads();
+  }
+
+  private PointReads createPointReads() {
+    // Not the snapshot's monitor, which its close holds while it waits for readers.
+    synchronized (idle) {
+      if (pointReads == null) {
+        pointReads = new PointReads(snapshot);
+      }
+      return pointReads;
+    }
   }
 
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
     int slot = gate().enter();
     try {
-      return engine().read(cf, pointReads, key);
+      return engine().read(cf, pointReads(), key);
     } finally {
       gate().exit(slot);
     }
@@ -54,7 +74,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
     int slot = gate().enter();
     try {
-      return engine().readAll(cf, pointReads, keys);
+      return engine().readAll(cf, pointReads(), keys);
     } finally {
       gate().exit(slot);
     }
@@ -75,6 +95,9 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     int slot = gate().enter();
     try {
       RocksCursor iterator = engine().open(cf, lower, upper, options, snapshot);
+      if (CacheOnlyReads.isActive()) {
+        return BlockReader.iteratorOnly(iterator); // The block reader opens files.
+      }
       BlockReader.GuardedSnapshot at = new BlockReader.GuardedSnapshot(snapshot, gate());
       return engine().blocks().cursor(iterator, at, cf, lower, upper, options);
     } finally {
@@ -94,7 +117,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
         : nearby(Cf.WRITE);
   }
 
-  private EngineIterator lend(Cf cf, int pool, CursorOptions.Use use) {
+  private EngineIterator lend(Cf cf, int kind, CursorOptions.Use use) {
+    int pool = CacheOnlyReads.isActive() ? POOLS_PER_TIER + kind : kind;
     int slot = gate().enter();
     try {
       int first = pool * IDLE_MAX;
@@ -126,7 +150,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
 
   /** Takes back a cursor that nobody uses any more. */
   void giveBack(int pool, RocksCursor cursor) {
-    if (!keep(pool, cursor)) {
+    if (!cursor.isReusable() || !keep(pool, cursor)) {
       cursor.close();
     }
   }
@@ -157,7 +181,9 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
         waiting.close();
       }
     }
-    pointReads.close();
+    if (pointReads != null) {
+      pointReads.close();
+    }
     engine().release(snapshot);
   }
 }

@@ -134,10 +134,13 @@ public final class Query {
    * lose some; the other limits they know of.
    */
   private static boolean resumes(DAGRequest request) {
-    return request.getExecutorsList().stream()
-        .skip(1)
-        .allMatch(step ->
-            step.getTp() == ExecType.TypeSelection || step.getTp() == ExecType.TypeProjection);
+    for (int i = 1; i < request.getExecutorsCount(); i++) {
+      ExecType type = request.getExecutors(i).getTp();
+      if (type != ExecType.TypeSelection && type != ExecType.TypeProjection) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private Channel channel(IntermediateOutputChannel channel, boolean chunks) {
@@ -181,6 +184,14 @@ public final class Query {
     }
   }
 
+  public long scannedRows() {
+    return scan.rows();
+  }
+
+  public long scannedBytes() {
+    return scan.bytes();
+  }
+
   private Result failed(int code, Exception failure) {
     Error error =
         Error.newBuilder().setCode(code).setMsg(String.valueOf(failure.getMessage())).build();
@@ -208,7 +219,10 @@ public final class Query {
         response.addChunks(output.encode(batch));
         answered += batch.size();
       }
-      long entries = channels.stream().mapToLong(channel -> channel.rows).sum();
+      long entries = 0;
+      for (Channel channel : channels) {
+        entries += channel.rows;
+      }
       if (batch.end() != Batch.End.MORE || isPageFull(answered + entries)) {
         boolean partial = batch.end() != Batch.End.LAST && page.isLimited();
         finish(response);

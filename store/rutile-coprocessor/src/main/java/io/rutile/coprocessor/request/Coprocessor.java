@@ -24,6 +24,7 @@ import io.rutile.proto.tipb.ChecksumRequest;
 import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.ExecType;
 import io.rutile.txn.pool.Priority;
+import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.storage.FurtherRegions;
 import io.rutile.txn.storage.TxnStorage;
 import java.time.Duration;
@@ -34,7 +35,7 @@ import java.util.function.Function;
 
 /**
  * Serves what TiDB pushes down: queries over the rows of one region, statistics and checksums. Any
- * thread may call; the work is done on the threads for queries.
+ * thread may call; all but {@linkplain Plan short queries} run on the query pool.
  */
 public final class Coprocessor {
   private static final int DAG = 103;
@@ -46,6 +47,7 @@ public final class Coprocessor {
   private final Clock clock;
   private final Randoms randoms;
   private final Settings settings;
+  private final PlanCache plans = new PlanCache(data -> parse(data, DAGRequest.parser()));
 
   /** Limits of pushed-down queries. */
   @Section("server")
@@ -98,8 +100,9 @@ public final class Coprocessor {
   private Function<Request, CompletionStage<Response>> regionServer(Request request) {
     try {
       if (request.getTp() == DAG) {
-        DAGRequest query = parse(request.getData(), DAGRequest.parser());
-        return one -> read(one, query.getStartTsFallback(), ranges -> query(query, one, ranges));
+        Plan plan = plans.get(request.getData());
+        return one ->
+            read(one, plan.query().getStartTsFallback(), ranges -> query(plan, one, ranges));
       } else if (request.getTp() == ANALYZE) {
         AnalyzeReq analyze = parse(request.getData(), AnalyzeReq.parser());
         return one -> read(one, analyze.getStartTsFallback(), ranges -> analyze(analyze, ranges));
@@ -122,7 +125,8 @@ public final class Coprocessor {
         new RegionRead(request, startTs, ranges, work.apply(ranges), further, clock, settings));
   }
 
-  private Work query(DAGRequest query, Request request, List<KeyRange> ranges) {
+  private Work query(Plan plan, Request request, List<KeyRange> ranges) {
+    DAGRequest query = plan.query();
     Query.Page page =
         new Query.Page(
             request.getPagingSize(), request.getPagingSizeBytes(), request.getMaxKeysRead());
@@ -131,8 +135,11 @@ public final class Coprocessor {
     return new Work(
         table ? "coprocessor_select" : "coprocessor_index",
         false,
+        ranges.size() <= InlineReads.KEYS_MAX && plan.isShort(),
         (rows, checkpoint) -> {
-          Query.Result result = new Query(query, ranges, rows, page, clock).run(checkpoint);
+          Query run = new Query(query, ranges, rows, page, clock);
+          Query.Result result = run.run(checkpoint);
+          plan.onRun(run.scannedRows(), run.scannedBytes());
           Response.Builder response =
               Response.newBuilder()
                   .setData(AnswerBytes.of(result.response()))
@@ -149,6 +156,7 @@ public final class Coprocessor {
   private Work analyze(AnalyzeReq request, List<KeyRange> ranges) {
     return new Work(
         "coprocessor_analyze",
+        false,
         false,
         (rows, checkpoint) ->
             Response.newBuilder()
@@ -167,6 +175,7 @@ public final class Coprocessor {
     return new Work(
         "coprocessor_checksum",
         true,
+        false,
         (rows, checkpoint) ->
             Response.newBuilder()
                 .setData(Checksum.collect(request, ranges, rows, checkpoint).toByteString()));

@@ -92,6 +92,11 @@ final class RegionRead implements ReadCommand<Response> {
   }
 
   @Override
+  public boolean isShort() {
+    return work.isShort();
+  }
+
+  @Override
   public ReadGuard guard() {
     return ReadGuards.of(context, spec, () -> ranges);
   }

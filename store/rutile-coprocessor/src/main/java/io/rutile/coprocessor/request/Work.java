@@ -9,8 +9,9 @@ import io.rutile.proto.coprocessor.Response;
  *
  * @param tag the name that metrics use for it
  * @param runsInFlashback whether a region that is taken back to an earlier version still serves it
+ * @param isShort whether it may try to run on the calling thread
  */
-record Work(String tag, boolean runsInFlashback, Reading reading) {
+record Work(String tag, boolean runsInFlashback, boolean isShort, Reading reading) {
   /** Reads the rows and begins the response. */
   @FunctionalInterface
   interface Reading {

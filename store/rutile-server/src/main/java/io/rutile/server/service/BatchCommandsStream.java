@@ -106,7 +106,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
     if (context.memory().tryAcquire(work.memoryBytes)) {
-      Asker.ask(call::isCancelled, () -> serve(work, count));
+      Asker.askInline(call::isCancelled, () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }
@@ -169,6 +169,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   /** One frame being handed out. Used by the thread that read it; its sinks by any thread. */
   private final class Frame {
     private final BatchFrame frame;
+    private final Thread eventLoop = Thread.currentThread();
     private final long beginNanos;
     private final long memoryBytes;
     private final Iterator<Request> others;
@@ -405,7 +406,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
         List<Response> items = responses.stream().map(command::item).toList();
         writer.addAll(idsOf(indexes), BatchAnswer.ITEMS, items, false);
       } else {
-        writer.addAll(idsOf(indexes), field, responses, !command.writes());
+        // The event loop writes once, after it has served all that it read in this iteration.
+        boolean here = !command.writes() && Thread.currentThread() != frame.eventLoop;
+        writer.addAll(idsOf(indexes), field, responses, here);
       }
       frame.answered(indexes.length);
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * turn reaches the queue goes along. While the transport is not ready nothing is written; its ready
  * callback starts the next turn.
  *
- * <p>A turn is the work of encoding. Threads that have served gets do it themselves ({@link
+ * <p>A turn is the work of encoding. Pool threads that have served gets do it themselves ({@link
  * #addAll}). Others leave it to the connection's event loop ({@link #add}), which has to wake up
  * for the socket anyway.
  *

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * written by {@link BatchFrame} and {@link BatchAnswer}.
  *
  * <p>Threads: methods are called on the transport's event loops and never block. A read's response
- * is written by the read pool's thread that finished it; a write's by the event loop, so that apply
- * threads only apply.
+ * is written by the thread that finished it; a write's by the event loop, so that apply threads
+ * only apply.
  */
 public final class TikvService implements TikvGrpc.AsyncService, BindableService {
   private final Storage storage;
@@ -150,7 +150,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     ServerCallStreamObserver<R> client = (ServerCallStreamObserver<R>) call;
     // Without this the observer throws when the client has gone; with it late answers are dropped.
     client.setOnCancelHandler(() -> {});
-    Asker.ask(client::isCancelled, () -> serve(command, request, call, beginNanos));
+    Asker.askInline(client::isCancelled, () -> serve(command, request, call, beginNanos));
   }
 
   private <Q extends Message, R> void serve(

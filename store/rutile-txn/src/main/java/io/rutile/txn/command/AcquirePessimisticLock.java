@@ -62,6 +62,11 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
   }
 
   @Override
+  public boolean mayRunInline() {
+    return true;
+  }
+
+  @Override
   public WriteResult<PessimisticLockResponse> process(CommandEnv env) {
     List<Key> keys = keys();
     TxnChanges changes = new TxnChanges(false, env.memory());

@@ -81,6 +81,14 @@ public abstract sealed class Command<R extends Message>
     return 0;
   }
 
+  /**
+   * Whether it reads only its own keys, and leaves nothing behind if a read throws, so that it can
+   * be tried on an event loop.
+   */
+  public boolean mayRunInline() {
+    return false;
+  }
+
   /** System commands finish other commands' work: they run with high priority whatever is asked. */
   public boolean isSystem() {
     return false;

@@ -42,6 +42,11 @@ public final class Commit extends Command<CommitResponse> {
   }
 
   @Override
+  public boolean mayRunInline() {
+    return true;
+  }
+
+  @Override
   public WriteResult<CommitResponse> process(CommandEnv env) {
     long startTs = request.getStartVersion();
     long commitTs = request.getCommitVersion();

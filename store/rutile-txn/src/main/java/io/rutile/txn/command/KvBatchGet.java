@@ -18,6 +18,7 @@ import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.KvRow;
 import io.rutile.txn.mvcc.PointGetter;
 import io.rutile.txn.mvcc.ReadSpec;
+import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.RequestMemory;
 import java.util.Arrays;
 import java.util.List;
@@ -51,6 +52,11 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
   @Override
   public long readTs() {
     return request.getVersion();
+  }
+
+  @Override
+  public boolean isShort() {
+    return encodedKeys.size() <= InlineReads.KEYS_MAX;
   }
 
   @Override

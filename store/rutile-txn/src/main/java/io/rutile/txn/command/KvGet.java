@@ -60,6 +60,11 @@ public final class KvGet implements ReadCommand<GetResponse> {
   }
 
   @Override
+  public boolean isShort() {
+    return true;
+  }
+
+  @Override
   public ReadGuard guard() {
     return ReadGuards.of(
         context(), spec, () -> List.of(new KeyRange(encodedKey, Bytes.next(encodedKey))));

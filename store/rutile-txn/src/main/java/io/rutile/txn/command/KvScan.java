@@ -17,6 +17,7 @@ import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.read.Encoded;
+import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.PairEncoder;
 import io.rutile.txn.scan.NewestRows;
 import io.rutile.txn.scan.ScanRange;
@@ -62,6 +63,11 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
   @Override
   public long readTs() {
     return request.getVersion();
+  }
+
+  @Override
+  public boolean isShort() {
+    return request.getSampleStep() == 0 && InlineReads.isShortScan(request.getLimit());
   }
 
   @Override

@@ -51,6 +51,11 @@ public final class PessimisticRollback extends Command<PessimisticRollbackRespon
   }
 
   @Override
+  public boolean mayRunInline() {
+    return true;
+  }
+
+  @Override
   public WriteResult<PessimisticRollbackResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getStartVersion());
     TxnChanges changes = new TxnChanges();

@@ -55,6 +55,11 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   @Override
+  public boolean mayRunInline() {
+    return true;
+  }
+
+  @Override
   public WriteResult<PrewriteResponse> process(CommandEnv env) {
     List<PrewriteMutation> mutations = mutations();
     TxnChanges changes = new TxnChanges(env.noteBefore(), env.memory());

@@ -35,6 +35,11 @@ public interface ReadCommand<R> {
     return false;
   }
 
+  /** See {@link io.rutile.txn.read.Read#isShort}. */
+  default boolean isShort() {
+    return false;
+  }
+
   /**
    * Raises max_ts and checks the locks in memory.
    *

@@ -31,6 +31,7 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.read.Encoded;
+import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.PairEncoder;
 import io.rutile.txn.read.PairSink;
 import io.rutile.txn.read.Read;
@@ -95,7 +96,8 @@ public final class RawReads {
         },
         error -> RawGetResponse.newBuilder().setRegionError(error).build(),
         text -> RawGetResponse.newBuilder().setError(text).build(),
-        () -> pointKey(request.family(), key));
+        () -> pointKey(request.family(), key),
+        true);
   }
 
   /** Where a get looks, if that is one key: of versions only a scan finds the newest. */
@@ -112,22 +114,25 @@ public final class RawReads {
   public Read<RawBatchGetResponse> batchGet(RawBatchGetRequest request) {
     Context context = request.getContext();
     List<byte[]> keys = request.getKeysList().stream().map(ByteString::toByteArray).toList();
-    return new RawRead<>(
-        context,
-        () -> settings.checkKeys("raw_batch_get", context.getApiVersion(), keys),
-        (snapshot, memory) -> {
-          RawReader reader = reader(snapshot, request.getCf(), context);
-          RawBatchGetResponse.Builder response = RawBatchGetResponse.newBuilder();
-          Consumer<KvPair> sink = gathering(memory, response::addPairs);
-          for (int from = 0; from < keys.size(); ) {
-            from +=
-                getAll(
-                    reader, keys.subList(from, Math.min(from + KEYS_AT_ONCE, keys.size())), sink);
-          }
-          return response.build();
-        },
-        error -> RawBatchGetResponse.newBuilder().setRegionError(error).build(),
-        text -> RawBatchGetResponse.newBuilder().addPairs(failure(text)).build());
+    return new RawRead<RawBatchGetResponse>(
+            context,
+            () -> settings.checkKeys("raw_batch_get", context.getApiVersion(), keys),
+            (snapshot, memory) -> {
+              RawReader reader = reader(snapshot, request.getCf(), context);
+              RawBatchGetResponse.Builder response = RawBatchGetResponse.newBuilder();
+              Consumer<KvPair> sink = gathering(memory, response::addPairs);
+              for (int from = 0; from < keys.size(); ) {
+                from +=
+                    getAll(
+                        reader,
+                        keys.subList(from, Math.min(from + KEYS_AT_ONCE, keys.size())),
+                        sink);
+              }
+              return response.build();
+            },
+            error -> RawBatchGetResponse.newBuilder().setRegionError(error).build(),
+            text -> RawBatchGetResponse.newBuilder().addPairs(failure(text)).build())
+        .shortIf(keys.size() <= InlineReads.KEYS_MAX);
   }
 
   /** Looks up the first keys and returns how many; see {@link RawReader#getAll}. */
@@ -159,21 +164,24 @@ public final class RawReads {
     byte[] start = request.getStartKey().toByteArray();
     byte[] end = request.getEndKey().toByteArray();
     boolean reverse = request.getReverse();
-    return new RawRead<>(
-        context,
-        () ->
-            RawException.check(
-                reverse
-                    ? settings.gate().rawRange("raw_scan", context.getApiVersion(), end, start)
-                    : settings.gate().rawRange("raw_scan", context.getApiVersion(), start, end)),
-        (snapshot, memory) -> {
-          PairEncoder pairs = new PairEncoder(RawScanResponse.KVS_FIELD_NUMBER, memory);
-          RawReader reader = reader(snapshot, request.getCf(), context);
-          scan(reader, request, start, end, pairs);
-          return pairs.finish(RawScanResponse.parser());
-        },
-        error -> Encoded.of(RawScanResponse.newBuilder().setRegionError(error).build()),
-        text -> Encoded.of(RawScanResponse.newBuilder().addKvs(failure(text)).build()));
+    return new RawRead<Encoded<RawScanResponse>>(
+            context,
+            () ->
+                RawException.check(
+                    reverse
+                        ? settings.gate().rawRange("raw_scan", context.getApiVersion(), end, start)
+                        : settings
+                            .gate()
+                            .rawRange("raw_scan", context.getApiVersion(), start, end)),
+            (snapshot, memory) -> {
+              PairEncoder pairs = new PairEncoder(RawScanResponse.KVS_FIELD_NUMBER, memory);
+              RawReader reader = reader(snapshot, request.getCf(), context);
+              scan(reader, request, start, end, pairs);
+              return pairs.finish(RawScanResponse.parser());
+            },
+            error -> Encoded.of(RawScanResponse.newBuilder().setRegionError(error).build()),
+            text -> Encoded.of(RawScanResponse.newBuilder().addKvs(failure(text)).build()))
+        .shortIf(InlineReads.isShortScan(request.getLimit()));
   }
 
   private static void scan(
@@ -294,7 +302,8 @@ public final class RawReads {
       BiFunction<RegionSnapshot, RequestMemory, R> body,
       Function<Error, R> regionErrors,
       Function<String, R> refusals,
-      Supplier<Read.@Nullable PointKey> point)
+      Supplier<Read.@Nullable PointKey> point,
+      boolean isShort)
       implements Read<R> {
     RawRead(
         Context context,
@@ -302,7 +311,11 @@ public final class RawReads {
         BiFunction<RegionSnapshot, RequestMemory, R> body,
         Function<Error, R> regionErrors,
         Function<String, R> refusals) {
-      this(context, checks, body, regionErrors, refusals, () -> null);
+      this(context, checks, body, regionErrors, refusals, () -> null, false);
+    }
+
+    RawRead<R> shortIf(boolean condition) {
+      return new RawRead<>(context, checks, body, regionErrors, refusals, point, condition);
     }
 
     @Override

@@ -31,6 +31,11 @@ public final class AnswerRoom {
     this.restsUntilNanos = clock.monotonicNanos();
   }
 
+  /** Whether {@link #await} has no reason to wait. */
+  public boolean isAvailable() {
+    return memory.usedBytes() <= memory.limitBytes() / 2;
+  }
+
   /** Waits until there is room for another large answer, or until that is of no use. */
   public void await() {
     long least = Long.MAX_VALUE;

@@ -19,7 +19,18 @@ public interface Read<R> {
   /** What the snapshot must guarantee. */
   ReadGuard guard();
 
-  /** Runs on the pool just before the snapshot is taken; may refuse the request by throwing. */
+  /** Whether the read is expected to be short enough to {@linkplain InlineReads run inline}. */
+  default boolean isShort() {
+    return false;
+  }
+
+  /** Runs first on the pool, and may block there. An inline read skips it. */
+  default void awaitRoom() {}
+
+  /**
+   * Runs just before the snapshot is taken; may refuse the request by throwing. A read that was
+   * abandoned inline starts again from here.
+   */
   void beforeSnapshot();
 
   /**

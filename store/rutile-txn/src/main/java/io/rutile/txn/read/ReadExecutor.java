@@ -4,7 +4,9 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.IncompleteReadException;
 import io.rutile.proto.errorpb.ServerIsBusy;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionContext;
@@ -23,7 +25,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,11 +33,13 @@ import org.jspecify.annotations.Nullable;
  * to be waited for (read index, a follower that lags), the thread goes on with other tasks and the
  * read resumes as a task of its own.
  *
+ * <p>A short read first tries to run {@linkplain InlineReads inline}, on the calling thread.
+ *
  * <p>A read ends early, in the midst of its loops, when its deadline has passed, when its client is
  * gone ({@link Asker}), and when the store stops.
  *
- * <p>Threads: any may start reads; responses complete on the pool's threads, refusals for lack of
- * room on the calling thread.
+ * <p>Threads: any may start reads; responses complete on the pool's threads, those of inline reads
+ * and refusals for lack of room on the calling thread.
  */
 public final class ReadExecutor {
   private static final int[] NONE = {};
@@ -49,19 +52,26 @@ public final class ReadExecutor {
   private final ResourceGroups groups;
   private final Clock clock;
   private final MemoryQuota memory;
+  private final InlineReads inline;
 
   /**
    * @param groups tell whose reads run first
    * @param memory limits what all responses hold together
    */
   public ReadExecutor(
-      RegionGate gate, TaskPool pool, ResourceGroups groups, Clock clock, MemoryQuota memory) {
+      RegionGate gate,
+      TaskPool pool,
+      ResourceGroups groups,
+      Clock clock,
+      MemoryQuota memory,
+      InlineReads inline) {
     this.gate = gate;
     this.pool = pool;
     this.metered = groups.metered(pool);
     this.groups = groups;
     this.clock = clock;
     this.memory = memory;
+    this.inline = inline;
   }
 
   /** The request's region context with its deadline set by this machine's clock. */
@@ -123,13 +133,15 @@ public final class ReadExecutor {
    * gets the outcome of each read exactly once.
    */
   public <R> void executeAll(List<Read<R>> reads, Sink<R> sink) {
-    Group<R> group = new Group<>(gate, reads, sink, Asker.gone());
+    Group<R> group = new Group<>(gate, reads, sink, Asker.current());
     Context context = reads.getFirst().context();
     RegionContext regionContext = withDeadline(context, clock);
     Turn turn = groups.turn(context);
     RegionErrorException busy = refusal(context);
     if (busy != null) {
       group.failAll(busy);
+    } else if (inline.admits(reads, turn, group.asker)) {
+      runInline(group, regionContext, turn.priority());
     } else if (!turn.background()) {
       enter(group, regionContext, pool, turn.priority());
     } else if (!groups.admit(() -> enter(group, regionContext, metered, turn.priority()))) {
@@ -140,6 +152,21 @@ public final class ReadExecutor {
   /** When the context's requests are to run, among all others. */
   public Turn turn(Context context) {
     return groups.turn(context);
+  }
+
+  private <R> void runInline(Group<R> group, RegionContext context, Priority priority) {
+    long began = clock.monotonicNanos();
+    CompletableFuture<RegionSnapshot> snapshot = prepare(group, context, pool, priority);
+    if (snapshot != null) {
+      finish(group, context, snapshot, true);
+      if (group.isEmpty()) {
+        inline.onCompleted();
+      } else {
+        inline.onAbandoned();
+        enter(group, context, pool, priority);
+      }
+    }
+    group.asker.chargeInline(clock.monotonicNanos() - began);
   }
 
   private <R> void enter(Group<R> group, RegionContext context, TaskPool pool, Priority priority) {
@@ -168,45 +195,66 @@ public final class ReadExecutor {
   }
 
   private <R> void start(Group<R> group, RegionContext context, TaskPool pool, Priority priority) {
+    if (uselessness(group, context) == null) {
+      group.first().awaitRoom();
+    }
+    CompletableFuture<RegionSnapshot> snapshot = prepare(group, context, pool, priority);
+    if (snapshot != null) {
+      finish(group, context, snapshot, false);
+    }
+  }
+
+  /**
+   * Runs the checks and asks for the snapshot. Returns null if nothing is left for this thread: the
+   * reads were refused, or will resume on the pool when the snapshot arrives.
+   */
+  private <R> @Nullable CompletableFuture<RegionSnapshot> prepare(
+      Group<R> group, RegionContext context, TaskPool pool, Priority priority) {
     RegionErrorException useless = uselessness(group, context);
     if (useless != null) {
       group.failAll(useless);
-      return;
+      return null;
     }
     group.beforeSnapshot();
     if (group.isEmpty()) {
-      return;
+      return null;
     }
     CompletableFuture<RegionSnapshot> snapshot =
         gate.snapshot(context, group.first().guard()).toCompletableFuture();
     if (snapshot.isDone()) {
-      finish(group, context, snapshot);
-    } else {
-      group.settled();
-      snapshot.whenComplete(
-          (taken, failure) -> pool.resume(priority, () -> finish(group, context, snapshot)));
+      return snapshot;
     }
+    group.settled();
+    snapshot.whenComplete(
+        (taken, failure) -> pool.resume(priority, () -> finish(group, context, snapshot, false)));
+    return null;
   }
 
   private <R> void finish(
-      Group<R> group, RegionContext context, CompletableFuture<RegionSnapshot> taken) {
+      Group<R> group,
+      RegionContext context,
+      CompletableFuture<RegionSnapshot> taken,
+      boolean cacheOnly) {
     try (RegionSnapshot snapshot = taken.join();
         RequestMemory gathered = new RequestMemory(memory)) {
       RegionErrorException useless = uselessness(group, context);
       if (useless != null) {
         group.failAll(useless);
       } else {
-        group.read(snapshot, gathered, () -> check(group, context));
+        group.read(snapshot, gathered, () -> check(group, context, cacheOnly), cacheOnly);
       }
     } catch (CompletionException e) {
       group.failAll(cause(e));
     }
   }
 
-  private void check(Group<?> group, RegionContext context) {
+  private void check(Group<?> group, RegionContext context, boolean cacheOnly) {
     RegionErrorException useless = uselessness(group, context);
     if (useless != null) {
       throw useless;
+    }
+    if (cacheOnly) {
+      InlineReads.checkBudget(++group.checks);
     }
   }
 
@@ -215,9 +263,7 @@ public final class ReadExecutor {
     if (pool.closed()) {
       return RegionErrors.closing();
     }
-    return expired(context, clock) || group.gone.getAsBoolean()
-        ? RegionErrors.deadlineExceeded()
-        : null;
+    return expired(context, clock) || group.asker.isGone() ? RegionErrors.deadlineExceeded() : null;
   }
 
   /** The failure inside the wrapping that stages add. */
@@ -231,16 +277,17 @@ public final class ReadExecutor {
     private final RegionGate gate;
     private final List<Read<R>> reads;
     private final Sink<R> sink;
-    private final BooleanSupplier gone;
+    private final Asker asker;
+    private int checks;
 
     /** Positions of the reads that are open, in order. */
     private int[] open;
 
-    Group(RegionGate gate, List<Read<R>> reads, Sink<R> sink, BooleanSupplier gone) {
+    Group(RegionGate gate, List<Read<R>> reads, Sink<R> sink, Asker asker) {
       this.gate = gate;
       this.reads = reads;
       this.sink = sink;
-      this.gone = gone;
+      this.asker = asker;
       this.open = new int[reads.size()];
       for (int i = 0; i < open.length; i++) {
         open[i] = i;
@@ -273,8 +320,9 @@ public final class ReadExecutor {
       }
     }
 
-    void read(RegionSnapshot taken, RequestMemory memory, Runnable check) {
-      PrefetchedSnapshot prefetched = prefetch(taken);
+    /** Answers all reads, or leaves them open from the first cache-only one that is abandoned. */
+    void read(RegionSnapshot taken, RequestMemory memory, Runnable check, boolean cacheOnly) {
+      PrefetchedSnapshot prefetched = cacheOnly ? null : prefetch(taken);
       RegionSnapshot snapshot = prefetched == null ? new WatchedSnapshot(taken, check) : prefetched;
       for (int position = 0; position < open.length; position++) {
         int index = open[position];
@@ -283,7 +331,15 @@ public final class ReadExecutor {
           if (prefetched != null) {
             prefetched.moveTo(position);
           }
-          response = reads.get(index).read(snapshot, memory);
+          Read<R> read = reads.get(index);
+          response =
+              cacheOnly
+                  ? CacheOnlyReads.call(() -> read.read(snapshot, memory))
+                  : read.read(snapshot, memory);
+        } catch (IncompleteReadException e) {
+          open = Arrays.copyOfRange(open, position, open.length);
+          sink.settled();
+          return;
         } catch (RuntimeException | Error e) {
           memory.close();
           refuse(index, gate.onReadFailure(taken.regionId(), e));

@@ -2,6 +2,7 @@ package io.rutile.txn.read;
 
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.region.RegionErrors;
 import io.rutile.txn.error.TxnError;
 
@@ -61,6 +62,9 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
   }
 
   private void acquire(long wanted) {
+    if (CacheOnlyReads.isActive()) {
+      throw CacheOnlyReads.abandon(); // Too large for an event loop.
+    }
     if (wanted > quota.limitBytes()) {
       throw new TxnError.RequestTooLarge(quota.tooLarge(wanted)).exception();
     }

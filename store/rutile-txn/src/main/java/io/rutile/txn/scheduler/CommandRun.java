@@ -3,6 +3,8 @@ package io.rutile.txn.scheduler;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.error.RutileException;
+import io.rutile.engine.api.CacheOnlyReads;
+import io.rutile.engine.api.IncompleteReadException;
 import io.rutile.region.Applied;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
@@ -22,6 +24,8 @@ import io.rutile.txn.latch.LatchHold;
 import io.rutile.txn.locktable.LockTable;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.read.Asker;
+import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.LockSteppingSnapshot;
 import io.rutile.txn.read.MeteredSnapshot;
 import io.rutile.txn.read.ReadExecutor;
@@ -40,10 +44,17 @@ import org.jspecify.annotations.Nullable;
  * first decides. A run that was refused still gets its latches in its turn, and gives them back.
  */
 final class CommandRun<R extends Message> {
+  /**
+   * @param inMemory whether the changes, if any, are in the lock table and need no proposal
+   */
+  private record Processed<R extends Message>(
+      WriteResult<R> result, long term, LockTable locks, boolean inMemory) {}
+
   private final TxnScheduler scheduler;
   private final Work<R> work;
   private final CompletableFuture<R> reply;
   private final RegionContext context;
+  private final Turn turn;
   private final Priority priority;
   private final TaskPool pool;
   private final int keys;
@@ -67,6 +78,7 @@ final class CommandRun<R extends Message> {
     this.work = work;
     this.reply = reply;
     this.context = context;
+    this.turn = turn;
     this.priority = turn.priority();
     this.memory = new RequestMemory(scheduler.parts().memory());
     this.pool = scheduler.pool(turn);
@@ -83,7 +95,11 @@ final class CommandRun<R extends Message> {
       watchWait();
     } else if (admittedBefore) {
       latched();
-    } else if (!pool.offer(priority, this::takeSnapshot)) {
+    } else if (work.isShort() && scheduler.parts().inline().admits(turn, Asker.current())) {
+      begin(true);
+      Asker.current()
+          .chargeInline(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());
+    } else if (!pool.offer(priority, () -> begin(false))) {
       fail(RegionErrors.serverIsBusy("scheduler is busy"));
     }
   }
@@ -142,10 +158,10 @@ final class CommandRun<R extends Message> {
 
   /** Runs on the thread that gave the last latch. */
   private void latched() {
-    pool.resume(priority, this::takeSnapshot);
+    pool.resume(priority, () -> begin(false));
   }
 
-  private void takeSnapshot() {
+  private void begin(boolean inline) {
     if (!begun.compareAndSet(false, true)) {
       leave();
       return;
@@ -153,16 +169,24 @@ final class CommandRun<R extends Message> {
     deadline.cancel();
     tracker.onDequeued();
     metrics.latched(tracker.queuedNanos());
+    takeSnapshot(inline);
+  }
+
+  private void takeSnapshot(boolean inline) {
     if (expired()) {
       fail(RegionErrors.deadlineExceeded());
       return;
     }
     CompletableFuture<RegionSnapshot> snapshot =
         scheduler.parts().gate().snapshot(context, ReadGuard.LEADER).toCompletableFuture();
-    onPool(snapshot, () -> prepare(snapshot));
+    if (inline && snapshot.isDone()) {
+      prepare(snapshot, true);
+    } else {
+      onPool(snapshot, () -> prepare(snapshot, false));
+    }
   }
 
-  private void prepare(CompletableFuture<RegionSnapshot> taken) {
+  private void prepare(CompletableFuture<RegionSnapshot> taken, boolean inline) {
     RegionSnapshot snapshot;
     CompletionStage<?> ready;
     try {
@@ -184,7 +208,7 @@ final class CommandRun<R extends Message> {
       return;
     }
     if (ready == null) {
-      process(snapshot);
+      process(snapshot, inline);
     } else {
       CompletableFuture<?> future = ready.toCompletableFuture();
       onPool(future, () -> processAfter(future, snapshot));
@@ -199,7 +223,7 @@ final class CommandRun<R extends Message> {
       fail(ReadExecutor.cause(e));
       return;
     }
-    process(snapshot);
+    process(snapshot, false);
   }
 
   /** Goes on at once when the stage is complete, else as a task of its own once it is. */
@@ -211,42 +235,67 @@ final class CommandRun<R extends Message> {
     }
   }
 
-  private void process(RegionSnapshot taken) {
-    WriteResult<R> result;
-    long term;
-    LockTable locks;
-    boolean inMemory;
-    try (taken;
-        RegionSnapshot snapshot = new LockSteppingSnapshot(taken)) {
+  private void process(RegionSnapshot snapshot, boolean inline) {
+    Processed<R> processed;
+    try (snapshot) {
       if (expired()) {
         throw RegionErrors.deadlineExceeded();
       }
       tracker.startProcessing();
-      term = snapshot.term();
-      locks = scheduler.parts().lockTables().of(context.proto(), snapshot);
-      result =
-          work.process(
-              new MeteredSnapshot(locks.over(snapshot), memory), tracker.statistics(), memory);
-      inMemory =
-          result.modifies().isEmpty()
-              || locks.apply(result.modifies(), result.amendable(), snapshot);
-      tracker.endProcessing(result.modifies().isEmpty() ? 0 : keys);
+      processed =
+          inline
+              ? CacheOnlyReads.call(() -> execute(InlineReads.budgeted(snapshot)))
+              : execute(snapshot);
+      tracker.endProcessing(processed.result.modifies().isEmpty() ? 0 : keys);
       metrics.processed(tracker.processingNanos(), tracker.statistics());
+    } catch (IncompleteReadException e) {
+      restartOnPool();
+      return;
     } catch (RuntimeException | Error e) {
       tracker.endProcessing(0);
       metrics.refused();
       fail(e);
       return;
     }
+    if (inline) {
+      scheduler.parts().inline().onCompleted();
+    }
+    WriteResult<R> result = processed.result;
     LockWait wait = result.lockWait();
     if (wait != null) {
       work.waitForLock(wait, reply, () -> scheduler.resume(work, reply, context));
       leave();
-    } else if (inMemory) {
+    } else if (processed.inMemory) {
       applied(result, null);
     } else {
-      propose(result, term, locks);
+      propose(result, processed.term, processed.locks);
     }
+  }
+
+  /** The lock table changes after the last read, so an abandoned attempt has not touched it. */
+  private Processed<R> execute(RegionSnapshot taken) {
+    try (RegionSnapshot snapshot = new LockSteppingSnapshot(taken)) {
+      LockTable locks = scheduler.parts().lockTables().of(context.proto(), snapshot);
+      WriteResult<R> result =
+          work.process(
+              new MeteredSnapshot(locks.over(snapshot), memory), tracker.statistics(), memory);
+      boolean inMemory =
+          result.modifies().isEmpty()
+              || locks.apply(result.modifies(), result.amendable(), snapshot);
+      return new Processed<>(result, snapshot.term(), locks, inMemory);
+    }
+  }
+
+  private void restartOnPool() {
+    scheduler.parts().inline().onAbandoned();
+    tracker.endProcessing(0);
+    memory.close();
+    pool.resume(
+        priority,
+        () -> {
+          tracker.onReadStarted();
+          takeSnapshot(false);
+        });
   }
 
   private void propose(WriteResult<R> result, long term, LockTable locks) {

@@ -69,6 +69,11 @@ public record CommandWork<R extends Message>(
   }
 
   @Override
+  public boolean isShort() {
+    return command.mayRunInline() && command.writeBytes() < BatchLanes.LARGE_BYTES;
+  }
+
+  @Override
   public boolean isSystem() {
     return command.isSystem();
   }

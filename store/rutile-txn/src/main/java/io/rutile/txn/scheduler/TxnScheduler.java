@@ -16,6 +16,7 @@ import io.rutile.txn.groups.Turn;
 import io.rutile.txn.latch.Latches;
 import io.rutile.txn.locktable.LockTables;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.usage.Trackers;
 import java.util.List;
@@ -27,10 +28,11 @@ import org.jspecify.annotations.Nullable;
  * Runs {@link Work}: one after the other where keys are shared, at the same time where not.
  *
  * <p>The way of a command: admission and latches on the calling thread; snapshot and {@code
- * process} in one task on the pool; the proposal; then, on the thread that completes it, memory
- * locks are taken back, waiters for released locks are found, latches are given back (which passes
- * the next commands to the pool) and the reply completes. The snapshot's term is fixed in the
- * proposal, so that a change of leader in between fails it.
+ * process} in one task on the pool, or {@linkplain InlineReads on the calling thread}; the
+ * proposal; then, on the thread that completes it, memory locks are taken back, waiters for
+ * released locks are found, latches are given back (which passes the next commands to the pool) and
+ * the reply completes. The snapshot's term is fixed in the proposal, so that a change of leader in
+ * between fails it.
  *
  * <p>All runs that one request needs, because it goes on in batches or had to wait for a lock, have
  * its one deadline. Who waits for latches when it comes is answered then, and so is who waits in a
@@ -59,7 +61,8 @@ public final class TxnScheduler {
       TxnStatusCache statuses,
       SchedulerMetrics metrics,
       Trackers trackers,
-      MemoryQuota memory) {}
+      MemoryQuota memory,
+      InlineReads inline) {}
 
   /**
    * Limits ({@code storage.scheduler-concurrency}, {@code

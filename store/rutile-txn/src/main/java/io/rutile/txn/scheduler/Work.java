@@ -9,6 +9,7 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.command.WriteResult.LockWait;
 import io.rutile.txn.mvcc.ReadStatistics;
+import io.rutile.txn.read.InlineReads;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,6 +32,11 @@ public interface Work<R extends Message> {
   /** Approximate bytes that this adds to the pending writes. */
   long writeBytes();
 
+  /** Whether it is expected to be short enough to {@linkplain InlineReads run inline}. */
+  default boolean isShort() {
+    return false;
+  }
+
   /** System work finishes other work: high priority, never refused for pressure. */
   boolean isSystem();
 
@@ -47,7 +53,8 @@ public interface Work<R extends Message> {
   @Nullable CompletionStage<?> ready(RegionSnapshot snapshot);
 
   /**
-   * Computes what to write; on a pool thread, under the latches. Refuses by throwing.
+   * Computes what to write; under the latches. Refuses by throwing. Short work may be abandoned at
+   * any read, and is then processed again.
    *
    * @param statistics counts of what was read, added to
    * @param memory is released when the work ends

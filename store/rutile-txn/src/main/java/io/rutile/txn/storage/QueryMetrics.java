@@ -127,10 +127,14 @@ final class QueryMetrics {
     private final Histogram.Child handle;
     private final Histogram.Child processed;
     private final Gauge.Child underWay;
-    private final String tag;
+    private final CfCounters lock;
+    private final CfCounters write;
+    private final CfCounters data;
 
     private Kind(String tag) {
-      this.tag = tag;
+      lock = counters(tag, "lock");
+      write = counters(tag, "write");
+      data = counters(tag, "default");
       duration = durations.labels(tag);
       wait = waits.labels(tag, "all");
       handle = handling.labels(tag);
@@ -154,16 +158,30 @@ final class QueryMetrics {
       responseBytes.add(bytes);
       plans.increment();
       processed.observe(statistics.write().processedKeys());
-      scanned("lock", statistics.lock());
-      scanned("write", statistics.write());
-      scanned("default", statistics.data());
+      lock.add(statistics.lock());
+      write.add(statistics.write());
+      data.add(statistics.data());
     }
+  }
 
-    private void scanned(String cf, CfStatistics statistics) {
-      scanned.labels(tag, cf, "get").add(statistics.gets());
-      scanned.labels(tag, cf, "seek").add(statistics.seeks());
-      scanned.labels(tag, cf, "next").add(statistics.steps());
-      scanned.labels(tag, cf, "processed_keys").add(statistics.processedKeys());
+  private CfCounters counters(String tag, String cf) {
+    return new CfCounters(
+        scanned.labels(tag, cf, "get"),
+        scanned.labels(tag, cf, "seek"),
+        scanned.labels(tag, cf, "next"),
+        scanned.labels(tag, cf, "processed_keys"));
+  }
+
+  private record CfCounters(
+      CompatCounter.Child gets,
+      CompatCounter.Child seeks,
+      CompatCounter.Child steps,
+      CompatCounter.Child processedKeys) {
+    void add(CfStatistics statistics) {
+      gets.add(statistics.gets());
+      seeks.add(statistics.seeks());
+      steps.add(statistics.steps());
+      processedKeys.add(statistics.processedKeys());
     }
   }
 }

@@ -29,8 +29,17 @@ record QueryRead<R extends Message>(
   }
 
   @Override
-  public void beforeSnapshot() {
+  public boolean isShort() {
+    return read.isShort() && room.isAvailable();
+  }
+
+  @Override
+  public void awaitRoom() {
     room.await();
+  }
+
+  @Override
+  public void beforeSnapshot() {
     read.beforeSnapshot();
   }
 

@@ -55,6 +55,11 @@ final class TxnRead<R> implements Read<R> {
   }
 
   @Override
+  public boolean isShort() {
+    return command.isShort();
+  }
+
+  @Override
   public ReadGuard guard() {
     return command.guard();
   }
@@ -64,7 +69,7 @@ final class TxnRead<R> implements Read<R> {
     if (refusal != null) {
       throw refusal.exception();
     }
-    tracker.onDequeued();
+    tracker.onReadStarted();
     command.beforeSnapshot(services.concurrency());
   }
 

@@ -33,6 +33,7 @@ import io.rutile.txn.raw.RawService;
 import io.rutile.txn.raw.RawVersionSweep;
 import io.rutile.txn.raw.TtlChecker;
 import io.rutile.txn.read.AnswerRoom;
+import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.resolvedts.PipelinedTxns;
 import io.rutile.txn.scheduler.EngineFlowControl;
@@ -156,16 +157,29 @@ public final class TxnStorage implements AutoCloseable {
                 statuses,
                 metrics,
                 trackers,
-                options.memory()),
+                options.memory(),
+                new InlineReads(options.metrics(), "scheduler")),
             new TxnScheduler.Limits(
                 settings.writes().latchSlots(),
                 settings.writes().pendingWriteThreshold(),
                 settings.writes().memoryQuota()));
     setLocks(settings.locks());
     ReadExecutor reads =
-        new ReadExecutor(options.gate(), readPool, groups, options.clock(), options.memory());
+        new ReadExecutor(
+            options.gate(),
+            readPool,
+            groups,
+            options.clock(),
+            options.memory(),
+            new InlineReads(options.metrics(), "read"));
     queries =
-        new ReadExecutor(options.gate(), queryPool, groups, options.clock(), options.memory());
+        new ReadExecutor(
+            options.gate(),
+            queryPool,
+            groups,
+            options.clock(),
+            options.memory(),
+            new InlineReads(options.metrics(), "query"));
     ReadPools readPools = new ReadPools(reads, queries);
     room = new AnswerRoom(options.memory(), options.clock());
     ApiVersionGate apiVersion = new ApiVersionGate(settings.apiVersion());

@@ -30,13 +30,14 @@ public final class Tracker {
   private final KvEngine engine;
   private final ThreadLocal<CpuMeter> meters;
   private final TopSql topSql;
-  private final ReadStatistics statistics = new ReadStatistics();
+  private ReadStatistics statistics = new ReadStatistics();
   private final long arrivedNanos;
   private long dequeuedNanos;
   private long startedNanos;
   private long endedNanos;
   private long cpuMark;
   private long cpuNanos;
+  private boolean processed;
 
   /** Set while the request is processing. */
   private @Nullable CpuMeter meter;
@@ -64,6 +65,14 @@ public final class Tracker {
     dequeuedNanos = clock.monotonicNanos();
   }
 
+  /** Like {@link #onDequeued}, and forgets the rows of an abandoned attempt. */
+  public void onReadStarted() {
+    if (processed) {
+      statistics = new ReadStatistics();
+    }
+    onDequeued();
+  }
+
   public void startProcessing() {
     startedNanos = clock.monotonicNanos();
     meter = meters.get();
@@ -80,6 +89,7 @@ public final class Tracker {
     endedNanos = clock.monotonicNanos();
     cpuNanos = meter.stop(cpuMark, startedNanos, endedNanos);
     meter = null;
+    processed = true;
     topSql.record(context, cpuNanos, statistics.write().processedKeys(), writtenKeys);
   }
 

@@ -5,8 +5,10 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.store.testing.SimCluster;
+import io.rutile.txn.read.Asker;
 import io.rutile.txn.storage.TxnStorage;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -205,8 +207,10 @@ final class SimWorld {
             .setRegionEpoch(where.epoch())
             .setPeer(asked)
             .build();
-    CompletableFuture<A> answer =
-        request.apply(uppers[store].storage(), context).toCompletableFuture();
+    List<CompletionStage<A>> submitted = new ArrayList<>(1);
+    Asker.askInline(
+        () -> false, () -> submitted.add(request.apply(uppers[store].storage(), context)));
+    CompletableFuture<A> answer = submitted.getFirst().toCompletableFuture();
     self.awaitAtMost(
         () -> answer.isDone() || !cluster.isUp(store) || cluster.starts(store) != life,
         random.nextInt(PATIENT_ONE_IN) == 0 ? PATIENT_ATTEMPT_NANOS : ATTEMPT_NANOS);

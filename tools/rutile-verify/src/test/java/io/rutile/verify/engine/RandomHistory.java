@@ -78,6 +78,10 @@ final class RandomHistory implements AutoCloseable {
   }
 
   void step() {
+    stack.asClient(this::applyRandomOperation);
+  }
+
+  private void applyRandomOperation() {
     int pick = random.nextInt(operations.stream().mapToInt(Operation::weight).sum());
     for (Operation operation : operations) {
       pick -= operation.weight();

@@ -32,6 +32,7 @@ import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
+import io.rutile.txn.read.Asker;
 import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnKv;
@@ -58,6 +59,7 @@ final class StackUnderTest implements AutoCloseable {
   private final SingleEngineGate writes;
   private final TxnStorage storage;
   private final String options;
+  private final boolean inline;
 
   StackUnderTest(Path directory, StoreModel model, SplittableRandom random) {
     Map<String, String> rocks = rocksSettings(random);
@@ -69,7 +71,8 @@ final class StackUnderTest implements AutoCloseable {
             "gc.enable-compaction-filter", "" + mostly(random),
             "gc.batch-keys", random.nextBoolean() ? "3" : "512",
             "gc.auto-compaction.redundant-rows-threshold", random.nextBoolean() ? "5" : "50000");
-    options = indexes + " " + rocks + " " + gc;
+    inline = mostly(random);
+    options = indexes + " " + rocks + " " + gc + " inline=" + inline;
 
     VersionFilter filter = new VersionFilter();
     engine =
@@ -114,6 +117,15 @@ final class StackUnderTest implements AutoCloseable {
 
   private static boolean mostly(SplittableRandom random) {
     return random.nextInt(4) > 0;
+  }
+
+  /** Runs code that sends requests, as an event loop does if inline requests are on. */
+  void asClient(Runnable requests) {
+    if (inline) {
+      Asker.askInline(() -> false, requests);
+    } else {
+      requests.run();
+    }
   }
 
   TxnKv txn() {

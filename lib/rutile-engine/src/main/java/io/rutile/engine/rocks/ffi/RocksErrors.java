@@ -25,6 +25,12 @@ public final class RocksErrors {
     return translated;
   }
 
+  /** Whether a read stopped at a limit set by its options: the read tier, or entries to skip. */
+  public static boolean isIncomplete(RocksDBException e) {
+    Status status = e.getStatus();
+    return status != null && status.getCode() == Status.Code.Incomplete;
+  }
+
   public static EngineException.Kind kindOf(RocksDBException e) {
     Status status = e.getStatus();
     if (status == null) {

@@ -1,0 +1,50 @@
+package io.rutile.engine.api;
+
+import java.util.function.Supplier;
+
+/**
+ * A scope in which the calling thread reads only memtables and the block cache. A lookup or cursor
+ * move that needs a file, or that would skip many deleted entries, throws {@link
+ * IncompleteReadException}.
+ *
+ * <p>The restriction belongs to the thread and not to a snapshot, so it holds for every reader that
+ * the thread reaches. Cursors are opened and closed within the scope.
+ */
+public final class CacheOnlyReads {
+  private static final ScopedValue<CacheOnlyReads> CURRENT = ScopedValue.newInstance();
+
+  private boolean abandoned;
+
+  private CacheOnlyReads() {}
+
+  /**
+   * Runs a read in the scope.
+   *
+   * @throws IncompleteReadException if it was abandoned, even if {@code read} caught that and
+   *     returned a result or threw something else
+   */
+  public static <T> T call(Supplier<T> read) {
+    CacheOnlyReads scope = new CacheOnlyReads();
+    try {
+      T result = ScopedValue.where(CURRENT, scope).call(read::get);
+      if (!scope.abandoned) {
+        return result;
+      }
+    } catch (RuntimeException e) {
+      if (!scope.abandoned) {
+        throw e;
+      }
+    }
+    throw new IncompleteReadException();
+  }
+
+  public static boolean isActive() {
+    return CURRENT.isBound();
+  }
+
+  /** Abandons the current scope's read, and returns the exception to throw. */
+  public static IncompleteReadException abandon() {
+    CURRENT.get().abandoned = true;
+    return new IncompleteReadException();
+  }
+}

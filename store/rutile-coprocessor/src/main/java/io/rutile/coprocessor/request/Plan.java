@@ -1,0 +1,122 @@
+package io.rutile.coprocessor.request;
+
+import io.rutile.proto.tipb.ByItem;
+import io.rutile.proto.tipb.DAGRequest;
+import io.rutile.proto.tipb.Executor;
+import io.rutile.proto.tipb.Expr;
+import io.rutile.proto.tipb.ExprType;
+import io.rutile.proto.tipb.ScalarFuncSig;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A decoded query plan, and a prediction of whether its next run is short enough for an event loop.
+ * That takes a plan whose cost per row is small whatever the data, and whose last run read few
+ * rows. So the first run, which may load functions and time zones, is always on the pool.
+ *
+ * <p>Thread-safe.
+ */
+final class Plan {
+  private static final int SHORT_ROWS = 512;
+  private static final int SHORT_BYTES = 64 << 10;
+  private static final int FUNCTIONS_MAX = 16;
+
+  /** Comparisons, logic and arithmetic: none takes more than linear time in its arguments. */
+  private static final Pattern CHEAP_NAMES =
+      Pattern.compile(
+          "(LT|LE|GT|GE|EQ|NE|NullEQ|In|Plus|Minus|Multiply|UnaryNot|Cast(Int|Real|Decimal)As)"
+              + "(Int|Real|Decimal)|(LT|LE|GT|GE|EQ|NE|NullEQ|In)(String|Time|Duration)"
+              + "|Logical(And|Or)|.*IsNull");
+
+  private static final Set<ScalarFuncSig> CHEAP =
+      Arrays.stream(ScalarFuncSig.values())
+          .filter(function -> CHEAP_NAMES.matcher(function.name()).matches())
+          .collect(Collectors.toUnmodifiableSet());
+
+  private final DAGRequest query;
+  private volatile boolean ranShort;
+
+  /** Null until a second request uses the plan: most plans with constants are used once. */
+  private volatile @Nullable Boolean cheap;
+
+  Plan(DAGRequest query) {
+    this.query = query;
+  }
+
+  DAGRequest query() {
+    return query;
+  }
+
+  boolean isShort() {
+    if (!ranShort) {
+      return false;
+    }
+    Boolean known = cheap;
+    if (known == null) {
+      known = isCheap(query.getExecutorsList());
+      cheap = known;
+    }
+    return known;
+  }
+
+  /** A run has scanned that many rows, with that many bytes. */
+  void onRun(long rows, long bytes) {
+    boolean isShort = rows <= SHORT_ROWS && bytes <= SHORT_BYTES;
+    if (ranShort != isShort) {
+      ranShort = isShort;
+    }
+  }
+
+  private static boolean isCheap(List<Executor> executors) {
+    long functions = 0;
+    for (Executor executor : executors) {
+      List<Expr> roots;
+      switch (executor.getTp()) {
+        case TypeTableScan, TypeIndexScan -> roots = List.of();
+        case TypeSelection -> roots = executor.getSelection().getConditionsList();
+        case TypeProjection -> roots = executor.getProjection().getExprsList();
+        case TypeAggregation, TypeStreamAgg ->
+            roots =
+                Stream.concat(
+                        executor.getAggregation().getGroupByList().stream(),
+                        executor.getAggregation().getAggFuncList().stream())
+                    .toList();
+        case TypeLimit ->
+            roots =
+                Stream.concat(
+                        executor.getLimit().getPartitionByList().stream().map(ByItem::getExpr),
+                        executor.getLimit().getTruncateKeyExprList().stream())
+                    .toList();
+        case TypeTopN ->
+            roots =
+                Stream.concat(
+                        executor.getTopN().getPartitionByList().stream(),
+                        executor.getTopN().getOrderByList().stream())
+                    .map(ByItem::getExpr)
+                    .toList();
+        default -> {
+          return false;
+        }
+      }
+      functions += weight(roots);
+    }
+    return functions <= FUNCTIONS_MAX;
+  }
+
+  /** The number of function calls, where an expensive one alone exceeds the limit. */
+  private static long weight(List<Expr> expressions) {
+    long weight = 0;
+    for (Expr expression : expressions) {
+      if (expression.getTp() == ExprType.ScalarFunc) {
+        weight += CHEAP.contains(expression.getSig()) ? 1 : FUNCTIONS_MAX + 1;
+      }
+      weight += weight(expression.getChildrenList());
+    }
+    return weight;
+  }
+}

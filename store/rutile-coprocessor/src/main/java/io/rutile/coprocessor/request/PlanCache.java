@@ -1,0 +1,49 @@
+package io.rutile.coprocessor.request;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.tipb.DAGRequest;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+
+/**
+ * Decoded plans by their encoding. Key ranges and timestamps travel outside the plan, so all
+ * executions of a statement that differ only in those share one entry. A full cache is emptied,
+ * which costs each plan in use one decoding. Thread-safe.
+ */
+final class PlanCache {
+  /** Both limits count encoded bytes; a decoded plan is about ten times larger. */
+  static final int CAPACITY_BYTES = 256 << 10;
+
+  static final int PLAN_BYTES_MAX = 4 << 10;
+
+  private static final int ENTRY_BYTES = 32;
+
+  private final Map<ByteString, Plan> plans = new ConcurrentHashMap<>();
+  private final AtomicInteger bytes = new AtomicInteger();
+  private final Function<ByteString, DAGRequest> decoder;
+
+  PlanCache(Function<ByteString, DAGRequest> decoder) {
+    this.decoder = decoder;
+  }
+
+  Plan get(ByteString encoded) {
+    if (encoded.size() > PLAN_BYTES_MAX) {
+      return new Plan(decoder.apply(encoded));
+    }
+    Plan plan = plans.get(encoded);
+    if (plan == null) {
+      // A copy, because the request's bytes may be a view of a whole frame.
+      ByteString key = ByteString.copyFrom(encoded.asReadOnlyByteBuffer());
+      plan = new Plan(decoder.apply(key));
+      int size = key.size() + ENTRY_BYTES;
+      if (bytes.addAndGet(size) > CAPACITY_BYTES) {
+        bytes.set(size);
+        plans.clear();
+      }
+      plans.put(key, plan);
+    }
+    return plan;
+  }
+}
