@@ -1,0 +1,38 @@
+package io.rutile.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.cli.backup.SmallCluster;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OltpBenchTest {
+  @Test
+  @Tag("night")
+  void everyLoadCompletesTransactions(@TempDir Path directory) {
+    CommandRun run;
+    try (SmallCluster cluster = new SmallCluster(directory, Map.of())) {
+      String options = " --rows 500 --threads 4 --warmup 1 --duration 1 --rounds 1";
+      run = CommandRun.of(("bench oltp --pd small=" + cluster.endpoint() + options).split(" "));
+    }
+
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    List<String[]> rows = run.out().lines().skip(1).map(line -> line.split(" +")).toList();
+    assertThat(rows)
+        .extracting(row -> row[0])
+        .containsExactly("point_select", "read_only", "read_write", "write_only", "hot_row");
+    assertThat(rows).allSatisfy(row -> assertThat(Double.parseDouble(row[2])).isPositive());
+  }
+
+  @Test
+  void aRunWithoutAClusterSaysHowToNameOne() {
+    CommandRun run = CommandRun.of("bench", "oltp");
+
+    assertThat(run.exitCode()).isEqualTo(2);
+    assertThat(run.err()).contains("name a cluster with --dist or --pd");
+  }
+}
