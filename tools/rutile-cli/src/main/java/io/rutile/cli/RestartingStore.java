@@ -3,6 +3,7 @@ package io.rutile.cli;
 import io.rutile.base.thread.Fatal;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.node.StoreNode;
+import io.rutile.server.node.StoreRebuild;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,16 +17,15 @@ final class RestartingStore implements AutoCloseable {
   private final Fatal fatal;
 
   /** Guarded by {@code this}, like the fields below. */
-  private LiveConfig live;
-
   private StoreNode node;
+
   private boolean closed;
 
   /** Starts the store and waits until it serves. */
   RestartingStore(LiveConfig live, Fatal fatal) {
     this.fatal = fatal;
-    this.live = live;
-    this.node = StoreNode.start(live, fatal);
+
+    this.node = StoreRebuild.startOrRebuild(live, fatal);
     watch(node);
   }
 
@@ -44,11 +44,10 @@ final class RestartingStore implements AutoCloseable {
         }
         LOG.warn("restarting the store to finish a repair");
         node.close();
-        next = live.withoutListeners();
-        live = next;
+        next = node.config().withoutListeners();
       }
       // Unlocked, since a start may wait for PD and must not hold up a shutdown.
-      adopt(StoreNode.start(next, fatal));
+      adopt(StoreRebuild.startOrRebuild(next, fatal));
     } catch (RuntimeException | Error e) {
       fatal.stop("failed to restart the store after a repair", e);
     }

@@ -570,6 +570,10 @@ public final class StoreNode implements AutoCloseable {
     return Objects.requireNonNull(serving.get()).quarantine().reopenNeeded();
   }
 
+  public LiveConfig config() {
+    return live;
+  }
+
   public long storeId() {
     return storeId;
   }

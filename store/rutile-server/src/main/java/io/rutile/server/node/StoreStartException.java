@@ -26,6 +26,14 @@ public final class StoreStartException extends RutileException {
         cause);
   }
 
+  static StoreStartException notRebuilt(RutileException corruption, String reason) {
+    return new StoreStartException(
+        corruption.code(),
+        ErrorCategory.CORRUPTION,
+        corruption.getMessage() + "; the store was not rebuilt from other stores because " + reason,
+        corruption);
+  }
+
   static StoreStartException damaged(String directory, CorruptionException cause) {
     return new StoreStartException(
         cause.code(),

@@ -4,7 +4,9 @@ import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
 
-/** The scrub, which looks for corruption before a reader meets it. */
+/**
+ * The scrub, which looks for corruption before a reader meets it, and the repair of a whole store.
+ */
 @Section("raftstore")
 public record ScrubConfig(
     @Setting(
@@ -24,4 +26,11 @@ public record ScrubConfig(
             min = "1MB",
             bytes = true,
             online = true)
-        long maxBytesPerSecond) {}
+        long maxBytesPerSecond,
+    @Setting(
+            key = "rebuild-corrupt-store",
+            about =
+                "Whether a store that is too corrupt to start has PD remove its replicas, sets its"
+                    + " files aside and starts empty.",
+            byDefault = "true")
+        boolean rebuildCorruptStore) {}

@@ -380,6 +380,15 @@ public final class ClusterProcesses implements AutoCloseable {
     }
   }
 
+  /** The answer of a store's status port; empty if there is none. */
+  public String statusPage(int store, String method, String path) {
+    try {
+      return http.fetch(method, "127.0.0.1:" + stores.get(store).statusPort, path).body();
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
   /** Of a store, as PD writes it: Up, Offline, Tombstone, Disconnected, Down. */
   public String stateInPd(long storeId) {
     String page = http.get(pdEndpoint(), "/pd/api/v1/store/" + storeId);

@@ -20,6 +20,7 @@ import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.proto.tikvpb.TikvGrpc.TikvBlockingStub;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.node.StoreNode;
+import io.rutile.server.node.StoreRebuild;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -95,6 +96,20 @@ class DamagedDataTest {
     refused(current, file -> Files.writeString(file, "nonsense\n"), "CURRENT");
     Path format = data.resolve("db").resolve("RUTILE");
     refused(format, file -> Files.writeString(file, "rutile-engine 99\n"), "rutile-engine 99");
+    restarted().close();
+  }
+
+  @Test
+  void theOnlyCopyIsNotRebuilt() throws Exception {
+    Path segment = files("raft-engine", ".raftlog").iterator().next();
+    flip(segment, 200);
+    LiveConfig config =
+        OneNode.storeConfig(node.pd, directory, Map.of("server.addr", node.store.address()));
+
+    assertThatThrownBy(() -> StoreRebuild.startOrRebuild(config, (_, _) -> {}).close())
+        .hasMessageContainingAll(segment.toString(), "has no majority without it");
+
+    flip(segment, 200);
     restarted().close();
   }
 

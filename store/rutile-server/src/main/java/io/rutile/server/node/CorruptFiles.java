@@ -1,0 +1,67 @@
+package io.rutile.server.node;
+
+import io.rutile.base.file.Directories;
+import io.rutile.engine.raftlog.SegmentRaftLog;
+import io.rutile.engine.rocks.EngineDirectory;
+import io.rutile.server.config.TikvConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Sets the files of a corrupt store aside, in a subdirectory of the directory that holds them,
+ * which may be the root of a disk. Nothing is deleted. Stateless.
+ */
+final class CorruptFiles {
+  private static final String DIRECTORY = "corrupt";
+
+  private CorruptFiles() {}
+
+  /** Where the engine's files are kept. */
+  static Path ofEngine(TikvConfig config) {
+    return config.engineDir().resolve(DIRECTORY);
+  }
+
+  static Path ofRaftLog(TikvConfig config) {
+    return config.raftLogDir().resolve(DIRECTORY);
+  }
+
+  /** Whether the files of an earlier rebuild are still there. */
+  static boolean exist(TikvConfig config) {
+    return EngineDirectory.exists(ofEngine(config));
+  }
+
+  /**
+   * The MANIFEST goes first and CURRENT last, so that after a crash in between the store is still
+   * corrupt, and is rebuilt again.
+   */
+  static void setAside(TikvConfig config) throws IOException {
+    Path engine = config.engineDir();
+    move(engine, name -> name.startsWith("MANIFEST-"));
+    move(config.raftLogDir(), SegmentRaftLog::isEncryptable);
+    move(engine, name -> !name.equals(EngineDirectory.CURRENT) && isEngineFile(name));
+    move(engine, EngineDirectory.CURRENT::equals);
+  }
+
+  /** The info log says what RocksDB made of the corruption. */
+  private static boolean isEngineFile(String name) {
+    return EngineDirectory.isEncryptable(name) || name.startsWith("LOG");
+  }
+
+  private static void move(Path directory, Predicate<String> names) throws IOException {
+    Path target = Files.createDirectories(directory.resolve(DIRECTORY));
+    try (Stream<Path> files = Files.list(directory)) {
+      for (Path file : files.filter(file -> names.test(file.getFileName().toString())).toList()) {
+        Path kept = target.resolve(file.getFileName());
+        for (int copy = 1; Files.exists(kept); copy++) {
+          kept = target.resolve(file.getFileName() + "." + copy);
+        }
+        Files.move(file, kept);
+      }
+    }
+    Directories.force(target);
+    Directories.force(directory);
+  }
+}
