@@ -12,6 +12,8 @@ import org.slf4j.LoggerFactory;
 final class OpenFiles {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
 
+  private static final int RESERVED = 512;
+
   private OpenFiles() {}
 
   /** The configured number, or less where the process may not have as many. */
@@ -30,9 +32,12 @@ final class OpenFiles {
     return allowed;
   }
 
-  /** Leaves a quarter of the limit to connections, logs and the files of compactions. */
+  /**
+   * Leaves a quarter of the limit, and no less than {@link #RESERVED}, to connections, logs and the
+   * files of compactions. Clients' connections get an eighth.
+   */
   static int allowed(int configured, long limit) {
-    long most = limit / 4 * 3;
+    long most = Math.max(limit / 4, Math.min(limit / 4 * 3, limit - RESERVED));
     return configured < 0 || configured > most
         ? (int) Math.min(most, Integer.MAX_VALUE)
         : configured;

@@ -94,6 +94,7 @@ public final class HttpServer implements AutoCloseable {
     private final HttpPipeline http;
     private final @Nullable TlsIdentity tls;
     private final ChannelGroup all;
+    private final ConnectionLimit limit = new ConnectionLimit(ConnectionLimit.shareOfOpenFiles(64));
 
     Connections(HttpPipeline http, @Nullable TlsIdentity tls, ChannelGroup all) {
       this.http = http;
@@ -104,6 +105,7 @@ public final class HttpServer implements AutoCloseable {
     @Override
     protected void initChannel(Channel channel) {
       all.add(channel);
+      limit.admit(channel);
       if (tls == null) {
         channel.pipeline().addLast(http.handlers(null).toArray(ChannelHandler[]::new));
         return;

@@ -4,6 +4,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.netty.channel.ChannelHandler;
 import io.netty.util.AsciiString;
+import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.tls.TlsIdentity;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +16,12 @@ import org.jspecify.annotations.Nullable;
 final class OnePortNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private final HttpPipeline http;
   private final @Nullable TlsIdentity tls;
+  private final ConnectionLimit limit;
 
-  OnePortNegotiator(HttpPipeline http, @Nullable TlsIdentity tls) {
+  OnePortNegotiator(HttpPipeline http, @Nullable TlsIdentity tls, ConnectionLimit limit) {
     this.http = http;
     this.tls = tls;
+    this.limit = limit;
   }
 
   @Override
@@ -28,7 +31,7 @@ final class OnePortNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-    return new ProtocolSniffer(grpc, http, tls);
+    return new ProtocolSniffer(grpc, http, tls, limit);
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.http.HttpServer;
 import io.rutile.rpc.http.Router;
@@ -155,6 +156,7 @@ public final class OnePortServer implements AutoCloseable {
     private Executor executor = virtualThreads;
     private final Set<String> onEventLoop = new HashSet<>();
     private int maxRequestBytes = Integer.MAX_VALUE;
+    private int maxConnections = ConnectionLimit.shareOfOpenFiles(8);
     private boolean serving = true;
 
     private Builder() {}
@@ -200,6 +202,12 @@ public final class OnePortServer implements AutoCloseable {
     /** The largest gRPC message accepted; by default as large as the quota. */
     public Builder maxRequestBytes(int bytes) {
       this.maxRequestBytes = bytes;
+      return this;
+    }
+
+    /** See {@link ConnectionLimit}; by default an eighth of the process's open files. */
+    public Builder maxConnections(int connections) {
+      this.maxConnections = connections;
       return this;
     }
 
@@ -272,7 +280,8 @@ public final class OnePortServer implements AutoCloseable {
                   new OnePortNegotiator(
                       new HttpPipeline(
                           router, virtualThreads, HttpServer.MAX_BODY_BYTES, tls, access),
-                      tls))
+                      tls,
+                      new ConnectionLimit(maxConnections)))
               .executor(executor)
               .fallbackHandlerRegistry(late)
               .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));

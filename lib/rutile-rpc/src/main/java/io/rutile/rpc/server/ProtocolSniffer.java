@@ -14,6 +14,7 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
+import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.util.List;
@@ -40,17 +41,24 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
   private final GrpcHttp2ConnectionHandler grpc;
   private final HttpPipeline http;
   private final @Nullable TlsIdentity tls;
+  private final ConnectionLimit limit;
   private @Nullable ProtocolNegotiationEvent held;
   private @Nullable Future<?> silence;
 
-  ProtocolSniffer(GrpcHttp2ConnectionHandler grpc, HttpPipeline http, @Nullable TlsIdentity tls) {
+  ProtocolSniffer(
+      GrpcHttp2ConnectionHandler grpc,
+      HttpPipeline http,
+      @Nullable TlsIdentity tls,
+      ConnectionLimit limit) {
     this.grpc = grpc;
     this.http = http;
     this.tls = tls;
+    this.limit = limit;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
+    limit.admit(ctx.channel());
     if (tls != null) {
       SslHandler handler = tls.serverContext().newHandler(ctx.alloc());
       ctx.pipeline().addBefore(ctx.name(), null, handler);

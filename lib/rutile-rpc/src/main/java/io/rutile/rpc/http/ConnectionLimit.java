@@ -1,0 +1,113 @@
+package io.rutile.rpc.http;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.log.LogThrottle;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the connections of one port within their share of the process's file descriptors.
+ *
+ * <p>At the limit, a new connection replaces one that has long been idle. Refusing it instead would
+ * let one application that leaks connections lock out all others, and the other stores' Raft
+ * streams with them. The victim is the idlest of a sample, so a connection costs the same at any
+ * limit.
+ *
+ * <p>Thread-safe.
+ */
+public final class ConnectionLimit {
+  private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
+  private static final int SAMPLE = 32;
+  private static final int MIN_CONNECTIONS = 16;
+
+  /** A connection that has sent nothing yet counts as idle for this much longer. */
+  private static final long SILENT_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final int max;
+  private final Clock clock = Clock.system();
+  private final LogThrottle warnings = new LogThrottle(clock, Duration.ofMinutes(1));
+
+  /** Guarded by {@code this}. Those that were sampled last come last. */
+  private final SequencedSet<Connection> open = new LinkedHashSet<>();
+
+  public ConnectionLimit(int max) {
+    this.max = max;
+  }
+
+  /** The process's limit of open files, divided by {@code divisor}. */
+  public static int shareOfOpenFiles(int divisor) {
+    return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+            && unix.getMaxFileDescriptorCount() > 0
+        ? Math.clamp(unix.getMaxFileDescriptorCount() / divisor, MIN_CONNECTIONS, Integer.MAX_VALUE)
+        : Integer.MAX_VALUE;
+  }
+
+  /** Counts a new connection. Call it on the connection's event loop. */
+  public void admit(Channel channel) {
+    Connection connection = new Connection(channel);
+    channel.pipeline().addFirst(connection);
+    Connection victim = add(connection);
+    channel.closeFuture().addListener(_ -> remove(connection));
+    if (victim == null) {
+      return;
+    }
+    long closed = warnings.record();
+    if (closed > 0) {
+      LOG.atWarn()
+          .addKeyValue("address", channel.localAddress())
+          .addKeyValue("limit", max)
+          .addKeyValue("closed", closed)
+          .addKeyValue("last_client", victim.channel.remoteAddress())
+          .log("too many connections, closing idle ones; look for a leak, or raise ulimit -n");
+    }
+    // From the head of the pipeline, past HTTP/2's graceful shutdown, which keeps the descriptor.
+    ChannelHandlerContext head = victim.channel.pipeline().firstContext();
+    if (head != null) {
+      var _ = head.close();
+    }
+  }
+
+  private synchronized @Nullable Connection add(Connection connection) {
+    Connection idlest = null;
+    if (open.size() >= max) {
+      for (int i = Math.min(SAMPLE, open.size()); i > 0; i--) {
+        Connection sampled = open.getFirst();
+        open.addLast(sampled);
+        if (idlest == null || sampled.readNanos - idlest.readNanos < 0) {
+          idlest = sampled;
+        }
+      }
+      open.remove(idlest);
+    }
+    open.addLast(connection);
+    return idlest;
+  }
+
+  private synchronized void remove(Connection connection) {
+    open.remove(connection);
+  }
+
+  private final class Connection extends ChannelInboundHandlerAdapter {
+    private final Channel channel;
+    private volatile long readNanos = clock.monotonicNanos() - SILENT_NANOS;
+
+    Connection(Channel channel) {
+      this.channel = channel;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+      readNanos = clock.monotonicNanos();
+      ctx.fireChannelRead(bytes);
+    }
+  }
+}
