@@ -86,6 +86,7 @@ public final class RocksKvEngine implements KvEngine {
   private final RangeEstimates estimates;
   private final DeletedSpace deleted;
   private final LiveOptions live;
+  private final BlobGarbage blobs;
   private final BlockReader blocks;
   private final RestingMemtables resting;
   private final RocksIntegrity integrity;
@@ -109,6 +110,7 @@ public final class RocksKvEngine implements KvEngine {
     this.estimates =
         new RangeEstimates(database, metrics, new FileSummaries(path, database, options::forFiles));
     this.deleted = new DeletedSpace(database, families, estimates);
+    this.blobs = new BlobGarbage(database, families);
     this.live = new LiveOptions(database, families, options, config);
     this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =
@@ -286,11 +288,13 @@ public final class RocksKvEngine implements KvEngine {
             }
             database.compactRange(family(cf), start, RangeEstimates.bound(end), how);
           }
+          blobs.review(live.current());
         });
   }
 
   @Override
   public boolean reclaimSpace() {
+    run("failed to look for garbage in blob files", () -> blobs.review(live.current()));
     DeletedSpace.Span worst = call("failed to look for deleted data", deleted::worst).orElse(null);
     if (worst == null || live.current().of(worst.cf()).disableAutoCompactions()) {
       return false;

@@ -56,8 +56,6 @@ final class RocksOptions implements AutoCloseable {
   /** Within a few percent of zstd's default level in size, at half its CPU time. */
   private static final int BOTTOMMOST_ZSTD_LEVEL = 1;
 
-  private static final double BLOB_GC_AGE_CUTOFF = 0.25;
-
   private final ArrayDeque<AutoCloseable> owned = new ArrayDeque<>();
   private final Map<Cf, ColumnFamilyOptions> families = new EnumMap<>(Cf.class);
   private final DBOptions database;
@@ -263,7 +261,7 @@ final class RocksOptions implements AutoCloseable {
           .setBlobFileSize(titan.blobFileSizeBytes())
           .setBlobCompressionType(compression(titan.compression()))
           .setEnableBlobGarbageCollection(true)
-          .setBlobGarbageCollectionAgeCutoff(BLOB_GC_AGE_CUTOFF)
+          .setBlobGarbageCollectionAgeCutoff(BlobGarbage.AGE_CUTOFF)
           .setBlobGarbageCollectionForceThreshold(titan.discardableRatio());
     }
     return options;

@@ -2,9 +2,11 @@ package io.rutile.engine.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.memory.OffHeap;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
@@ -27,8 +29,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -327,6 +332,36 @@ class RocksKvEngineTest {
     assertThatThrownBy(() -> open(path))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining(file.getFileName().toString());
+  }
+
+  @Test
+  void theOnlyBlobFileIsRewrittenOnceMostOfItIsGarbage() {
+    Path path = temporary.resolve("db");
+    try (RocksKvEngine engine = openWithBlobs(path)) {
+      byte[] large = new byte[64 << 10];
+      new SplittableRandom(FirstSeed.get()).nextBytes(large);
+      WriteBatch batch = engine.newWriteBatch();
+      IntStream.range(0, 40).forEach(i -> batch.put(Cf.DEFAULT, key(i), large));
+      engine.write(batch, false);
+      engine.flush(Cf.DEFAULT);
+      WriteBatch small = engine.newWriteBatch();
+      IntStream.range(10, 40).forEach(i -> small.put(Cf.DEFAULT, key(i), value(i)));
+      engine.write(small, false);
+
+      engine.compactRange(Cf.DEFAULT, key(0), key(40), true);
+
+      await().until(() -> blobBytes(path) < 12L * large.length);
+      assertThat(engine.get(Cf.DEFAULT, key(9))).isEqualTo(large);
+    }
+  }
+
+  private static long blobBytes(Path path) throws IOException {
+    try (Stream<Path> files = Files.list(path)) {
+      return files
+          .filter(file -> file.toString().endsWith(".blob"))
+          .mapToLong(file -> file.toFile().length())
+          .sum();
+    }
   }
 
   @Test

@@ -1,0 +1,49 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.engine.api.Cf;
+import java.util.EnumSet;
+import java.util.Set;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Lets RocksDB rewrite all blob files of a column family while too much of them is garbage. It
+ * normally rewrites only the oldest quarter, which is none of three files, and never reaches
+ * garbage in newer files while the oldest stay live. Called within the engine's gate; thread-safe.
+ */
+final class BlobGarbage {
+  static final double AGE_CUTOFF = 0.25;
+
+  private final RocksDB database;
+  private final ColumnFamilyHandle[] families;
+  private final Set<Cf> widened = EnumSet.noneOf(Cf.class);
+
+  BlobGarbage(RocksDB database, ColumnFamilyHandle[] families) {
+    this.database = database;
+    this.families = families;
+  }
+
+  /** Changing the option makes RocksDB schedule the compactions that it then calls for. */
+  synchronized void review(RocksConfig config) throws RocksDBException {
+    for (Cf cf : Cf.values()) {
+      ColumnFamilyHandle family = families[cf.ordinal()];
+      long garbage = database.getLongProperty(family, "rocksdb.live-blob-file-garbage-size");
+      long total = database.getLongProperty(family, "rocksdb.live-blob-file-size");
+      boolean wasteful = garbage > config.of(cf).titan().discardableRatio() * total;
+      if (wasteful != widened.contains(cf)) {
+        database.setOptions(
+            family,
+            MutableColumnFamilyOptions.builder()
+                .setBlobGarbageCollectionAgeCutoff(wasteful ? 1 : AGE_CUTOFF)
+                .build());
+        if (wasteful) {
+          widened.add(cf);
+        } else {
+          widened.remove(cf);
+        }
+      }
+    }
+  }
+}
