@@ -13,6 +13,7 @@ import io.rutile.base.thread.Fatal;
 import io.rutile.engine.raftlog.RaftLogConfig;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.meta.MetaKv;
+import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.MetaStoreOptions;
 import io.rutile.meta.RaftMetaStore;
 import io.rutile.meta.etcd.EtcdAuthService;
@@ -71,6 +72,8 @@ import io.rutile.pd.member.MemberPublisher;
 import io.rutile.pd.member.MemberSetup;
 import io.rutile.pd.monitor.Monitor;
 import io.rutile.pd.monitor.Servers;
+import io.rutile.pd.restore.Rebuild;
+import io.rutile.pd.restore.StoreCopies;
 import io.rutile.pd.retention.RetentionWorker;
 import io.rutile.pd.schedule.hot.HotHistory;
 import io.rutile.pd.schedule.operator.OperatorJournal;
@@ -94,6 +97,7 @@ import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.diagnostics.DiagnosticsService;
 import io.rutile.rpc.http.BodyQuota;
+import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.Router;
 import io.rutile.rpc.server.GrpcServerConfig;
 import io.rutile.rpc.server.OnePortServer;
@@ -131,6 +135,7 @@ public final class PdServer implements AutoCloseable {
   private static final long RESIGN_MILLIS = 1_000;
   private static final long SHUTDOWN_GRACE_MILLIS = 500;
   private static final RaftLogConfig LOG_CONFIG = new RaftLogConfig(4 << 20, 64 << 20, true, 0);
+  private static final Duration REBUILD_TIMEOUT = Duration.ofSeconds(15);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   private final PdServerConfig config;
@@ -252,7 +257,8 @@ public final class PdServer implements AutoCloseable {
             hotHistory,
             new OperatorJournal(metrics),
             new TsoMetrics(metrics, clock)),
-        new Inheritance(directory)::fill,
+        new LeaderCycle.Origins(
+            memberId, new Inheritance(directory)::fill, new StoreCopies(tls, CONNECT_TIMEOUT)),
         Randoms.system().create("pd-cluster-id"));
   }
 
@@ -279,6 +285,24 @@ public final class PdServer implements AutoCloseable {
       if (tls != null) {
         tls.close();
       }
+    }
+  }
+
+  /**
+   * Prepares the data of a member that replaces a PD whose data is lost; see {@link Rebuild}.
+   *
+   * @param stores the status address of at least one store
+   */
+  public static void rebuild(PdServerConfig config, List<String> stores) {
+    if (config.initialCluster().size() > 1 || !config.join().isEmpty()) {
+      throw new MetaStoreException(
+          MetaStoreException.Kind.MEMBER,
+          "cannot rebuild PD with other members: start this one alone, then add them with --join");
+    }
+    Path directory = config.dataDir().resolve("pd");
+    MemberFiles.prepare(directory);
+    try (TlsIdentity tls = config.tls().map(TlsIdentity::load).orElse(null)) {
+      Rebuild.run(directory, stores, new StoreCopies(tls, REBUILD_TIMEOUT), Clock.system());
     }
   }
 
@@ -390,6 +414,7 @@ public final class PdServer implements AutoCloseable {
         .address(address.getHost(), Math.max(0, address.getPort()))
         .tls(tls)
         .access(access.clientPort())
+        .maxConnections(ConnectionLimit.shareOfOpenFiles(2))
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members))

@@ -11,6 +11,7 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.Modify;
 import io.rutile.txn.keymode.KeyMode;
 import io.rutile.txn.raw.RawEntries;
+import io.rutile.txn.raw.TtlClock;
 import java.util.List;
 
 /** Writes raw pairs as the store's API version keeps them. A deletion takes the entry away. */
@@ -31,7 +32,7 @@ final class RawPairWriter implements PairWriter<RawWriteBatch> {
     if (batch.getTtl() != 0 && !format.ttlSupported()) {
       throw ImportException.ttlNotEnabled();
     }
-    long nowSeconds = clock.wallMillis() / 1000;
+    long nowSeconds = TtlClock.startMillis(clock) / 1000;
     for (Pair pair : batch.getPairsList()) {
       byte[] userKey = pair.getKey().toByteArray();
       if (format.version() == APIVersion.V2 && KeyMode.of(userKey) != KeyMode.RAW) {

@@ -12,6 +12,7 @@ import io.rutile.store.pd.PdAnswers;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.LocalRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every step can be repeated: the identity is stored before it is used, and the first region is
  * stored before it is offered, under a mark that says whether it was taken.
  */
-final class StoreIdentity {
+public final class StoreIdentity {
   private final StoreOptions options;
   private final KvEngine engine;
   private final PdGateway pd;
@@ -36,7 +37,7 @@ final class StoreIdentity {
 
   /** Returns this store's id, after the cluster knows it. */
   long establish() {
-    StoreIdent ident = stored();
+    StoreIdent ident = stored(engine, pd.clusterId());
     if (ident == null) {
       ident =
           StoreIdent.newBuilder()
@@ -45,12 +46,6 @@ final class StoreIdentity {
               .setApiVersion(options.apiVersion())
               .build();
       put(LocalKeys.storeIdent(), ident.toByteArray());
-    } else if (ident.getClusterId() != pd.clusterId()) {
-      throw new StoreRefusedException(
-          "cluster ID mismatch: the data directory belongs to cluster "
-              + ident.getClusterId()
-              + ", but PD belongs to cluster "
-              + pd.clusterId());
     } else if (ident.getApiVersion() != options.apiVersion()) {
       throw new StoreRefusedException(
           "the data was written with API version "
@@ -67,6 +62,11 @@ final class StoreIdentity {
     if (prepared == null && answers.await(pd::isBootstrapped)) {
       refuseTombstone(storeId);
       return;
+    }
+    if (prepared == null && !LocalRecords.regionStates(engine).isEmpty()) {
+      throw new StoreRefusedException(
+          "this store has regions, but PD has no cluster: its data is from before the first store"
+              + " started. Rebuild it with `rutile pd-server --rebuild-from`");
     }
     if (prepared == null) {
       prepared =
@@ -117,7 +117,29 @@ final class StoreIdentity {
     }
   }
 
-  private @Nullable StoreIdent stored() {
+  /**
+   * The ID in the data; 0 for a store that has none yet.
+   *
+   * @throws StoreRefusedException if the data belongs to another cluster
+   */
+  public static long storedId(KvEngine engine, long clusterId) {
+    StoreIdent ident = stored(engine, clusterId);
+    return ident == null ? 0 : ident.getStoreId();
+  }
+
+  private static @Nullable StoreIdent stored(KvEngine engine, long clusterId) {
+    StoreIdent ident = stored(engine);
+    if (ident != null && ident.getClusterId() != clusterId) {
+      throw new StoreRefusedException(
+          "cluster ID mismatch: the data directory belongs to cluster "
+              + ident.getClusterId()
+              + ", but PD belongs to cluster "
+              + clusterId);
+    }
+    return ident;
+  }
+
+  private static @Nullable StoreIdent stored(KvEngine engine) {
     byte[] bytes = engine.get(Cf.RAFT, LocalKeys.storeIdent());
     try {
       return bytes == null ? null : StoreIdent.parseFrom(bytes);

@@ -120,6 +120,14 @@ final class PdServerCommand implements Callable<Integer> {
   private @Nullable String takeOver;
 
   @Option(
+      names = "--rebuild-from",
+      paramLabel = "ADDRESS,...",
+      description =
+          "Status address of at least one running store to rebuild PD from, after the data of all"
+              + " members is lost")
+  private @Nullable String rebuildFrom;
+
+  @Option(
       names = "--cacert",
       paramLabel = "FILE",
       description = "PEM file of trusted CA certificates (sets security.cacert-path)")
@@ -171,6 +179,11 @@ final class PdServerCommand implements Callable<Integer> {
               ? "PD microservices are not supported: deploy PD in its default mode"
               : "unexpected argument: " + words.getFirst());
     }
+    if (rebuildFrom != null && (takeOver != null || forceNewCluster)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--rebuild-from cannot be combined with --take-over or --force-new-cluster");
+    }
     if (configCheck) {
       PdFile.load(config, items(), hostName()); // refuses what nobody knows
     }
@@ -199,6 +212,9 @@ final class PdServerCommand implements Callable<Integer> {
         .addKeyValue("initial_cluster", member.initialCluster())
         .addKeyValue("join", member.join())
         .log("starting PD member; it serves requests once a majority of members is up");
+    if (rebuildFrom != null) {
+      PdServer.rebuild(member, List.of(rebuildFrom.split(",")));
+    }
     if (takeOver != null) {
       PdServer.takeOver(member, List.of(takeOver.split(",")));
       FreePort.await(member.clientUrl());

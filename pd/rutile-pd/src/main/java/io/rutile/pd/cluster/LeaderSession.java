@@ -126,6 +126,15 @@ public final class LeaderSession implements AutoCloseable {
     }
   }
 
+  /** Brings back those of the keyspaces that PD has lost. */
+  public void restoreKeyspaces(List<KeyspaceMeta> copies) {
+    Cluster running = cluster;
+    if (running != null) {
+      copies.forEach(keyspaces::restore);
+      markKeyspaces(running);
+    }
+  }
+
   /** Makes a keyspace and sees to it that regions will end at its boundaries. */
   public KeyspaceMeta createKeyspace(String name, Map<String, String> items) {
     Cluster running = cluster();

@@ -309,6 +309,33 @@ public final class GcStates {
     }
   }
 
+  /** Raises both safe points to one that a store has collected up to, whatever holds them. */
+  public void restoreSafePoint(GcScope scope, long collected) {
+    lock.lock();
+    try {
+      if (Long.compareUnsigned(collected, txnSafePoint(scope)) > 0) {
+        meta.put(scope.txnSafePointPath(), Long.toUnsignedString(collected));
+      }
+      if (Long.compareUnsigned(collected, gcSafePoint(scope)) > 0) {
+        saveGcSafePoint(scope, 0, collected);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Holds every scope where it is, with a global barrier. */
+  public void pause(String id, long ttlSeconds) {
+    lock.lock();
+    try {
+      long lowest = allStates().stream().mapToLong(State::txnSafePoint).min().orElse(0);
+      GcBarrier barrier = new GcBarrier(id, lowest, nowSeconds() + ttlSeconds);
+      meta.put(GcScope.globalBarrierPrefix(paths) + id, text(barrier));
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private void saveGcSafePoint(GcScope scope, long old, long target) {
     if (target != old) {
       meta.put(scope.gcSafePointPath(paths), Long.toUnsignedString(target, 16));

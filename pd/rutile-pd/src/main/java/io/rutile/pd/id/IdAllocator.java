@@ -14,11 +14,11 @@ import org.slf4j.LoggerFactory;
  * leadership.
  *
  * <p>The stored counter may come from an old copy of PD's data, and an ID that is given twice makes
- * stores destroy a region. Waiting for every region's heartbeat would stop splits whenever stores
- * are down, and would still miss removed regions and peers. So there are two defenses that wait for
- * nothing. A leader skips {@link #IDS_PER_DOWNTIME_MILLI} for the time since its data last saw a
- * leader, which for a copy is its age. And when a store reports an ID that this history never gave,
- * the counter moves {@link #MARGIN} beyond it, which covers bursts above that rate.
+ * stores destroy a region. So a PD that starts asks the stores how far IDs have come ({@link
+ * #continueAfter}). For stores that are down or cannot say, there are two more defenses. A leader
+ * skips {@link #IDS_PER_DOWNTIME_MILLI} for the time since its data last saw a leader, which for a
+ * copy is its age. And when a store reports an ID that this history never gave, the counter moves
+ * {@link #MARGIN} beyond it, which covers bursts above that rate.
  *
  * <p>Thread-safe.
  */
@@ -82,6 +82,20 @@ public final class IdAllocator {
           .log(
               "a store uses an ID that this PD never allocated, skipping ahead; if PD was restored"
                   + " from an older copy, check its settings, keyspaces and access rules");
+    }
+  }
+
+  /**
+   * Continues above the highest ID that a store knows. May block on a commit.
+   *
+   * @param incomplete whether higher ones may exist that the store has not heard of
+   */
+  public void continueAfter(long highest, boolean incomplete) {
+    if ((incomplete || highest > inheritedEnd) && highest <= MAX_CREDIBLE) {
+      floor.accumulateAndGet(incomplete ? highest + MARGIN : highest, Math::max);
+    }
+    if (incomplete) {
+      allocate(); // so that the next leader starts above it too
     }
   }
 

@@ -18,6 +18,8 @@ import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The table of keyspaces. */
 public final class Keyspaces {
@@ -27,6 +29,7 @@ public final class Keyspaces {
   /** Ids have 24 bits; the highest one is reserved. */
   public static final int MAX_ID = (1 << 24) - 2;
 
+  private static final Logger LOG = LoggerFactory.getLogger(Keyspaces.class);
   private static final String GC_TYPE = "gc_management_type";
 
   private static final Pattern NAME = Pattern.compile("[-A-Za-z0-9_]{1,20}");
@@ -109,6 +112,40 @@ public final class Keyspaces {
       KeyspaceMeta created = newMeta((int) id, name, config);
       save(created, true);
       return created;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** New keyspaces get IDs above this one. */
+  public void skipTo(long id) {
+    lock.lock();
+    try {
+      byte[] last = meta.get(paths.keyspaceAllocId());
+      if (id > (last == null ? 0 : MetaKv.number(last))) {
+        meta.put(paths.keyspaceAllocId(), MetaKv.number(id));
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Brings back a keyspace, or a change of its state, that PD has lost. */
+  public void restore(KeyspaceMeta lost) {
+    lock.lock();
+    try {
+      KeyspaceMeta known = byId(lost.getId());
+      if (known == null && byName(lost.getName()) == null) {
+        skipTo(lost.getId());
+        save(lost, true);
+      } else if (known == null || !known.getName().equals(lost.getName())) {
+        LOG.atError()
+            .addKeyValue("keyspace", lost.getName())
+            .addKeyValue("keyspace_id", lost.getId())
+            .log("failed to restore a keyspace: a newer one has taken its name or its ID and data");
+      } else if (lost.getStateChangedAt() > known.getStateChangedAt()) {
+        save(lost, false);
+      }
     } finally {
       lock.unlock();
     }

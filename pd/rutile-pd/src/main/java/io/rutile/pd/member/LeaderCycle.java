@@ -10,11 +10,17 @@ import io.rutile.pd.cluster.LeaderThreads;
 import io.rutile.pd.cluster.LocalRecords;
 import io.rutile.pd.cluster.Surroundings;
 import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.meta.MetaPaths;
+import io.rutile.pd.restore.CopyMerge;
+import io.rutile.pd.restore.LeaderRecords;
+import io.rutile.pd.restore.StoreCopies;
 import io.rutile.pd.tso.ServingLease;
 import io.rutile.pd.tso.StoredWindow;
 import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.pd.tso.TsoMetrics;
+import io.rutile.proto.metapb.Store;
+import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Follows the leadership of the replicated store: begins a {@link LeaderSession} when this member
  * serves in a new term, ends it when it no longer does. Timestamps come first: they are given while
- * the session is still loading its regions, and whatever that takes.
+ * the session is still loading its regions, and whatever that takes. Only the first leader after a
+ * start of all members waits, until it has asked the stores whether its data is an old copy.
  *
  * <p>One thread begins and ends, so that never overlaps; one keeps the oracle on time and one does
  * periodic work. {@link #session} and {@link #timestamps} are for any thread.
@@ -50,7 +57,7 @@ public final class LeaderCycle implements AutoCloseable {
   private final PdConfig config;
   private final LocalRecords records;
   private final RandomGenerator random;
-  private final Consumer<MetaKv> founding;
+  private final Origins origins;
   private final LinkedBlockingQueue<Leadership> changes = new LinkedBlockingQueue<>();
   private final Thread thread;
   private final Thread timekeeper;
@@ -61,12 +68,25 @@ public final class LeaderCycle implements AutoCloseable {
   private volatile @Nullable Timestamps timestamps;
   private long wantedTerm;
 
+  /** The oracle of this term, also before it serves. */
+  private @Nullable Timestamps started;
+
+  /** Whether this process has yet to see a leader, so that its data may be an old copy. */
+  private boolean coldStart = true;
+
+  /**
+   * Where a leader's data comes from, besides the replicated store.
+   *
+   * @param founding fills a store that knows no cluster yet, or leaves it empty
+   * @param stores asked by the first leader after a start of all members, before it serves
+   */
+  public record Origins(long memberId, Consumer<MetaKv> founding, StoreCopies stores) {}
+
   /** The oracle of a leader, before and while there is a session. One for each term. */
   public record Timestamps(long term, long clusterId, TimestampOracle oracle) {}
 
   /**
    * @param lease whether this member surely leads in a term
-   * @param founding fills a store that knows no cluster yet, or leaves it empty
    * @param random source of the cluster id and of what scheduling draws; used by one thread at a
    *     time
    */
@@ -76,14 +96,14 @@ public final class LeaderCycle implements AutoCloseable {
       ServingLease lease,
       PdConfig config,
       LocalRecords records,
-      Consumer<MetaKv> founding,
+      Origins origins,
       RandomGenerator random) {
     this.clock = clock;
     this.meta = meta;
     this.lease = lease;
     this.config = config;
     this.records = records;
-    this.founding = founding;
+    this.origins = origins;
     this.random = random;
     this.thread = Thread.ofVirtual().name("pd-leader").unstarted(this::run);
     this.timekeeper = Thread.ofPlatform().daemon().name("pd-tso").unstarted(this::keepTime);
@@ -173,12 +193,13 @@ public final class LeaderCycle implements AutoCloseable {
   private void follow(Leadership change) {
     wantedTerm = change.serving() ? change.term() : 0;
     if (!change.serving() && change.leaderId() != 0) {
+      coldStart &= change.leaderId() == origins.memberId;
       LOG.atInfo()
           .addKeyValue("leader_id", Long.toUnsignedString(change.leaderId()))
           .addKeyValue("term", change.term())
           .log("PD leader changed");
     }
-    Timestamps now = timestamps;
+    Timestamps now = started;
     if (now == null || now.term != wantedTerm) {
       end();
     }
@@ -187,31 +208,62 @@ public final class LeaderCycle implements AutoCloseable {
   private void begin(long term) {
     MetaKv own = meta.inTerm(term);
     long id = establishClusterId(own);
-    Timestamps serving = timestamps;
+    Timestamps serving = started;
     if (serving == null) {
-      TimestampOracle oracle =
-          new TimestampOracle(
-              clock,
-              new StoredWindow(own, new MetaPaths(id).timestamp()),
-              config.tsoSaveInterval().toMillis(),
-              lease,
-              records.timestamps());
-      oracle.start(term);
-      serving = new Timestamps(term, id, oracle);
-      timestamps = serving;
-      LOG.atInfo().addKeyValue("term", term).log("TSO allocator is ready to serve");
+      serving = new Timestamps(term, id, startOracle(own, id, term));
+      started = serving;
+      if (!coldStart) {
+        serve(serving);
+      }
     }
     Surroundings surroundings = new Surroundings(clock, records, random, LeaderThreads.OWN);
-    session = new LeaderSession(surroundings, term, id, own, serving.oracle, config);
+    LeaderSession loaded = new LeaderSession(surroundings, term, id, own, serving.oracle, config);
+    if (coldStart) {
+      catchUpWithStores(loaded);
+      serving.oracle.update();
+      coldStart = false;
+      serve(serving);
+    }
+    session = loaded;
     LOG.atInfo()
         .addKeyValue("term", term)
         .addKeyValue("cluster_id", Long.toUnsignedString(id))
         .log("PD leader is ready to serve");
   }
 
+  private TimestampOracle startOracle(MetaKv own, long id, long term) {
+    StoredWindow window = new StoredWindow(own, new MetaPaths(id).timestamp());
+    LeaderRecords.begin(own, window, random.nextLong());
+    TimestampOracle oracle =
+        new TimestampOracle(
+            clock, window, config.tsoSaveInterval().toMillis(), lease, records.timestamps());
+    oracle.start(term);
+    return oracle;
+  }
+
+  private void serve(Timestamps ready) {
+    timestamps = ready;
+    LOG.atInfo().addKeyValue("term", ready.term).log("TSO allocator is ready to serve");
+  }
+
+  private void catchUpWithStores(LeaderSession loaded) {
+    try {
+      CopyMerge merge = new CopyMerge(loaded);
+      merge.drainInbox();
+      if (loaded.isBootstrapped()) {
+        List<Store> stores =
+            loaded.cluster().image().storeList().stream().map(StoreInfo::meta).toList();
+        origins.stores.ask(StoreCopies.addresses(stores)).copies().forEach(merge::merge);
+      }
+    } catch (RuntimeException e) {
+      loaded.close();
+      throw e;
+    }
+  }
+
   private long establishClusterId(MetaKv own) {
     if (clusterId() == 0) {
-      founding.accept(own);
+      origins.founding.accept(own);
     }
     long known = clusterId();
     if (known != 0) {
@@ -223,7 +275,8 @@ public final class LeaderCycle implements AutoCloseable {
   }
 
   private void end() {
-    Timestamps stopping = timestamps;
+    Timestamps stopping = started;
+    started = null;
     timestamps = null;
     if (stopping != null) {
       stopping.oracle.stop();
@@ -265,6 +318,8 @@ public final class LeaderCycle implements AutoCloseable {
 
   private void keepHouse(LeaderSession now, HistoryCompactor history, boolean checkPriority) {
     try {
+      new CopyMerge(now).drainInbox();
+      LeaderRecords.publishSkew(now.meta(), now.oracle().skewMillis());
       now.housekeep();
       history.run();
       if (checkPriority) {

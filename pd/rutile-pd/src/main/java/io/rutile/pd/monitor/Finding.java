@@ -45,6 +45,7 @@ public record Finding(
     GC_STALLED,
     CLOCK_SKEW,
     DATA_REPAIRED,
+    PD_RESTORED,
     STATUS_PORT_UNREACHABLE,
     UNKNOWN;
 

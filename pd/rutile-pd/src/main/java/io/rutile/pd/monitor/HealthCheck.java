@@ -8,6 +8,7 @@ import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.monitor.Finding.Kind;
 import io.rutile.pd.monitor.Finding.Severity;
+import io.rutile.pd.restore.CopyMerge;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -189,6 +190,16 @@ final class HealthCheck {
   }
 
   private List<Finding> checkGc(long now) {
+    if (session.gc().globalBarriers().stream().anyMatch(b -> b.id().equals(CopyMerge.GC_BARRIER))) {
+      return List.of(
+          Finding.of(
+              Kind.PD_RESTORED,
+              Severity.WARNING,
+              "",
+              "PD was restored or rebuilt, and has paused GC for a day",
+              "Check its settings, above all `gc.retention`, and your log backup tasks and"
+                  + " changefeeds. Then run `pd-ctl service-gc-safepoint delete pd-restored`."));
+    }
     return GcStatus.read(session.gc()).finding(garbageSinceMillis.getAsLong(), now).stream()
         .toList();
   }

@@ -8,9 +8,13 @@ import io.rutile.pd.monitor.Finding.Severity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /** Puts the problems of one store into words. */
 final class StoreFindings {
+  /** More than a heartbeat can have spent in retries. */
+  private static final long SKEW_MILLIS = 60_000;
+
   private final StoreWatch watch;
   private final StoreInfo store;
   private final ClusterImage image;
@@ -101,6 +105,7 @@ final class StoreFindings {
               "is running but sends no heartbeats",
               "PD treats it as disconnected. Check its log, and that it can reach PD."));
     }
+    clockSkew().ifPresent(findings::add);
     if (watch.isStatusPortBlocked()) {
       findings.add(
           finding(
@@ -141,6 +146,23 @@ final class StoreFindings {
         };
     return Optional.ofNullable(finding)
         .map(found -> found.withDetails(watch.corruption().causes()));
+  }
+
+  /** Compares the time at which the last heartbeat was sent with that at which it arrived. */
+  private Optional<Finding> clockSkew() {
+    long sentMillis = TimeUnit.SECONDS.toMillis(store.stats().getInterval().getEndTimestamp());
+    long aheadMillis = sentMillis - TimeUnit.NANOSECONDS.toMillis(store.meta().getLastHeartbeat());
+    if (sentMillis == 0 || Math.abs(aheadMillis) < SKEW_MILLIS) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        finding(
+            Kind.CLOCK_SKEW,
+            Severity.WARNING,
+            Texts.format(
+                "has a clock that is %s %s the PD leader's",
+                Words.duration(Math.abs(aheadMillis)), aheadMillis > 0 ? "ahead of" : "behind"),
+            "Synchronize the clocks of both hosts. Until then, keys with a TTL may expire late."));
   }
 
   private Finding lowOnSpace() {

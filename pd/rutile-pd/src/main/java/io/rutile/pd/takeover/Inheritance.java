@@ -32,7 +32,7 @@ public final class Inheritance {
     return file.load() != null;
   }
 
-  void keep(Map<String, byte[]> pairs) {
+  public void keep(Map<String, byte[]> pairs) {
     RangeResponse.Builder kept = RangeResponse.newBuilder();
     pairs.forEach((key, value) ->
         kept.addKvs(

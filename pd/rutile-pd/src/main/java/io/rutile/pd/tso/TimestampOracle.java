@@ -229,6 +229,11 @@ public final class TimestampOracle {
       throw new TsoException(
           ErrorCategory.CALLER, "the specified ts " + timestamp + " is larger than now");
     }
+    raise(timestamp);
+  }
+
+  /** Continues above a timestamp, unless time has passed it. Blocks when it saves. */
+  public void raise(long timestamp) {
     windowLock.lock();
     try {
       Window now = serving;

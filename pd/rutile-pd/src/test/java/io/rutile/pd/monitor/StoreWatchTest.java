@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.dashboard.DashboardJson;
 import io.rutile.dashboard.Vitals;
 import io.rutile.dashboard.Vitals.Disk;
+import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.LongTree;
+import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.monitor.Fetcher.Reply;
 import io.rutile.proto.metapb.Store;
@@ -174,6 +178,21 @@ class StoreWatchTest {
     port = () -> vitals(ID + 1, Disk.OK);
     heartbeats = false;
     assertThat(run(6)).containsExactly(StoreCondition.UNKNOWN, StoreCondition.DOWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-7_200, -20, 0, 7_200})
+  void aClockThatIsFarFromPdsIsAFinding(long aheadSeconds) {
+    long nowSeconds = 1_700_000_000;
+    StoreStats.Builder stats = StoreStats.newBuilder().setStoreId(ID);
+    stats.setCapacity(1L << 40).setAvailable(1L << 40);
+    stats.getIntervalBuilder().setEndTimestamp(nowSeconds + aheadSeconds);
+    watch.tick(store.withHeartbeat(stats.build(), nowSeconds * 1_000_000_000, 1));
+    var image = new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), RegionImage.EMPTY, 1);
+
+    assertThat(StoreFindings.of(watch, StoreCondition.UP, image))
+        .filteredOn(finding -> finding.kind() == Finding.Kind.CLOCK_SKEW)
+        .hasSize(Math.abs(aheadSeconds) > 60 ? 1 : 0);
   }
 
   @Test

@@ -9,12 +9,12 @@ import io.rutile.base.log.LogThrottle;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
 import io.rutile.proto.accesspb.Policy;
-import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.access.AccessPolicy;
 import io.rutile.store.pd.PdAnswers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,22 +28,23 @@ public final class PolicyWatch implements AutoCloseable {
   private static final byte[] KEY = AccessPolicy.KEY.getBytes(UTF_8);
 
   private final PdClient pd;
-  private final AccessControl control;
+  private final Consumer<Policy> enforce;
   private final Timers timers;
   private final LogThrottle failures;
   private volatile boolean closed;
 
-  private PolicyWatch(PdClient pd, AccessControl control, Clock clock, Timers timers) {
+  private PolicyWatch(PdClient pd, Consumer<Policy> enforce, Clock clock, Timers timers) {
     this.pd = pd;
-    this.control = control;
+    this.enforce = enforce;
     this.timers = timers;
     this.failures = new LogThrottle(clock, Duration.ofMinutes(1));
   }
 
   /** Waits for the first policy, so that the store never serves without one. */
-  public static PolicyWatch start(PdClient pd, AccessControl control, Clock clock, Timers timers) {
-    PolicyWatch watch = new PolicyWatch(pd, control, clock, timers);
-    control.update(new PdAnswers(clock).await(watch::read));
+  public static PolicyWatch start(
+      PdClient pd, Consumer<Policy> enforce, Clock clock, Timers timers) {
+    PolicyWatch watch = new PolicyWatch(pd, enforce, clock, timers);
+    enforce.accept(new PdAnswers(clock).await(watch::read));
     watch.schedule();
     return watch;
   }
@@ -72,7 +73,7 @@ public final class PolicyWatch implements AutoCloseable {
 
   private void refresh() {
     read()
-        .thenAccept(control::update)
+        .thenAccept(enforce)
         .whenComplete((done, failure) -> {
           if (failure != null && !closed && failures.record() > 0) {
             LOG.atWarn()

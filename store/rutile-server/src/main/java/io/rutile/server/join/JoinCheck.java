@@ -16,7 +16,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Looks at the stores of a cluster before one of this release joins it: once PD knows the store it
@@ -24,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * one thread.
  */
 public final class JoinCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(JoinCheck.class);
+
   private final List<Store> stores;
   private final @Nullable TlsIdentity tls;
   private final List<String> silent = new ArrayList<>();
@@ -58,6 +63,28 @@ public final class JoinCheck {
 
   private List<Store> tikvStores() {
     return stores.stream().filter(store -> describe(store).program() == StoreProgram.TIKV).toList();
+  }
+
+  /** The API version of the first store that answers, whichever program it runs. */
+  public Optional<APIVersion> apiVersion() {
+    for (Store store : stores) {
+      try {
+        if (describe(store).program() != StoreProgram.TIFLASH) {
+          return Optional.of(TikvSettings.read(store.getStatusAddress(), tls).api());
+        }
+      } catch (IOException e) {
+        LOG.atWarn()
+            .addKeyValue("store_id", store.getId())
+            .addKeyValue("error", Causes.describe(e))
+            .log("failed to read a store's API version from its status port");
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Whether the cluster has no store but this one. */
+  public boolean hasOnly(long storeId) {
+    return stores.stream().allMatch(store -> store.getId() == storeId);
   }
 
   /** Asks all stores of TiKV, the first time. */

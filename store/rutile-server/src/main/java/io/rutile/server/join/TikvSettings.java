@@ -75,6 +75,13 @@ final class TikvSettings {
     return obstacles;
   }
 
+  APIVersion api() {
+    if (settings.at("/storage/api-version").asInt(1) == 2) {
+      return APIVersion.V2;
+    }
+    return settings.at("/storage/enable-ttl").asBoolean(false) ? APIVersion.V1TTL : APIVersion.V1;
+  }
+
   LeaderTiming timing() {
     Duration tick = duration("/raftstore/raft-base-tick-interval", "1s");
     long ticks = settings.at("/raftstore/raft-election-timeout-ticks").asLong(10);

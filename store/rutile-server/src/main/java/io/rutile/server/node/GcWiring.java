@@ -9,6 +9,7 @@ import io.rutile.proto.importsstpb.SwitchMode;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.server.config.LiveConfig;
+import io.rutile.server.metadata.KeptMetadata;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.region.LocalKeys;
@@ -41,14 +42,14 @@ final class GcWiring {
       Store store,
       VersionFilter filter,
       Imports imports,
-      PdClient pd,
+      SafePoints.Source safePoints,
       LiveConfig live) {
     APIVersion api = live.current().storage().api();
     GcWorker worker =
         storage.startGc(
             () -> led(store),
             () -> local(store),
-            withRetention(safePoints(pd, api), pd),
+            safePoints,
             filter,
             live.current().gc(),
             () -> imports.admission().mode() == SwitchMode.Import);
@@ -70,6 +71,12 @@ final class GcWiring {
   private static boolean isApplyingSnapshot(EngineReader data) {
     return LocalRecords.regionStates(data).stream()
         .anyMatch(state -> state.getState() == PeerState.Applying);
+  }
+
+  /** The safe points that GC acts on, which the store remembers for a PD that loses them. */
+  static SafePoints.Source forCollection(PdClient pd, APIVersion api, KeptMetadata kept) {
+    SafePoints.Source source = withRetention(safePoints(pd, api), pd);
+    return () -> source.newest().thenApply(kept::onSafePoints);
   }
 
   /** PD publishes the setting before it advances a safe point, so it is read afterwards. */

@@ -52,6 +52,7 @@ record StoreData(
       LiveConfig live,
       MetricRegistry metrics,
       Clock clock,
+      Clock ttlClock,
       Consumer<AutoCloseable> owner)
       throws IOException {
     TikvConfig config = live.current();
@@ -63,7 +64,7 @@ record StoreData(
     VersionFilter filter = new VersionFilter();
     Map<Cf, CompactionFilter> filters =
         config.storage().api() == APIVersion.V1TTL
-            ? Map.of(Cf.WRITE, filter, Cf.DEFAULT, new TtlFilter(clock, metrics))
+            ? Map.of(Cf.WRITE, filter, Cf.DEFAULT, new TtlFilter(ttlClock, metrics))
             : Map.of(Cf.WRITE, filter);
     RocksKvEngine rocks = RocksKvEngine.open(config.engineDir(), config.rocks(), filters, keys);
     owner.accept(rocks);

@@ -15,6 +15,7 @@ import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;
 import io.rutile.coprocessor.request.Coprocessor;
+import io.rutile.proto.accesspb.Policy;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.rpc.access.AccessControl;
@@ -49,6 +50,7 @@ import io.rutile.server.status.StatusRoutes;
 import io.rutile.server.status.VitalsSource;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
+import io.rutile.store.StoreIdentity;
 import io.rutile.store.StoreOptions;
 import io.rutile.store.StoreRefusedException;
 import io.rutile.store.pd.PdAnswers;
@@ -177,22 +179,28 @@ public final class StoreNode implements AutoCloseable {
     OnePortServer server = listen(wire, knownStores);
     Readiness readiness = new Readiness();
     DashboardRoutes dashboard = dashboard(wire);
-    openStatusPort(wire, readiness, dashboard);
+    PdMemory pdMemory = new PdMemory(directory, clock);
+    openStatusPort(wire, readiness, dashboard, pdMemory);
     readiness.require("store_serving", () -> serving.get() != null);
 
     Opening<StoreData> recovery =
         opened(
             new Opening<>(
-                "open-data", owner -> StoreData.open(directory, live, metrics, clock, owner)));
+                "open-data",
+                owner -> StoreData.open(directory, live, metrics, clock, pdMemory.time(), owner)));
     PdClient pd = opened(connectToPd(wire));
     clusterId = pd.clusterId();
-    if (wire.tls() != null) {
-      opened(PolicyWatch.start(pd, access, clock, wire.timers()));
-    }
     ClientPdGateway gateway = opened(new ClientPdGateway(pd, new PdMetrics(metrics, clock)));
     StoreAddresses addresses = new StoreAddresses(gateway);
     StoreData data = recovery.await();
-    meetCluster(wire, gateway, Store.isMember(data.engine()));
+    storeId = StoreIdentity.storedId(data.engine(), clusterId);
+    opened(pdMemory).start(pd);
+    if (wire.tls() != null) {
+      Consumer<Policy> enforce = policy -> access.update(pdMemory.kept().onPolicy(policy));
+      opened(PolicyWatch.start(pd, enforce, clock, wire.timers()));
+    }
+    IdentityChecks identity = opened(new IdentityChecks(pd, directory, clock, fatal));
+    meetCluster(wire, gateway, identity);
     live.onChange(changed -> metrics.setBrief(changed.server().simplifyMetrics()));
     metrics.setBrief(config.server().simplifyMetrics());
     StoreReadings.register(metrics, live, new DiskMetrics(data.engine(), data.log(), data.space()));
@@ -203,10 +211,15 @@ public final class StoreNode implements AutoCloseable {
     DataMovement movement = new DataMovement(live);
     List<RegionObserver> observers =
         List.of(leadership, movement.feeds(), movement.log(), resolvedTs);
-    Store store = openStore(data, gateway, transport(wire, gateway), hooks, observers);
-    storeId = store.storeId();
+    Store store =
+        openStore(data, gateway, transport(wire, gateway), hooks, observers, identity.fatal());
+    if (storeId == 0) {
+      storeId = store.storeId();
+      identity.claim(storeId, address, false);
+    }
     live.onChange(changed -> store.configure(changed.raftstore()));
-    TxnStorage storage = startTransactions(wire, data, store, pd, addresses);
+    TxnStorage storage = startTransactions(wire, data, store, pd, addresses, pdMemory.time());
+    pdMemory.bind(store, storage, () -> registerAgain(gateway));
     if (config.resourceControl()) {
       opened(
               new ResourceGroupWatch(
@@ -247,12 +260,13 @@ public final class StoreNode implements AutoCloseable {
                 addresses,
                 resolvedTs,
                 hooks::collectedUpTo,
-                clock,
+                pdMemory.time(),
                 wire.timers(),
                 metrics,
                 memory));
     var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
-    hooks.bindCollection(GcWiring.start(storage, store, data.filter(), imports, pd, live));
+    var safePoints = GcWiring.forCollection(pd, config.storage().api(), pdMemory.kept());
+    hooks.bindCollection(GcWiring.start(storage, store, data.filter(), imports, safePoints, live));
     serve(server, store, storage, data, wire, movement);
     dashboard.bind(activity(store, movement));
     knownStores.bind(gateway::allStores);
@@ -274,7 +288,9 @@ public final class StoreNode implements AutoCloseable {
   }
 
   /** Looks who is in the cluster, and stays out of one whose regions cannot live here. */
-  private void meetCluster(Wire wire, ClientPdGateway pd, boolean isMember) {
+  private void meetCluster(Wire wire, ClientPdGateway pd, IdentityChecks identity)
+      throws IOException {
+    boolean isMember = storeId != 0;
     PdAnswers answers = new PdAnswers(clock);
     List<io.rutile.proto.metapb.Store> stores =
         answers.await(pd::isBootstrapped) ? answers.await(pd::allStores) : List.of();
@@ -287,7 +303,22 @@ public final class StoreNode implements AutoCloseable {
             "this store cannot join the cluster: " + String.join("; ", obstacles));
       }
     }
+    identity.checkApiVersion(config.storage().api(), isMember, cluster::apiVersion);
+    if (isMember) {
+      identity.claim(storeId, address, cluster.hasOnly(storeId));
+    }
     version = cluster.versionToReport(PdRelease.oldest(answers.await(pd::members), wire.tls()));
+  }
+
+  private void registerAgain(ClientPdGateway pd) {
+    pd.putStore(meta().toBuilder().setId(storeId).build())
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            LOG.atWarn()
+                .addKeyValue("error", failure.getMessage())
+                .log("failed to register with the restored PD, restart this store");
+          }
+        });
   }
 
   private Wire openWire() throws IOException {
@@ -322,7 +353,8 @@ public final class StoreNode implements AutoCloseable {
       ClientPdGateway gateway,
       GrpcRaftTransport transport,
       ReplicationHooks hooks,
-      List<RegionObserver> observers) {
+      List<RegionObserver> observers,
+      Fatal onFailure) {
     return opened(
         Store.open(
             new StoreOptions(
@@ -340,12 +372,12 @@ public final class StoreNode implements AutoCloseable {
                 hooks,
                 observers,
                 metrics,
-                fatal,
+                onFailure,
                 data.imports())));
   }
 
   private TxnStorage startTransactions(
-      Wire wire, StoreData data, Store store, PdClient pd, StoreAddresses addresses) {
+      Wire wire, StoreData data, Store store, PdClient pd, StoreAddresses addresses, Clock time) {
     TxnStorage storage =
         opened(
             TxnStorage.start(
@@ -355,7 +387,7 @@ public final class StoreNode implements AutoCloseable {
                     data.engine(),
                     count -> pd.tsoBatch(count).thenApply(TsoRange::last),
                     new GrpcDeadlockTransport(pd, addresses, wire.channels()),
-                    clock,
+                    time,
                     wire.timers(),
                     TaskPools.threads(clock, metrics),
                     metrics,
@@ -420,7 +452,8 @@ public final class StoreNode implements AutoCloseable {
     return opened(server);
   }
 
-  private void openStatusPort(Wire wire, Readiness readiness, DashboardRoutes dashboard) {
+  private void openStatusPort(
+      Wire wire, Readiness readiness, DashboardRoutes dashboard, PdMemory pdMemory) {
     if (config.server().statusAddr().isEmpty()) {
       return;
     }
@@ -430,6 +463,7 @@ public final class StoreNode implements AutoCloseable {
     Router router = routes.router();
     dashboard.addTo(router);
     new ScrubRoutes(serving::get).addTo(router);
+    pdMemory.addTo(router);
     Endpoint endpoint =
         Endpoint.of(config.server().statusAddr(), config.server().advertiseStatusAddr());
     HttpServer http =

@@ -5,6 +5,7 @@ import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.raft.core.RaftNode;
+import io.rutile.raft.log.RaftInvariantException;
 import io.rutile.store.liveness.LivenessView;
 import io.rutile.store.liveness.LivenessView.State;
 import io.rutile.store.region.RegionImage;
@@ -78,7 +79,14 @@ public final class Failover {
       stepVoteRequest(message);
       return;
     }
-    node.step(message);
+    try {
+      node.step(message);
+    } catch (RaftInvariantException e) {
+      // A heartbeat carries no commit index above what the follower has acknowledged.
+      throw type == MessageType.MsgHeartbeat && message.getCommit() > node.lastIndex()
+          ? new OutdatedDataException(replica.store().storeId(), replica.regionId(), e)
+          : e;
+    }
     if (PeerLinks.isFromLeader(type) && message.getTerm() == node.term()) {
       stamp.onLeaderMessage(envelope);
     }

@@ -47,7 +47,7 @@ final class CompareAndSwap extends RawWork<RawCASResponse> {
     }
     WriteResult.Builder<RawCASResponse> result = WriteResult.builder();
     if (expected) {
-      result.modifies(modifies(now));
+      result.modifies(modifies(settings.writeSeconds()));
     }
     return result.build(response.build());
   }

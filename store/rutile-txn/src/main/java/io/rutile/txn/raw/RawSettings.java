@@ -21,6 +21,11 @@ record RawSettings(ApiVersionGate gate, RawFormat format, int maxKeySize, Clock 
     return TimeUnit.MILLISECONDS.toSeconds(clock.wallMillis());
   }
 
+  /** What a new entry's TTL is counted from. */
+  long writeSeconds() {
+    return TimeUnit.MILLISECONDS.toSeconds(TtlClock.startMillis(clock));
+  }
+
   void checkKeys(String command, APIVersion request, List<byte[]> keys) {
     RawException.check(gate.rawVersion(command, request));
     for (byte[] key : keys) {

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Drops expired RawKV entries while the default CF of an API V1TTL store is compacted. Each replica
- * does so by its own clock, as its reads do. RocksDB leaves a tombstone where an older value of the
- * key may remain. Thread-safe.
+ * does so by the clock of its reads, which a store keeps from running ahead of PD's. RocksDB leaves
+ * a tombstone where an older value of the key may remain. Thread-safe.
  */
 public final class TtlFilter implements CompactionFilter {
   private final Clock clock;

@@ -1,0 +1,69 @@
+package io.rutile.rpc.metadata;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The recent PD leaders that a copy of PD's data descends from. Each leadership has a random ID,
+ * and its successor notes the TSO bound that it inherited. A store that has seen an unknown leader,
+ * or a timestamp beyond its leader's bound, has therefore seen a part of history that PD has lost.
+ * No clock is compared with another. Immutable.
+ *
+ * @param horizonMillis the newest bound of the leaders that are no longer listed
+ * @param current the ID of the present leadership; 0 if there is none
+ */
+public record LeaderHistory(long horizonMillis, List<Past> past, long current) {
+  public static final LeaderHistory EMPTY = new LeaderHistory(0, List.of(), 0);
+
+  private static final int MAX_PAST = 32;
+
+  /** A former leadership, whose timestamps were all below the bound. */
+  public record Past(long id, long boundMillis) {}
+
+  public LeaderHistory {
+    past = List.copyOf(past);
+  }
+
+  /** A value that is absent or unreadable is the empty history. */
+  public static LeaderHistory parse(@Nullable String text) {
+    String[] fields = text == null ? new String[0] : text.split(" ", -1);
+    if (fields.length < 2 || fields.length % 2 != 0) {
+      return EMPTY;
+    }
+    try {
+      List<Past> past = new ArrayList<>();
+      for (int i = 2; i < fields.length; i += 2) {
+        past.add(new Past(Long.parseLong(fields[i]), Long.parseLong(fields[i + 1])));
+      }
+      return new LeaderHistory(Long.parseLong(fields[1]), past, Long.parseLong(fields[0]));
+    } catch (NumberFormatException e) {
+      return EMPTY;
+    }
+  }
+
+  public String text() {
+    return current
+        + " "
+        + horizonMillis
+        + past.stream().map(p -> " " + p.id + " " + p.boundMillis).collect(Collectors.joining());
+  }
+
+  /** The history under a new leader, which found this bound stored. */
+  public LeaderHistory succeededBy(long id, long inheritedBoundMillis) {
+    List<Past> longer = new ArrayList<>(past);
+    if (current != 0) {
+      longer.add(new Past(current, inheritedBoundMillis));
+    }
+    long horizon = longer.size() > MAX_PAST ? longer.removeFirst().boundMillis : horizonMillis;
+    return new LeaderHistory(horizon, longer, id);
+  }
+
+  /** Whether this history includes the point at which a store last heard from PD. */
+  public boolean includes(long leaderId, long seenMillis) {
+    return leaderId == current
+        || seenMillis <= horizonMillis
+        || past.stream().anyMatch(p -> p.id == leaderId && seenMillis <= p.boundMillis);
+  }
+}

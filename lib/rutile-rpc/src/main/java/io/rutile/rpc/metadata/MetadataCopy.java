@@ -1,0 +1,128 @@
+package io.rutile.rpc.metadata;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.accesspb.Policy;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * What one store knows of PD. It has the same form in the store's file, on its status port and in
+ * PD's inbox: gzip, whose CRC covers all of it. Immutable.
+ *
+ * @param safePoints the GC safe points that the store has acted on, by keyspace ID or {@link
+ *     #CLUSTER_SCOPE}
+ * @param pairs PD's own keys, a few seconds older than the rest
+ */
+public record MetadataCopy(
+    long clusterId,
+    long storeId,
+    Seen seen,
+    Policy policy,
+    Map<Long, Long> safePoints,
+    Map<String, ByteString> pairs) {
+  /** Where a store's status port serves it. */
+  public static final String PATH = "/pd-metadata";
+
+  public static final long CLUSTER_SCOPE = 0xFFFFFFFFL;
+
+  private static final long MAGIC = 0x52_55_54_50_44_43_30_31L; // RUTPDC01
+
+  /**
+   * How far PD had come.
+   *
+   * @param leaderId the last leadership that the store heard from, see {@link LeaderHistory}
+   * @param millis the physical part of the last timestamp that it got from that leader
+   * @param boundMillis above every timestamp that can have reached the store by now
+   * @param silentMillis since it last heard from PD
+   * @param highestId of the stores, regions and peers that it knows
+   */
+  public record Seen(
+      long leaderId, long millis, long boundMillis, long silentMillis, long highestId) {}
+
+  public MetadataCopy {
+    safePoints = Map.copyOf(safePoints);
+    pairs = Map.copyOf(pairs);
+  }
+
+  public byte[] toBytes() {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (var out = new DataOutputStream(new BufferedOutputStream(new GZIPOutputStream(bytes)))) {
+      out.writeLong(MAGIC);
+      out.writeLong(clusterId);
+      out.writeLong(storeId);
+      out.writeLong(seen.leaderId);
+      out.writeLong(seen.millis);
+      out.writeLong(seen.boundMillis);
+      out.writeLong(seen.silentMillis);
+      out.writeLong(seen.highestId);
+      write(out, policy.toByteString());
+      out.writeInt(safePoints.size());
+      for (Map.Entry<Long, Long> safePoint : safePoints.entrySet()) {
+        out.writeLong(safePoint.getKey());
+        out.writeLong(safePoint.getValue());
+      }
+      out.writeInt(pairs.size());
+      for (Map.Entry<String, ByteString> pair : pairs.entrySet()) {
+        write(out, ByteString.copyFromUtf8(pair.getKey()));
+        write(out, pair.getValue());
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
+  }
+
+  /**
+   * @throws IOException if the bytes are corrupt or of another format
+   */
+  public static MetadataCopy parse(byte[] bytes) throws IOException {
+    try (var in =
+        new DataInputStream(
+            new BufferedInputStream(new GZIPInputStream(new ByteArrayInputStream(bytes))))) {
+      if (in.readLong() != MAGIC) {
+        throw new IOException("unknown format");
+      }
+      long clusterId = in.readLong();
+      long storeId = in.readLong();
+      Seen seen =
+          new Seen(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
+      Policy policy = Policy.parseFrom(read(in));
+      Map<Long, Long> safePoints = new HashMap<>();
+      for (int left = in.readInt(); left > 0; left--) {
+        safePoints.put(in.readLong(), in.readLong());
+      }
+      Map<String, ByteString> pairs = new HashMap<>();
+      for (int left = in.readInt(); left > 0; left--) {
+        pairs.put(read(in).toStringUtf8(), read(in));
+      }
+      if (in.read() != -1) { // reaching the end checks the CRC
+        throw new IOException("unexpected bytes at the end");
+      }
+      return new MetadataCopy(clusterId, storeId, seen, policy, safePoints, pairs);
+    }
+  }
+
+  private static void write(DataOutputStream out, ByteString value) throws IOException {
+    out.writeInt(value.size());
+    value.writeTo(out);
+  }
+
+  private static ByteString read(DataInputStream in) throws IOException {
+    int size = in.readInt();
+    byte[] value = in.readNBytes(Math.max(0, size));
+    if (value.length != size) {
+      throw new IOException("a value is truncated");
+    }
+    return ByteString.copyFrom(value);
+  }
+}

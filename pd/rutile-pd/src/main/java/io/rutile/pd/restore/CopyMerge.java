@@ -1,0 +1,153 @@
+package io.rutile.pd.restore;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.meta.MetaKv;
+import io.rutile.pd.access.MemberAccess;
+import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.gc.GcScope;
+import io.rutile.pd.meta.MetaPaths;
+import io.rutile.pd.tso.TimestampOracle;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.proto.mvccpb.KeyValue;
+import io.rutile.rpc.access.AccessPolicy;
+import io.rutile.rpc.metadata.LeaderHistory;
+import io.rutile.rpc.metadata.MetadataCopy;
+import io.rutile.rpc.metadata.MetadataKeys;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes from a store's copy of the metadata what must never go back: IDs, timestamps, the access
+ * policy, keyspaces and GC safe points. Each only moves forward, so copies may come in any order,
+ * late or twice. Settings stay as PD has them, because a late copy would undo an operator's
+ * changes; the log names those that differ.
+ *
+ * <p>When the copy shows that PD has lost history, the store may have missed its last seconds. IDs
+ * of all kinds then get a margin, and GC pauses, since barriers and {@code gc.retention} may be
+ * old.
+ *
+ * <p>Used by one thread of the leader at a time; blocks on commits.
+ */
+public final class CopyMerge {
+  /** The GC barrier that a PD sets when it finds that it has lost history. */
+  public static final String GC_BARRIER = "pd-restored";
+
+  private static final Logger LOG = LoggerFactory.getLogger(CopyMerge.class);
+  private static final Duration GC_PAUSE = Duration.ofDays(1);
+  private static final int KEYSPACE_MARGIN = 1_000;
+
+  /** A store asks for a timestamp every second, and may have missed one answer. */
+  private static final long POLL_MILLIS = 2_000;
+
+  private final LeaderSession session;
+  private final MetaKv meta;
+  private final MetaPaths paths;
+
+  public CopyMerge(LeaderSession session) {
+    this.session = session;
+    this.meta = session.meta();
+    this.paths = session.paths();
+  }
+
+  /** Merges the copies that stores have sent. */
+  public void drainInbox() {
+    for (KeyValue sent : meta.prefix(MetadataKeys.INBOX_PREFIX)) {
+      String key = sent.getKey().toStringUtf8();
+      try {
+        merge(MetadataCopy.parse(sent.getValue().toByteArray()));
+      } catch (IOException e) {
+        LOG.atWarn()
+            .addKeyValue("key", key)
+            .addKeyValue("error", e.getMessage())
+            .log("ignored a corrupt copy of PD's metadata");
+      }
+      meta.delete(key);
+    }
+  }
+
+  public void merge(MetadataCopy copy) {
+    if (copy.clusterId() != session.clusterId()) {
+      return;
+    }
+    MetadataCopy.Seen seen = copy.seen();
+    boolean lost =
+        !LeaderHistory.parse(meta.text(MetadataKeys.HISTORY))
+            .includes(seen.leaderId(), seen.millis());
+    session.ids().continueAfter(Math.max(seen.highestId(), number(copy, paths.allocId())), lost);
+    session
+        .oracle()
+        .raise(TimestampOracle.compose(lost ? seen.boundMillis() : seen.millis() + POLL_MILLIS, 0));
+    if (copy.policy().getVersion() > MemberAccess.stored(meta).getVersion()) {
+      meta.put(AccessPolicy.KEY, copy.policy().toByteArray());
+    }
+    if (lost) {
+      session.keyspaces().skipTo(number(copy, paths.keyspaceAllocId()) + KEYSPACE_MARGIN);
+    }
+    session.restoreKeyspaces(keyspaces(copy));
+    copy.safePoints()
+        .forEach((scope, safePoint) -> session.gc().restoreSafePoint(GcScope.of(scope), safePoint));
+    if (lost) {
+      session.gc().pause(GC_BARRIER, GC_PAUSE.toSeconds());
+      LOG.atWarn()
+          .addKeyValue("store_id", copy.storeId())
+          .addKeyValue("differing_settings", differingSettings(copy))
+          .log(
+              "PD has lost recent history; recovered IDs, timestamps, access rules, keyspaces and"
+                  + " safe points from a store, and paused GC for a day");
+    }
+  }
+
+  private static long number(MetadataCopy copy, String path) {
+    ByteString stored = copy.pairs().get(path);
+    return stored == null || stored.size() != Long.BYTES ? 0 : MetaKv.number(stored.toByteArray());
+  }
+
+  private List<KeyspaceMeta> keyspaces(MetadataCopy copy) {
+    List<KeyspaceMeta> keyspaces = new ArrayList<>();
+    under(copy, paths.keyspaceMetaPrefix())
+        .forEach((key, value) -> {
+          try {
+            keyspaces.add(KeyspaceMeta.parseFrom(value));
+          } catch (InvalidProtocolBufferException e) {
+            LOG.atWarn()
+                .addKeyValue("key", key)
+                .log("ignored a corrupt keyspace in a store's copy");
+          }
+        });
+    return keyspaces;
+  }
+
+  private List<String> differingSettings(MetadataCopy copy) {
+    List<String> differing = new ArrayList<>();
+    List.of(
+            Map.entry("config", paths.config()),
+            Map.entry("placement rules", paths.rulePrefix()),
+            Map.entry("rule groups", paths.ruleGroupPrefix()),
+            Map.entry("region labels", paths.regionLabelPrefix()),
+            Map.entry("schedulers", paths.schedulerPrefix()),
+            Map.entry("resource groups", "resource_group/"))
+        .forEach(setting -> {
+          Map<String, ByteString> own = new HashMap<>();
+          meta.prefix(setting.getValue())
+              .forEach(pair -> own.put(pair.getKey().toStringUtf8(), pair.getValue()));
+          if (!own.equals(under(copy, setting.getValue()))) {
+            differing.add(setting.getKey());
+          }
+        });
+    return differing;
+  }
+
+  static Map<String, ByteString> under(MetadataCopy copy, String prefix) {
+    return copy.pairs().entrySet().stream()
+        .filter(pair -> pair.getKey().startsWith(prefix))
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+}

@@ -1,0 +1,172 @@
+package io.rutile.pd.restore;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.base.clock.Clock;
+import io.rutile.meta.MetaKv;
+import io.rutile.meta.MetaStoreException;
+import io.rutile.pd.meta.MetaPaths;
+import io.rutile.pd.takeover.Inheritance;
+import io.rutile.proto.metapb.Store;
+import io.rutile.rpc.access.AccessPolicy;
+import io.rutile.rpc.metadata.MetadataCopy;
+import io.rutile.rpc.metadata.MetadataKeys;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Prepares the data of a PD that has none, from the copies that the stores keep. The newest copy
+ * supplies the settings, and all of them go into the inbox, which the first leader merges before it
+ * serves. Stores that are down send theirs when they return. Stateless; blocks.
+ */
+public final class Rebuild {
+  private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
+
+  /** A store that has not heard from PD for this long has lost it, not just its leader. */
+  private static final Duration SILENCE = Duration.ofSeconds(10);
+
+  private Rebuild() {}
+
+  /**
+   * Does nothing where it has succeeded before.
+   *
+   * @param directory of the new member's data
+   * @param seeds the status address of at least one store; the others are found through its copy
+   * @throws MetaStoreException if the directory is in use, no store has a copy, or PD still runs
+   */
+  public static void run(Path directory, List<String> seeds, StoreCopies stores, Clock clock) {
+    Inheritance inheritance = new Inheritance(directory);
+    if (Files.exists(directory.resolve("identity"))) {
+      if (!inheritance.exists()) {
+        throw refused(directory + " holds a PD member's data; use an empty data directory");
+      }
+      LOG.warn("--rebuild-from was applied at an earlier start and is ignored; remove the flag");
+      return;
+    }
+    StoreCopies.Answers answers = survey(seeds, stores);
+    long waitMillis = SILENCE.toMillis() - shortestSilence(answers);
+    if (waitMillis > 0) {
+      LOG.info("checking that the old PD is gone");
+      clock.awaitMonotonic(clock.monotonicNanos() + Duration.ofMillis(waitMillis).toNanos());
+      answers = survey(seeds, stores);
+      if (shortestSilence(answers) < SILENCE.toMillis()) {
+        throw refused(
+            "a store still hears from a PD leader; stop all members of the old PD, or add this one"
+                + " to it with --join");
+      }
+    }
+    inheritance.keep(pairs(answers.copies()));
+    report(answers);
+  }
+
+  private static long shortestSilence(StoreCopies.Answers answers) {
+    return answers.copies().stream().mapToLong(c -> c.seen().silentMillis()).min().orElseThrow();
+  }
+
+  /** Asks the seeds, then every store that a copy names. */
+  private static StoreCopies.Answers survey(List<String> seeds, StoreCopies stores) {
+    List<MetadataCopy> copies = new ArrayList<>();
+    Map<String, String> failures = new TreeMap<>();
+    Set<String> asked = new TreeSet<>();
+    Set<String> next = new TreeSet<>(seeds);
+    while (!next.isEmpty()) {
+      StoreCopies.Answers answers = stores.ask(next);
+      asked.addAll(next);
+      failures.putAll(answers.failures());
+      for (MetadataCopy copy : answers.copies()) {
+        if (copies.isEmpty() || copies.getFirst().clusterId() == copy.clusterId()) {
+          copies.add(copy);
+          next.addAll(StoreCopies.addresses(stores(copy)));
+        } else if (asked.size() == Set.copyOf(seeds).size()) {
+          throw refused("the given stores belong to different clusters");
+        }
+      }
+      next.removeAll(asked);
+    }
+    if (copies.stream().noneMatch(Rebuild::isComplete)) {
+      throw refused("no store gave a copy of its metadata: " + failures);
+    }
+    return new StoreCopies.Answers(copies, failures);
+  }
+
+  private static boolean isComplete(MetadataCopy copy) {
+    return copy.pairs().containsKey(new MetaPaths(copy.clusterId()).cluster());
+  }
+
+  private static List<Store> stores(MetadataCopy copy) {
+    List<Store> stores = new ArrayList<>();
+    String prefix = new MetaPaths(copy.clusterId()).storePrefix();
+    for (ByteString stored : CopyMerge.under(copy, prefix).values()) {
+      try {
+        stores.add(Store.parseFrom(stored));
+      } catch (InvalidProtocolBufferException e) {
+        throw refused("store " + copy.storeId() + " has a corrupt list of stores");
+      }
+    }
+    return stores;
+  }
+
+  private static MetadataCopy newest(List<MetadataCopy> copies) {
+    return copies.stream()
+        .filter(Rebuild::isComplete)
+        .max(Comparator.comparingLong(Rebuild::windowOf))
+        .orElseThrow();
+  }
+
+  /** The TSO window dates the pairs, which are older than the rest of a copy. */
+  private static long windowOf(MetadataCopy copy) {
+    ByteString window = copy.pairs().get(new MetaPaths(copy.clusterId()).timestamp());
+    return window == null ? 0 : MetaKv.number(window.toByteArray());
+  }
+
+  private static Map<String, byte[]> pairs(List<MetadataCopy> copies) {
+    MetadataCopy newest = newest(copies);
+    Map<String, byte[]> pairs = new HashMap<>();
+    newest.pairs().forEach((key, value) -> pairs.put(key, value.toByteArray()));
+    pairs.put(MetaPaths.CLUSTER_ID, MetaKv.number(newest.clusterId()));
+    copies.stream()
+        .map(MetadataCopy::policy)
+        .filter(policy -> policy.getVersion() > 0)
+        .max(Comparator.comparingLong(policy -> policy.getVersion()))
+        .ifPresent(policy -> pairs.put(AccessPolicy.KEY, policy.toByteArray()));
+    copies.forEach(copy -> pairs.put(MetadataKeys.INBOX_PREFIX + copy.storeId(), copy.toBytes()));
+    return pairs;
+  }
+
+  private static void report(StoreCopies.Answers answers) {
+    answers
+        .failures()
+        .forEach((address, reason) ->
+            LOG.atWarn()
+                .addKeyValue("status_addr", address)
+                .addKeyValue("error", reason)
+                .log("a store gave no copy of PD's metadata; PD merges it when the store returns"));
+    MetadataCopy newest = newest(answers.copies());
+    LOG.atInfo()
+        .addKeyValue("cluster_id", Long.toUnsignedString(newest.clusterId()))
+        .addKeyValue(
+            "stores", answers.copies().stream().map(MetadataCopy::storeId).distinct().count())
+        .log(
+            "rebuilt PD from the stores: config, placement rules, schedulers, resource groups,"
+                + " keyspaces, safe points, GC barriers and access rules");
+    LOG.warn(
+        "not recovered: settings and keyspaces from the old PD's last seconds, the other PD members,"
+            + " log backup tasks, TiCDC changefeeds, all other keys of etcd clients, and the"
+            + " dashboard's history");
+  }
+
+  private static MetaStoreException refused(String text) {
+    return new MetaStoreException(MetaStoreException.Kind.MEMBER, "cannot rebuild PD: " + text);
+  }
+}

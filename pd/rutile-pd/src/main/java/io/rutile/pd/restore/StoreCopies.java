@@ -1,0 +1,94 @@
+package io.rutile.pd.restore;
+
+import io.rutile.base.release.StoreProgram;
+import io.rutile.base.text.Causes;
+import io.rutile.proto.metapb.Store;
+import io.rutile.proto.metapb.StoreState;
+import io.rutile.rpc.metadata.MetadataCopy;
+import io.rutile.rpc.tls.TlsIdentity;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the status ports of stores for their copies of PD's metadata, all at once. Blocks.
+ *
+ * @param tls null for plain text
+ */
+public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
+  /**
+   * @param failures the reason, by the address that gave no copy
+   */
+  public record Answers(List<MetadataCopy> copies, Map<String, String> failures) {}
+
+  /** The status addresses of the stores that can have a copy. */
+  public static List<String> addresses(Collection<Store> stores) {
+    return stores.stream()
+        .filter(store -> store.getState() != StoreState.Tombstone)
+        .filter(store -> StoreProgram.of(store.getGitHash(), "") == StoreProgram.RUTILE)
+        .map(Store::getStatusAddress)
+        .filter(address -> !address.isEmpty())
+        .toList();
+  }
+
+  public Answers ask(Collection<String> addresses) {
+    List<MetadataCopy> copies = new ArrayList<>();
+    Map<String, String> failures = new TreeMap<>();
+    if (addresses.isEmpty()) {
+      return new Answers(copies, failures);
+    }
+    HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+    if (tls != null) {
+      builder.sslContext(tls.httpClientContext());
+    }
+    HttpClient client = builder.build();
+    try {
+      Map<String, CompletableFuture<HttpResponse<byte[]>>> replies = new LinkedHashMap<>();
+      addresses.forEach(address -> replies.put(address, send(client, address)));
+      replies.forEach((address, reply) -> {
+        try {
+          copies.add(parse(reply.join()));
+        } catch (IOException | CompletionException e) {
+          failures.put(address, Causes.describe(e));
+        }
+      });
+    } finally {
+      client.shutdownNow();
+    }
+    return new Answers(copies, failures);
+  }
+
+  private CompletableFuture<HttpResponse<byte[]>> send(HttpClient client, String address) {
+    String scheme = address.contains("://") ? "" : tls == null ? "http://" : "https://";
+    try {
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create(scheme + address + MetadataCopy.PATH)).build();
+      return client
+          .sendAsync(request, HttpResponse.BodyHandlers.ofByteArray())
+          .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (IllegalArgumentException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static MetadataCopy parse(HttpResponse<byte[]> reply) throws IOException {
+    return switch (reply.statusCode()) {
+      case 200 -> MetadataCopy.parse(reply.body());
+      case 404 -> throw new IOException("it has no copy of PD's metadata");
+      default -> throw new IOException("HTTP status " + reply.statusCode());
+    };
+  }
+}

@@ -1,0 +1,58 @@
+package io.rutile.server.identity;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.proto.etcdserverpb.Compare;
+import io.rutile.proto.etcdserverpb.PutRequest;
+import io.rutile.proto.etcdserverpb.RequestOp;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/** {@link PdKeys} over the PD client. Thread-safe; an interrupt ends a call. */
+public record ClientPdKeys(PdClient client) implements PdKeys {
+  @Override
+  public @Nullable String get(String key) {
+    var found = await(client.metaGet(key.getBytes(UTF_8), Bytes.EMPTY));
+    return found.isEmpty() ? null : found.getFirst().getValue().toStringUtf8();
+  }
+
+  @Override
+  public boolean compareAndSet(String key, @Nullable String expected, String value) {
+    Compare.Builder unchanged =
+        Compare.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setResult(Compare.CompareResult.EQUAL);
+    if (expected == null) {
+      unchanged.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(0);
+    } else {
+      unchanged.setTarget(Compare.CompareTarget.VALUE).setValue(ByteString.copyFromUtf8(expected));
+    }
+    TxnRequest write = put(key, ByteString.copyFromUtf8(value)).addCompare(unchanged).build();
+    return await(client.metaTxn(write)).getSucceeded();
+  }
+
+  /** A transaction that writes one key. */
+  public static TxnRequest.Builder put(String key, ByteString value) {
+    PutRequest.Builder put =
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value);
+    return TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put));
+  }
+
+  /** Waits for a call of the PD client, and throws what it failed with. */
+  public static <T> T await(CompletableFuture<T> call) {
+    try {
+      return call.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new PdException(PdException.Kind.CLOSED, "interrupted while waiting for PD", e);
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.rutile.server.identity;
+
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.store.StoreRefusedException;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The API version that all stores of a cluster must have. It decides how values are stored, so a
+ * store with another one misreads what it is sent, and its compactions delete it. The first store
+ * to ask records its own in PD. Stateless.
+ */
+public final class ClusterApiVersion {
+  public static final String KEY = "/rutile/stores/api-version";
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterApiVersion.class);
+
+  private ClusterApiVersion() {}
+
+  /**
+   * @param isMember whether the store has joined before. It is not refused then, since its regions
+   *     may need it for their majority.
+   * @param others the version of the stores that are in the cluster. Earlier releases record none.
+   * @throws StoreRefusedException if a new store has another version than the cluster
+   */
+  public static void check(
+      PdKeys pd, APIVersion own, boolean isMember, Supplier<Optional<APIVersion>> others) {
+    String wanted = settings(own);
+    String recorded = pd.get(KEY);
+    if (recorded == null) {
+      String first = settings(isMember ? own : others.get().orElse(own));
+      recorded = pd.compareAndSet(KEY, null, first) ? first : pd.get(KEY);
+    }
+    if (recorded == null || recorded.equals(wanted)) {
+      return;
+    }
+    String mismatch = "the cluster has " + recorded + ", but this store has " + wanted;
+    if (!isMember) {
+      throw new StoreRefusedException(
+          "this store cannot join the cluster: " + mismatch + "; give it the cluster's settings");
+    }
+    LOG.error(
+        "{}; RawKV values are misread until the stores with the wrong settings are replaced",
+        mismatch);
+  }
+
+  private static String settings(APIVersion api) {
+    return "storage.api-version = "
+        + (api == APIVersion.V2 ? 2 : 1)
+        + " and storage.enable-ttl = "
+        + (api != APIVersion.V1);
+  }
+}

@@ -1,0 +1,176 @@
+package io.rutile.server.identity;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
+import io.rutile.base.text.Texts;
+import io.rutile.store.StoreRefusedException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells a store's own data directory from an old image or a clone of it. Either has forgotten
+ * entries that the store acknowledged and votes that it cast, so it must not take part in Raft.
+ *
+ * <p>A running store counts up every {@link #INTERVAL}, first on its disk and then in PD, so the
+ * disk is never behind PD unless it was replaced by a copy. That is checked before any peer starts.
+ * A copy that is too fresh to be behind waits, if it starts at another place, to see whether the
+ * original still counts. Should two processes run all the same, the one that finds the other's
+ * count in PD stops.
+ *
+ * <p>PD's record may be lost or old, and the disk may have none. Both only weaken the check.
+ *
+ * <p>Used by one thread at a time; methods block.
+ */
+public final class DiskGeneration {
+  public static final Duration INTERVAL = Duration.ofSeconds(3);
+
+  private static final Logger LOG = LoggerFactory.getLogger(DiskGeneration.class);
+  private static final Duration ORIGINAL_SILENCE = INTERVAL.multipliedBy(2).plusSeconds(1);
+  private static final Duration POLL = Duration.ofMillis(250);
+
+  /** Where the store keeps its count. Its {@code toString} names that for the operator. */
+  public interface Disk {
+    OptionalLong read() throws IOException;
+
+    /** Durable when it returns. */
+    void write(long generation) throws IOException;
+  }
+
+  /**
+   * One run of a store.
+   *
+   * @param incarnation random, and different after every restart
+   * @param place its address and data directory
+   */
+  public record Run(long storeId, long incarnation, String place) {}
+
+  /** PD's record of a store. */
+  private record Record(long generation, long incarnation, boolean running, String place) {
+    static final Record NONE = new Record(0, 0, false, "");
+
+    static Record parse(@Nullable String text) {
+      String[] fields = text == null ? new String[0] : text.split(" ", 4);
+      try {
+        return fields.length < 4
+            ? NONE
+            : new Record(
+                Long.parseLong(fields[0]),
+                Long.parseLong(fields[1]),
+                fields[2].equals("running"),
+                fields[3]);
+      } catch (NumberFormatException e) {
+        return NONE;
+      }
+    }
+
+    String text() {
+      return generation + " " + incarnation + (running ? " running " : " stopped ") + place;
+    }
+  }
+
+  private final Run self;
+  private final Disk disk;
+  private final PdKeys pd;
+  private final Clock clock;
+  private final String key;
+
+  /** The last generation that PD is known to have had; the disk has this one or the next. */
+  private long confirmed;
+
+  private @Nullable String recorded;
+
+  public DiskGeneration(Run self, Disk disk, PdKeys pd, Clock clock) {
+    this.self = self;
+    this.disk = disk;
+    this.pd = pd;
+    this.clock = clock;
+    this.key = "/rutile/stores/" + self.storeId() + "/generation";
+  }
+
+  /**
+   * Checks the data directory. Call it before any peer starts, and {@link #advance} right after.
+   *
+   * @param isOnlyStore whether the cluster has no other store, so that even old data is the best
+   * @throws StoreRefusedException if it is a copy; nothing has been changed then
+   */
+  public void check(boolean isOnlyStore) throws IOException {
+    OptionalLong own = disk.read();
+    recorded = pd.get(key);
+    Record last = Record.parse(recorded);
+    boolean behind = own.isPresent() && own.getAsLong() < last.generation;
+    if (behind && !isOnlyStore) {
+      throw outdated(own.getAsLong(), last);
+    }
+    if (last.running && !last.place.equals(self.place)) {
+      awaitSilence(last);
+    }
+    if (behind) {
+      LOG.atWarn()
+          .addKeyValue("store_id", self.storeId)
+          .log("the data directory of the only store is an old copy, later writes are lost");
+    }
+    confirmed = Math.max(own.orElse(0), last.generation);
+  }
+
+  private void awaitSilence(Record last) {
+    LOG.atInfo()
+        .addKeyValue("last_seen", last.place)
+        .log("the store has moved without a clean stop, checking that it no longer runs there");
+    long deadline = clock.monotonicNanos() + ORIGINAL_SILENCE.toNanos();
+    while (clock.monotonicNanos() - deadline < 0
+        && clock.awaitMonotonic(clock.monotonicNanos() + POLL.toNanos())) {
+      Record now = Record.parse(pd.get(key));
+      if (!now.equals(last)) {
+        throw duplicate(now);
+      }
+    }
+  }
+
+  /**
+   * Counts up.
+   *
+   * @param running false for the last call, after the store has stopped
+   * @throws StoreRefusedException if another process has taken over this store's identity
+   * @throws RutileException if PD did not record it; the next call makes up for that
+   */
+  public void advance(boolean running) throws IOException {
+    disk.write(confirmed + 1);
+    for (int attempt = 0; attempt < 2; attempt++) {
+      Record next = new Record(confirmed + 1, self.incarnation, running, self.place);
+      if (pd.compareAndSet(key, recorded, next.text())) {
+        recorded = next.text();
+        confirmed = next.generation;
+        return;
+      }
+      String found = pd.get(key);
+      Record other = Record.parse(found);
+      if (other.incarnation != self.incarnation && other.generation > confirmed) {
+        throw duplicate(other);
+      }
+      recorded = found;
+    }
+  }
+
+  private StoreRefusedException outdated(long generation, Record last) {
+    return new StoreRefusedException(
+        Texts.format(
+            "the data directory is an old copy of store %d, such as a disk snapshot or a clone: it"
+                + " has generation %d, but the store reached %d at %s. It has lost writes and votes,"
+                + " so it must not rejoin. If the original is gone, run `pd-ctl store delete %d`."
+                + " Then start this one with an empty data directory. Only if the other replicas are"
+                + " lost too, delete %s to start with the old data",
+            self.storeId, generation, last.generation, last.place, self.storeId, disk));
+  }
+
+  private StoreRefusedException duplicate(Record other) {
+    return new StoreRefusedException(
+        Texts.format(
+            "store %d is also running at %s, so one data directory is a copy of the other. To add a"
+                + " store, start it with an empty data directory",
+            self.storeId, other.place));
+  }
+}

@@ -1,0 +1,18 @@
+package io.rutile.server.identity;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Text values in PD's key-value store. Methods block, and throw a {@link
+ * io.rutile.base.error.RutileException} when PD refuses or does not answer.
+ */
+public interface PdKeys {
+  @Nullable String get(String key);
+
+  /**
+   * Returns whether the value was replaced.
+   *
+   * @param expected null if the key must be absent
+   */
+  boolean compareAndSet(String key, @Nullable String expected, String value);
+}

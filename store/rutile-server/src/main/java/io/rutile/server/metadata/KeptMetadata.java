@@ -1,0 +1,174 @@
+package io.rutile.server.metadata;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.file.AtomicFile;
+import io.rutile.proto.accesspb.Policy;
+import io.rutile.rpc.metadata.LeaderHistory;
+import io.rutile.rpc.metadata.MetadataCopy;
+import io.rutile.txn.gc.SafePoints;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A store's {@link MetadataCopy}, in memory and in its data directory. The access policy and the
+ * safe points in it never go back, whatever PD says. Thread-safe; no lock is held during I/O.
+ */
+public final class KeptMetadata {
+  public static final String FILE = "pd-metadata";
+
+  private static final Logger LOG = LoggerFactory.getLogger(KeptMetadata.class);
+
+  /** Covers the age of a timestamp when it arrived, and a change of leader after it. */
+  private static final long SLACK_MILLIS = 4_000;
+
+  /** Covers the time that a store can have run after it last wrote the file. */
+  private static final long UNSAVED_MILLIS = 15_000;
+
+  private final Path file;
+  private final Clock clock;
+  private volatile LongSupplier highestLocalId = () -> 0;
+  private volatile LongSupplier highestReadMillis = () -> 0;
+
+  // Guarded by this.
+  private final Map<Long, Long> safePoints = new HashMap<>();
+  private Map<String, ByteString> pairs = Map.of();
+  private Policy policy = Policy.getDefaultInstance();
+  private long clusterId;
+  private long storeId;
+  private long leaderId;
+  private long seenMillis;
+  private long boundMillis;
+  private long heardNanos;
+  private long highestSavedId;
+
+  private KeptMetadata(Path file, Clock clock) {
+    this.file = file;
+    this.clock = clock;
+    this.heardNanos = clock.monotonicNanos();
+  }
+
+  /** A file that is missing or corrupt is an empty copy, which the next contact with PD fills. */
+  public static KeptMetadata load(Path dataDirectory, Clock clock) {
+    KeptMetadata kept = new KeptMetadata(dataDirectory.resolve(FILE), clock);
+    try {
+      if (Files.exists(kept.file)) {
+        kept.restore(MetadataCopy.parse(Files.readAllBytes(kept.file)));
+      }
+    } catch (IOException e) {
+      LOG.atWarn()
+          .addKeyValue("file", kept.file)
+          .addKeyValue("error", e.getMessage())
+          .log("failed to read the copy of PD's metadata, fetching a new one");
+    }
+    return kept;
+  }
+
+  private synchronized void restore(MetadataCopy copy) {
+    clusterId = copy.clusterId();
+    storeId = copy.storeId();
+    leaderId = copy.seen().leaderId();
+    seenMillis = copy.seen().millis();
+    boundMillis = copy.seen().boundMillis() + UNSAVED_MILLIS;
+    highestSavedId = copy.seen().highestId();
+    policy = copy.policy();
+    safePoints.putAll(copy.safePoints());
+    pairs = copy.pairs();
+  }
+
+  /** The store runs in this cluster. What is kept of another one is dropped. */
+  public synchronized void join(long cluster) {
+    if (clusterId != cluster) {
+      MetadataCopy.Seen nothing = new MetadataCopy.Seen(0, 0, 0, 0, 0);
+      safePoints.clear();
+      restore(
+          new MetadataCopy(cluster, 0, nothing, Policy.getDefaultInstance(), Map.of(), Map.of()));
+    }
+  }
+
+  /**
+   * The store serves.
+   *
+   * @param highestId of its regions and their peers
+   * @param highestReadMillis the physical part of the newest timestamp that a client has read at
+   */
+  public synchronized void bind(
+      long store, LongSupplier highestId, LongSupplier highestReadMillis) {
+    this.storeId = store;
+    this.highestLocalId = highestId;
+    this.highestReadMillis = highestReadMillis;
+  }
+
+  /** Returns the policy to enforce: PD's, unless the store has seen a newer one. */
+  public synchronized Policy onPolicy(Policy fromPd) {
+    if (fromPd.getVersion() >= policy.getVersion()) {
+      policy = fromPd;
+    }
+    return policy;
+  }
+
+  synchronized Policy policy() {
+    return policy;
+  }
+
+  public synchronized SafePoints onSafePoints(SafePoints fromPd) {
+    safePoints.merge(MetadataCopy.CLUSTER_SCOPE, fromPd.cluster(), Math::max);
+    fromPd
+        .keyspaces()
+        .forEach((id, safePoint) -> safePoints.merge((long) id, safePoint, Math::max));
+    return fromPd;
+  }
+
+  /** Whether PD has lost history that this store has seen. */
+  synchronized boolean isAheadOf(LeaderHistory history) {
+    return leaderId != 0 && !history.includes(leaderId, seenMillis);
+  }
+
+  synchronized void onTimestamp(long leader, long physicalMillis) {
+    leaderId = leader;
+    seenMillis = physicalMillis;
+    boundMillis = physicalMillis + SLACK_MILLIS;
+    heardNanos = clock.monotonicNanos();
+  }
+
+  synchronized void onPairs(Map<String, ByteString> fromPd) {
+    pairs = Map.copyOf(fromPd);
+  }
+
+  /** Empty until the store has heard from a PD that can use it. */
+  public Optional<MetadataCopy> copy() {
+    long localId = highestLocalId.getAsLong();
+    long readMillis = highestReadMillis.getAsLong();
+    synchronized (this) {
+      if (leaderId == 0) {
+        return Optional.empty();
+      }
+      long silentMillis = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - heardNanos);
+      highestSavedId = Math.max(highestSavedId, Math.max(localId, storeId));
+      MetadataCopy.Seen seen =
+          new MetadataCopy.Seen(
+              leaderId,
+              seenMillis,
+              Math.max(boundMillis + silentMillis, readMillis + 1),
+              silentMillis,
+              highestSavedId);
+      return Optional.of(new MetadataCopy(clusterId, storeId, seen, policy, safePoints, pairs));
+    }
+  }
+
+  /** Called by one thread at a time. */
+  void save() throws IOException {
+    Optional<MetadataCopy> copy = copy();
+    if (copy.isPresent()) {
+      AtomicFile.replace(file, copy.get().toBytes());
+    }
+  }
+}

@@ -1,0 +1,184 @@
+package io.rutile.server.metadata;
+
+import static io.rutile.server.identity.ClientPdKeys.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.proto.metastoragepb.KeyValue;
+import io.rutile.rpc.access.AccessPolicy;
+import io.rutile.rpc.metadata.LeaderHistory;
+import io.rutile.rpc.metadata.MetadataCopy;
+import io.rutile.rpc.metadata.MetadataKeys;
+import io.rutile.server.identity.ClientPdKeys;
+import io.rutile.server.identity.ClusterApiVersion;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a store's {@link KeptMetadata} and {@link ClusterClock} current.
+ *
+ * <p>A PD that has lost history must not overwrite the only record of it. The store then hands its
+ * copy to PD, and follows PD again only after PD has merged it. With TiKV's PD or an earlier
+ * release, which publish no history, only the clock is kept.
+ *
+ * <p>Used by one thread at a time; methods block.
+ */
+public final class MetadataSync {
+  public static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  private static final Logger LOG = LoggerFactory.getLogger(MetadataSync.class);
+  private static final Duration SAVE_INTERVAL = Duration.ofSeconds(10);
+
+  /** Large metadata is read less often, so that it costs PD no more than this for each store. */
+  private static final long READ_BYTES_PER_SECOND = 50_000;
+
+  /** PD's own keys outside its root. Those of clients are left out: they may hold credentials. */
+  private static final List<String> OTHER_PREFIXES =
+      List.of("/rutile/gc/", "resource_group/", ClusterApiVersion.KEY);
+
+  private final PdClient pd;
+  private final KeptMetadata kept;
+  private final ClusterClock time;
+  private final Clock clock;
+  private volatile Runnable onMerged = () -> {};
+
+  private @Nullable String handedOver;
+  private volatile long nextReadNanos;
+  private long nextSaveNanos;
+  private long savedPolicyVersion;
+
+  public MetadataSync(PdClient pd, KeptMetadata kept, ClusterClock time, Clock clock) {
+    this.pd = pd;
+    this.kept = kept;
+    this.time = time;
+    this.clock = clock;
+    this.nextReadNanos = clock.monotonicNanos();
+    this.nextSaveNanos = nextReadNanos;
+  }
+
+  /**
+   * The store has registered, so the list of stores has changed. Any thread.
+   *
+   * @param register runs after PD has merged this store's copy, since PD may not know the store
+   */
+  public void onRegistered(Runnable register) {
+    onMerged = register;
+    nextReadNanos = clock.monotonicNanos();
+  }
+
+  /**
+   * Returns false while PD has yet to merge this store's copy, or if its leader has just changed.
+   *
+   * @throws PdException if PD refuses or does not answer
+   */
+  public boolean exchange() {
+    // In this order, the timestamp is not from a later leader than the history names.
+    long millis = TimeStamp.physicalMillis(await(pd.tso()));
+    Map<String, ByteString> leader = published();
+    String ahead = leader.getOrDefault(MetadataKeys.TSO_AHEAD, ByteString.EMPTY).toStringUtf8();
+    time.onPdTime(millis - (ahead.matches("\\d{1,18}") ? Long.parseLong(ahead) : 0));
+    LeaderHistory history =
+        LeaderHistory.parse(
+            leader.getOrDefault(MetadataKeys.HISTORY, ByteString.EMPTY).toStringUtf8());
+    if (history.current() == 0) {
+      return true;
+    }
+    boolean lost = kept.isAheadOf(history);
+    if (lost && !handOver(history)) {
+      return false;
+    }
+    if ((lost || clock.monotonicNanos() - nextReadNanos >= 0) && !readPairs(history)) {
+      return false;
+    }
+    handedOver = null;
+    kept.onTimestamp(history.current(), millis);
+    if (lost) {
+      onMerged.run();
+    }
+    return true;
+  }
+
+  private Map<String, ByteString> published() {
+    try {
+      return prefix(MetadataKeys.LEADER_PREFIX);
+    } catch (PdException e) {
+      if (e.kind() == PdException.Kind.UNIMPLEMENTED) {
+        return Map.of();
+      }
+      throw e;
+    }
+  }
+
+  /** Returns whether PD has merged the copy. */
+  private boolean handOver(LeaderHistory history) {
+    MetadataCopy copy = kept.copy().orElseThrow();
+    String key = MetadataKeys.INBOX_PREFIX + copy.storeId();
+    String offer = key + " " + history.current();
+    if (offer.equals(handedOver)) {
+      return await(pd.metaGet(key.getBytes(UTF_8), Bytes.EMPTY)).isEmpty();
+    }
+    await(pd.metaTxn(ClientPdKeys.put(key, ByteString.copyFrom(copy.toBytes())).build()));
+    handedOver = offer;
+    LOG.warn("PD has lost recent history, sending it this store's copy of its metadata");
+    return false;
+  }
+
+  /** Returns false if the leader changed meanwhile. */
+  private boolean readPairs(LeaderHistory history) {
+    String root = "/pd/" + Long.toUnsignedString(pd.clusterId());
+    // The region map is left out, since stores report it.
+    Map<String, ByteString> pairs = range(root + "/", root + "/raft/r/");
+    pairs.putAll(range(root + "/raft/r0", root + "0"));
+    OTHER_PREFIXES.forEach(prefix -> pairs.putAll(prefix(prefix)));
+    ByteString policy = prefix(AccessPolicy.KEY).get(AccessPolicy.KEY);
+    ByteString after = published().getOrDefault(MetadataKeys.HISTORY, ByteString.EMPTY);
+    if (LeaderHistory.parse(after.toStringUtf8()).current() != history.current()) {
+      return false;
+    }
+    kept.onPolicy(AccessPolicy.parse(policy == null ? null : policy.toByteArray()));
+    kept.onPairs(pairs);
+    long bytes =
+        pairs.entrySet().stream().mapToLong(e -> e.getKey().length() + e.getValue().size()).sum();
+    long seconds = Math.max(SAVE_INTERVAL.toSeconds(), bytes / READ_BYTES_PER_SECOND);
+    nextSaveNanos = clock.monotonicNanos();
+    // Until the cluster is bootstrapped, there is nothing to rebuild it from.
+    boolean complete = pairs.containsKey(root + "/raft");
+    nextReadNanos = nextSaveNanos + (complete ? TimeUnit.SECONDS.toNanos(seconds) : 0);
+    return true;
+  }
+
+  /** Writes the file if it is due, or if the access policy has changed. */
+  public void save(boolean now) throws IOException {
+    long policyVersion = kept.policy().getVersion();
+    if (now || policyVersion != savedPolicyVersion || clock.monotonicNanos() - nextSaveNanos >= 0) {
+      nextSaveNanos = clock.monotonicNanos() + SAVE_INTERVAL.toNanos();
+      savedPolicyVersion = policyVersion;
+      kept.save();
+    }
+  }
+
+  private Map<String, ByteString> prefix(String prefix) {
+    int last = prefix.length() - 1;
+    return range(prefix, prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
+  }
+
+  private Map<String, ByteString> range(String start, String end) {
+    Map<String, ByteString> pairs = new HashMap<>();
+    for (KeyValue pair : await(pd.metaGet(start.getBytes(UTF_8), end.getBytes(UTF_8)))) {
+      pairs.put(pair.getKey().toStringUtf8(), pair.getValue());
+    }
+    return pairs;
+  }
+}

@@ -1,0 +1,144 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Randoms;
+import io.rutile.base.thread.Fatal;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.server.identity.ClientPdKeys;
+import io.rutile.server.identity.ClusterApiVersion;
+import io.rutile.server.identity.DiskGeneration;
+import io.rutile.server.identity.GenerationFile;
+import io.rutile.server.identity.PdKeys;
+import io.rutile.store.StoreRefusedException;
+import io.rutile.store.peer.OutdatedDataException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the checks of {@code io.rutile.server.identity} while a store starts, and keeps its
+ * generation counting. A start waits for a PD that is away, but goes on without a check that PD
+ * cannot support. Used by the thread that starts and stops the store.
+ */
+final class IdentityChecks implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(IdentityChecks.class);
+  private static final Duration RETRY = Duration.ofSeconds(1);
+
+  private interface Check {
+    void run() throws IOException;
+  }
+
+  private final PdKeys pd;
+  private final Path directory;
+  private final Clock clock;
+  private final Fatal fatal;
+  private @Nullable Repeating counting;
+  private volatile @Nullable GenerationFile file;
+
+  IdentityChecks(PdClient pd, Path directory, Clock clock, Fatal fatal) {
+    this.pd = new ClientPdKeys(pd);
+    this.directory = directory;
+    this.clock = clock;
+    this.fatal = fatal;
+  }
+
+  /**
+   * @param others the version of the stores in the cluster, for one that has not recorded it
+   */
+  void checkApiVersion(APIVersion own, boolean isMember, Supplier<Optional<APIVersion>> others)
+      throws IOException {
+    passes("the API version", () -> ClusterApiVersion.check(pd, own, isMember, others));
+  }
+
+  /** For the store's threads: if they find the data outdated, that outlasts a restart. */
+  Fatal fatal() {
+    return (reason, cause) -> {
+      GenerationFile disk = file;
+      try {
+        if (disk != null && cause instanceof OutdatedDataException) {
+          disk.markOutdated();
+        }
+      } catch (IOException e) {
+        cause.addSuppressed(e);
+      } finally {
+        fatal.stop(reason, cause);
+      }
+    };
+  }
+
+  /** Refuses a copy of the data directory, and counts generations from now on. */
+  void claim(long storeId, String address, boolean isOnlyStore) throws IOException {
+    GenerationFile disk = new GenerationFile(directory, storeId);
+    file = disk;
+    DiskGeneration generation =
+        new DiskGeneration(
+            new DiskGeneration.Run(
+                storeId,
+                Randoms.system().create("incarnation").nextLong(),
+                address + " in " + directory.toAbsolutePath().normalize()),
+            disk,
+            pd,
+            clock);
+    if (!passes("for an old copy of the data", () -> generation.check(isOnlyStore))) {
+      return;
+    }
+    try {
+      passes("for a clone of the store", () -> generation.advance(true));
+    } catch (IOException e) {
+      // A store must start on a full disk, since only then can data be deleted.
+      LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to write the generation file");
+    }
+    counting =
+        new Repeating(
+            "generation",
+            "failed to record the store's generation",
+            DiskGeneration.INTERVAL,
+            clock,
+            last -> advance(generation, storeId, last));
+  }
+
+  private void advance(DiskGeneration generation, long storeId, boolean last) throws IOException {
+    try {
+      generation.advance(!last);
+    } catch (StoreRefusedException e) {
+      if (!last) {
+        fatal.stop("store " + storeId + " cannot continue safely: " + e.getMessage(), e);
+      }
+    }
+  }
+
+  private boolean passes(String what, Check check) throws IOException {
+    while (true) {
+      try {
+        check.run();
+        return true;
+      } catch (PdException e) {
+        if (e.kind() == PdException.Kind.CLOSED) {
+          throw e;
+        }
+        if (e.kind() != PdException.Kind.UNAVAILABLE) {
+          LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to check {}", what);
+          return false;
+        }
+        LOG.atWarn().addKeyValue("error", e.getMessage()).log("PD is unavailable, retrying");
+        if (!clock.awaitMonotonic(clock.monotonicNanos() + RETRY.toNanos())) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    if (counting != null) {
+      counting.close();
+    }
+  }
+}

@@ -1,0 +1,150 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.access.AccessDeniedException;
+import io.rutile.rpc.access.CallerChain;
+import io.rutile.rpc.access.RequestFilter;
+import io.rutile.rpc.access.Right;
+import io.rutile.rpc.http.HttpRequest;
+import io.rutile.rpc.http.HttpResponse;
+import io.rutile.rpc.http.Router;
+import io.rutile.rpc.metadata.MetadataCopy;
+import io.rutile.server.metadata.ClusterClock;
+import io.rutile.server.metadata.KeptMetadata;
+import io.rutile.server.metadata.MetadataSync;
+import io.rutile.store.RegionStatus;
+import io.rutile.store.Store;
+import io.rutile.store.pd.PdAnswers;
+import io.rutile.txn.storage.TxnStorage;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Wires {@code io.rutile.server.metadata} into a store. Used by the thread that starts and stops
+ * the store.
+ */
+final class PdMemory implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PdMemory.class);
+
+  /** How long a start waits for PD to merge this store's copy. */
+  private static final Duration MERGE_PATIENCE = Duration.ofSeconds(10);
+
+  private static final Duration MERGE_POLL = Duration.ofMillis(200);
+
+  private final Clock clock;
+  private final KeptMetadata kept;
+  private final ClusterClock time;
+  private final AccessControl readers;
+  private @Nullable MetadataSync sync;
+  private @Nullable Repeating syncing;
+
+  PdMemory(Path directory, Clock clock) {
+    this.clock = clock;
+    this.kept = KeptMetadata.load(directory, clock);
+    this.time = new ClusterClock(clock);
+    this.readers = new AccessControl(clock, RequestFilter.REFUSE_ALL);
+  }
+
+  KeptMetadata kept() {
+    return kept;
+  }
+
+  ClusterClock time() {
+    return time;
+  }
+
+  /**
+   * Serves the copy, also while the store waits for a PD that has to be rebuilt from it. The port
+   * has no access policy then, so the one in the copy decides who may read it.
+   */
+  void addTo(Router router) {
+    router.get(MetadataCopy.PATH, this::serve).allow(Right.ANYONE, MetadataCopy.PATH);
+  }
+
+  private HttpResponse serve(HttpRequest request) {
+    MetadataCopy copy = kept.copy().orElse(null);
+    if (copy == null) {
+      return HttpResponse.text(404, "this store has no copy of PD's metadata");
+    }
+    String chain = request.header(CallerChain.HEADER);
+    try {
+      if (chain != null) {
+        readers.update(copy.policy());
+        readers.caller(CallerChain.parse(chain)).require(Right.ADMIN, "GET " + MetadataCopy.PATH);
+      }
+    } catch (AccessDeniedException e) {
+      return HttpResponse.text(e.httpStatus(), String.valueOf(e.getMessage()));
+    }
+    return HttpResponse.bytes(200, "application/octet-stream", copy.toBytes());
+  }
+
+  /** Call it once the data is known to belong to PD's cluster, and before the store registers. */
+  void start(PdClient pd) {
+    kept.join(pd.clusterId());
+    MetadataSync started = new MetadataSync(pd, kept, time, clock);
+    long deadline = clock.monotonicNanos() + MERGE_PATIENCE.toNanos();
+    try {
+      while (!started.exchange() && clock.monotonicNanos() - deadline < 0) {
+        if (!clock.awaitMonotonic(clock.monotonicNanos() + MERGE_POLL.toNanos())) {
+          break;
+        }
+      }
+    } catch (PdException e) {
+      LOG.atWarn().addKeyValue("error", e.getMessage()).log("failed to copy PD's metadata");
+      // Reads need the time, to hide expired keys.
+      time.onPdTime(TimeStamp.physicalMillis(new PdAnswers(clock).await(pd::tso)));
+    }
+    sync = started;
+    syncing =
+        new Repeating(
+            "pd-metadata",
+            "failed to copy PD's metadata",
+            MetadataSync.INTERVAL,
+            clock,
+            last -> {
+              if (!last) {
+                started.exchange();
+              }
+              started.save(last);
+            });
+  }
+
+  /**
+   * @param register makes the store known to PD again
+   */
+  void bind(Store store, TxnStorage storage, Runnable register) {
+    kept.bind(
+        store.storeId(),
+        () -> highestId(store),
+        () -> TimeStamp.physicalMillis(storage.concurrency().maxTs()));
+    if (sync != null) {
+      sync.onRegistered(register);
+    }
+  }
+
+  private static long highestId(Store store) {
+    long highest = 0;
+    for (RegionStatus status : store.regions()) {
+      highest = Math.max(highest, status.region().getId());
+      for (Peer peer : status.region().getPeersList()) {
+        highest = Math.max(highest, Math.max(peer.getId(), peer.getStoreId()));
+      }
+    }
+    return highest;
+  }
+
+  @Override
+  public void close() {
+    if (syncing != null) {
+      syncing.close();
+    }
+  }
+}

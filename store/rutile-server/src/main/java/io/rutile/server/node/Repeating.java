@@ -1,0 +1,84 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.RutileException;
+import io.rutile.base.log.LogThrottle;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repeats a step that may block on PD or the disk, on a thread of its own. A failed step is logged
+ * and tried again at the next interval.
+ */
+final class Repeating implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Repeating.class);
+
+  /** How long the last step may delay a shutdown. */
+  private static final Duration LAST_STEP = Duration.ofSeconds(1);
+
+  interface Step {
+    /**
+     * @param last whether the store is stopping
+     */
+    void run(boolean last) throws IOException;
+  }
+
+  private final String failed;
+  private final Step step;
+  private final LogThrottle failures;
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private final Thread thread;
+
+  /**
+   * @param failed the log message for a step that fails
+   */
+  Repeating(String name, String failed, Duration interval, Clock clock, Step step) {
+    this.failed = failed;
+    this.step = step;
+    this.failures = new LogThrottle(clock, Duration.ofMinutes(1));
+    this.thread = Thread.ofPlatform().daemon().name(name).start(() -> repeat(interval));
+  }
+
+  private void repeat(Duration interval) {
+    try {
+      boolean last = false;
+      while (!last) {
+        last = closing.await(interval.toNanos(), TimeUnit.NANOSECONDS);
+        run(last);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void run(boolean last) {
+    try {
+      step.run(last);
+    } catch (IOException | RutileException e) {
+      if (closing.getCount() > 0 && failures.record() > 0) {
+        LOG.atWarn().addKeyValue("error", e.getMessage()).log(failed);
+      }
+    } catch (RuntimeException e) {
+      if (failures.record() > 0) {
+        LOG.error(failed, e);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    closing.countDown();
+    try {
+      if (!thread.join(LAST_STEP)) {
+        thread.interrupt();
+        thread.join(LAST_STEP);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

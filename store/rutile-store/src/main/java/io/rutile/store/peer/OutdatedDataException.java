@@ -1,0 +1,20 @@
+package io.rutile.store.peer;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+import io.rutile.base.text.Texts;
+
+/** A leader knows that a peer acknowledged entries which its Raft log does not have. */
+public final class OutdatedDataException extends RutileException {
+  OutdatedDataException(long storeId, long regionId, Throwable cause) {
+    super(
+        "KV:Raftstore:Corruption",
+        ErrorCategory.CORRUPTION,
+        Texts.format(
+            "region %d has lost log entries that it acknowledged: the data directory is an old"
+                + " copy, or the disk dropped synced writes. Run `pd-ctl store delete %d`, and start"
+                + " this store with an empty data directory",
+            regionId, storeId),
+        cause);
+  }
+}

@@ -1,0 +1,16 @@
+package io.rutile.txn.raw;
+
+import io.rutile.base.clock.Clock;
+
+/**
+ * A clock that knows of others which may disagree with it. Its {@link #wallMillis} is the earliest
+ * of their times, and keys expire by that. New TTLs are counted from the latest.
+ */
+public interface TtlClock extends Clock {
+  long latestWallMillis();
+
+  /** What a new TTL is counted from, on any clock. */
+  static long startMillis(Clock clock) {
+    return clock instanceof TtlClock several ? several.latestWallMillis() : clock.wallMillis();
+  }
+}

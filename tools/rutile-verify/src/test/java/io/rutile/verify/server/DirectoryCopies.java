@@ -1,0 +1,25 @@
+package io.rutile.verify.server;
+
+import io.rutile.base.file.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/** Disk images of servers that are stopped. */
+final class DirectoryCopies {
+  private DirectoryCopies() {}
+
+  /** Makes {@code target} a copy of {@code source}, whatever it held. */
+  static void replace(Path source, Path target) throws IOException {
+    if (Files.exists(target)) {
+      Directories.delete(target);
+    }
+    Files.createDirectories(target.getParent());
+    try (Stream<Path> files = Files.walk(source)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, target.resolve(source.relativize(file).toString()));
+      }
+    }
+  }
+}
