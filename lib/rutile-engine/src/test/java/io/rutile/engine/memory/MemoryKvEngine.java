@@ -110,6 +110,11 @@ public final class MemoryKvEngine implements KvEngine {
         true);
   }
 
+  /** What a disk snapshot would hold now; this engine stays open. */
+  public synchronized MemoryKvEngine image() {
+    return new MemoryKvEngine(current);
+  }
+
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
     requireOpen();

@@ -63,6 +63,11 @@ public final class MemoryRaftLog implements RaftLog {
     return new MemoryRaftLog(current);
   }
 
+  /** What a disk snapshot would hold now; this log stays open. */
+  public synchronized MemoryRaftLog image() {
+    return new MemoryRaftLog(current.copy());
+  }
+
   @Override
   public synchronized long firstIndex(long groupId) {
     Group group = found(groupId);

@@ -6,6 +6,7 @@ import io.rutile.base.clock.Clock;
 final class DriftingClock implements Clock {
   private final SimClock truth;
   private final double pace;
+  private long offsetMillis;
 
   /**
    * @param pace 1 for an exact clock, more for a fast one
@@ -17,7 +18,11 @@ final class DriftingClock implements Clock {
 
   @Override
   public long wallMillis() {
-    return truth.wallMillis();
+    return truth.wallMillis() + offsetMillis;
+  }
+
+  void setOffset(long millis) {
+    offsetMillis = millis;
   }
 
   @Override

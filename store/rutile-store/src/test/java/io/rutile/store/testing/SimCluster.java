@@ -365,6 +365,24 @@ public final class SimCluster implements AutoCloseable {
     node.log = node.log.crash(logWrites);
   }
 
+  /** A snapshot of a store's disks, which can be put back once. */
+  public record Image(MemoryKvEngine data, MemoryRaftLog log) {}
+
+  public Image image(int index) {
+    return new Image(nodes.get(index).data.image(), nodes.get(index).log.image());
+  }
+
+  /** For a store that is down. */
+  public void replaceDisks(int index, Image image) {
+    nodes.get(index).reopen(image.data);
+    nodes.get(index).log = image.log;
+  }
+
+  /** From now on the store's wall clock is wrong by so much. */
+  public void setClockOffset(int index, long millis) {
+    nodes.get(index).clock.setOffset(millis);
+  }
+
   /** Ends a store in good order. */
   public void stop(int index) {
     Node node = nodes.get(index);

@@ -74,6 +74,7 @@ public final class ClusterSim {
       Probes probes) {}
 
   private final SimWorld world;
+  private final @Nullable SimAccidents accidents;
   private final SimCluster cluster;
   private final ClusterChecker checker;
   private final ClusterTrouble trouble;
@@ -83,8 +84,10 @@ public final class ClusterSim {
   private final SplittableRandom random;
   private final Probes probes = new Probes();
 
-  private ClusterSim(long seed, Path directory, @Nullable ClusterSteps steps) {
+  private ClusterSim(
+      long seed, Path directory, @Nullable ClusterSteps steps, boolean withAccidents) {
     random = new SplittableRandom(seed);
+    accidents = withAccidents ? new SimAccidents(STORES, random.split(), probes) : null;
     garbage = new SimGarbage(random.split(), probes);
     double drift = random.nextBoolean() ? DRIFT_MAX : 0;
     long storesSeed = random.nextLong();
@@ -101,7 +104,7 @@ public final class ClusterSim {
             garbage,
             random.split(),
             probes,
-            index -> steps == null ? SimUpper.Extension.NONE : steps.new Life(index));
+            (index, pd) -> extension(steps, index, pd));
     cluster = new SimCluster(storesSeed, STORES, drift, config, directory, layers, layers);
     if (steps != null) {
       steps.watch(cluster);
@@ -162,13 +165,27 @@ public final class ClusterSim {
    */
   public static Outcome run(long seed, int troubleSeconds) {
     return inDirectory(
-        seed, directory -> new ClusterSim(seed, directory, null).live(seed, troubleSeconds));
+        seed, directory -> new ClusterSim(seed, directory, null, false).live(seed, troubleSeconds));
   }
 
   /** Lives a life and notes what it tells the specifications. */
   public static Outcome run(long seed, int troubleSeconds, ClusterSteps steps) {
     return inDirectory(
-        seed, directory -> new ClusterSim(seed, directory, steps).live(seed, troubleSeconds));
+        seed,
+        directory -> new ClusterSim(seed, directory, steps, false).live(seed, troubleSeconds));
+  }
+
+  /** Lives a life in which clocks jump and disks are put back to old images. */
+  public static Outcome runWithAccidents(long seed, int troubleSeconds) {
+    return inDirectory(
+        seed, directory -> new ClusterSim(seed, directory, null, true).live(seed, troubleSeconds));
+  }
+
+  private SimUpper.Extension extension(@Nullable ClusterSteps steps, int index, SimPlacement pd) {
+    if (accidents != null) {
+      return accidents.onStart(index, pd);
+    }
+    return steps == null ? SimUpper.Extension.NONE : steps.new Life(index);
   }
 
   /** Lives a life with a directory of its own, and names the seed of one that fails. */
@@ -204,7 +221,11 @@ public final class ClusterSim {
       bank.startOldSums(random.split(), end);
       bank.startOnlooker(random.split(), end);
       garbage.startKeeper(world, bank, random.split(), end);
-      trouble.run(end);
+      if (accidents == null) {
+        trouble.run(end);
+      } else {
+        accidents.run(world, trouble, end);
+      }
       settle();
       judge();
       return new Outcome(

@@ -70,7 +70,7 @@ final class MovementCluster implements AutoCloseable {
             garbage,
             random.split(),
             probes,
-            index ->
+            (index, _) ->
                 stores[index] =
                     new MovementStore(this, index, settings, directory.resolve("store-" + index)));
     pd = new SimPdClient(layers::placement, random.split());

@@ -7,8 +7,8 @@ import io.rutile.store.testing.SimDriver;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** What is made while a cluster itself is still being made: its driver and its upper layers. */
@@ -19,7 +19,7 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
   private final SplittableRandom random;
   private final Probes probes;
   private final SimUpper[] uppers;
-  private final IntFunction<SimUpper.Extension> extensions;
+  private final BiFunction<Integer, SimPlacement, SimUpper.Extension> extensions;
   private @Nullable SimPlacement placement;
 
   SimLayers(
@@ -29,7 +29,7 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
       SimGarbage garbage,
       SplittableRandom random,
       Probes probes,
-      IntFunction<SimUpper.Extension> extensions) {
+      BiFunction<Integer, SimPlacement, SimUpper.Extension> extensions) {
     this.config = config;
     this.directory = directory;
     this.garbage = garbage;
@@ -62,7 +62,13 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
       uppers[index].abandon();
     }
     SimUpper upper =
-        new SimUpper(index, placement(), clock, garbage, random.split(), extensions.apply(index));
+        new SimUpper(
+            index,
+            placement(),
+            clock,
+            garbage,
+            random.split(),
+            extensions.apply(index, placement()));
     uppers[index] = upper;
     return upper;
   }

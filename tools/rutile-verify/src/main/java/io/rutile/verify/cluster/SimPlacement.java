@@ -81,6 +81,7 @@ final class SimPlacement implements SimDriver {
   private final SortedSet<Long> everReported = new TreeSet<>();
   private TimestampOracle oracle;
   private long term;
+  private long clockOffsetMillis;
   private @Nullable LeaderSession session;
   private ClusterImage lastImage;
   private long nextLeaderNanos;
@@ -88,8 +89,19 @@ final class SimPlacement implements SimDriver {
   private long nextHousekeepingNanos;
 
   SimPlacement(
-      Clock clock, PdConfig config, Path hotHistory, SplittableRandom random, Probes probes) {
-    this.clock = clock;
+      Clock truth, PdConfig config, Path hotHistory, SplittableRandom random, Probes probes) {
+    this.clock =
+        new Clock() {
+          @Override
+          public long wallMillis() {
+            return truth.wallMillis() + clockOffsetMillis;
+          }
+
+          @Override
+          public long monotonicNanos() {
+            return truth.monotonicNanos();
+          }
+        };
     this.config = config;
     this.probes = probes;
     this.store = new MemoryMetaStore(clock);
@@ -144,6 +156,15 @@ final class SimPlacement implements SimDriver {
     oracle.stop();
     oracle = beginTerm();
     nextLeaderNanos = clock.monotonicNanos() + outageNanos;
+  }
+
+  /** From now on PD's wall clock is wrong by so much. */
+  void setClockOffset(long millis) {
+    clockOffsetMillis = millis;
+  }
+
+  Clock clock() {
+    return clock;
   }
 
   /** The leader, which is there at once when somebody cannot go on without. */

@@ -88,7 +88,7 @@ public final class TwoSitesSim {
             garbage,
             random.split(),
             probes,
-            index -> SimUpper.Extension.NONE);
+            (_, _) -> SimUpper.Extension.NONE);
     cluster =
         new SimCluster(
             random.nextLong(),

@@ -1,0 +1,190 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.base.clock.Timers;
+import io.rutile.base.error.RutileException;
+import io.rutile.meta.MetaKv;
+import io.rutile.pd.core.ClusterException;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.server.identity.DiskGeneration;
+import io.rutile.server.identity.PdKeys;
+import io.rutile.store.StoreRefusedException;
+import io.rutile.store.testing.SimCluster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Operators' accidents, between stretches of {@link ClusterTrouble}: the wall clock of a store or
+ * of PD jumps, and a store's disks are put back to an earlier image.
+ *
+ * <p>Each store checks and counts its {@link DiskGeneration} as a real one does, against the keys
+ * of the simulated PD, whose answers get lost. An old image must never start, and a store's own
+ * disk must never be refused.
+ */
+final class SimAccidents {
+  private static final long STRETCH_NANOS = 10 * SimWorld.SECOND;
+  private static final List<Duration> JUMPS =
+      List.of(Duration.ofSeconds(2), Duration.ofMinutes(2), Duration.ofDays(365));
+  private static final int LOST_ANSWER_ONE_IN = 10;
+
+  private final SplittableRandom random;
+  private final Probes probes;
+  private final List<Disk> disks = new ArrayList<>();
+
+  SimAccidents(int stores, SplittableRandom random, Probes probes) {
+    this.random = random;
+    this.probes =
+        probes.declare(
+            List.of(
+                "clock of PD jumped",
+                "clock of a store jumped",
+                "old image refused",
+                "generation not recorded"));
+    for (int i = 0; i < stores; i++) {
+      disks.add(new Disk());
+    }
+  }
+
+  /** Plays trouble and accidents until the time is over. */
+  void run(SimWorld world, ClusterTrouble trouble, long untilNanos) {
+    SimCluster cluster = world.cluster;
+    while (world.now() < untilNanos) {
+      int store = random.nextInt(cluster.size());
+      SimCluster.Image image = cluster.image(store);
+      long generation = disks.get(store).generation;
+      jumpClock(world);
+      trouble.run(Math.min(untilNanos, world.now() + random.nextLong(2 * STRETCH_NANOS)));
+      // The disk may be one count ahead of PD, and a fresher image is not promised to be noticed.
+      if (disks.get(store).generation > generation + 1) {
+        rollBack(cluster, store, image, generation);
+      }
+    }
+  }
+
+  private void jumpClock(SimWorld world) {
+    long millis = JUMPS.get(random.nextInt(JUMPS.size())).toMillis();
+    long offset = random.nextInt(3) == 0 ? 0 : random.nextBoolean() ? millis : -millis;
+    if (random.nextBoolean()) {
+      probes.hit("clock of PD jumped");
+      world.placement.setClockOffset(offset);
+    } else {
+      probes.hit("clock of a store jumped");
+      world.cluster.setClockOffset(random.nextInt(world.cluster.size()), offset);
+    }
+  }
+
+  private void rollBack(SimCluster cluster, int store, SimCluster.Image image, long generation) {
+    Disk disk = disks.get(store);
+    cluster.crash(store);
+    SimCluster.Image own = cluster.image(store);
+    long ownGeneration = disk.generation;
+    cluster.replaceDisks(store, image);
+    disk.generation = generation;
+    try {
+      cluster.start(store);
+      throw new ClusterViolation("store " + disk.storeId + " started from an old image");
+    } catch (StoreRefusedException e) {
+      probes.hit("old image refused");
+    }
+    cluster.replaceDisks(store, own);
+    disk.generation = ownGeneration;
+    cluster.start(store);
+  }
+
+  /** For each start of a store, before its peers are loaded. */
+  SimUpper.Extension onStart(int index, SimPlacement placement) {
+    Disk disk = disks.get(index);
+    Life checked = disk.storeId == 0 ? null : new Life(disk, placement);
+    return new SimUpper.Extension() {
+      @Override
+      public void onOpened(SimUpper.Parts parts) {
+        disk.storeId = parts.store().storeId();
+        (checked == null ? new Life(disk, placement) : checked).countLater(parts.timers());
+      }
+    };
+  }
+
+  private static final class Disk implements DiskGeneration.Disk {
+    long storeId;
+    long generation;
+
+    @Override
+    public OptionalLong read() {
+      return generation == 0 ? OptionalLong.empty() : OptionalLong.of(generation);
+    }
+
+    @Override
+    public void write(long next) {
+      generation = next;
+    }
+  }
+
+  /** One run of a store. Its start waits for a PD leader; later calls fail without one. */
+  private final class Life implements PdKeys {
+    private final SimPlacement placement;
+    private final DiskGeneration generation;
+    private boolean started;
+
+    Life(Disk disk, SimPlacement placement) {
+      this.placement = placement;
+      var run = new DiskGeneration.Run(disk.storeId, random.nextLong(), "sim-" + disk.storeId);
+      generation = new DiskGeneration(run, disk, this, placement.clock());
+      try {
+        generation.check(false);
+        generation.advance(true);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      started = true;
+    }
+
+    void countLater(Timers timers) {
+      timers.after(
+          DiskGeneration.INTERVAL.toNanos(),
+          () -> {
+            try {
+              generation.advance(true);
+            } catch (IOException | StoreRefusedException e) {
+              throw new ClusterViolation("a store was taken for a clone: " + e.getMessage());
+            } catch (RutileException e) {
+              probes.hit("generation not recorded");
+            }
+            countLater(timers);
+          });
+    }
+
+    private MetaKv meta() {
+      return (started ? placement.leading() : placement.lead()).meta();
+    }
+
+    @Override
+    public @Nullable String get(String key) {
+      return meta().text(key);
+    }
+
+    @Override
+    public boolean compareAndSet(String key, @Nullable String expected, String value) {
+      TxnRequest write =
+          TxnRequest.newBuilder()
+              .addCompare(
+                  expected == null ? MetaKv.absent(key) : MetaKv.equalTo(key, bytes(expected)))
+              .addSuccess(MetaKv.putOp(key, bytes(value)))
+              .build();
+      boolean done = meta().commit(write);
+      if (started && random.nextInt(LOST_ANSWER_ONE_IN) == 0) {
+        throw ClusterException.unknown("the answer was lost");
+      }
+      return done;
+    }
+
+    private static byte[] bytes(String text) {
+      return text.getBytes(StandardCharsets.UTF_8);
+    }
+  }
+}
