@@ -30,7 +30,7 @@ class OldImageTest {
       cluster.start(follower);
 
       assertThatThrownBy(() -> cluster.runNanos(10 * SimClient.SECOND))
-          .isInstanceOf(OutdatedDataException.class)
+          .matches(OutdatedDataException::caused)
           .hasMessageContainingAll("old copy", "empty data directory");
       cluster.crash(follower);
       assertThat(client.get("a")).isEqualTo("new");

@@ -119,12 +119,15 @@ public final class KeptMetadata {
     return policy;
   }
 
-  public synchronized SafePoints onSafePoints(SafePoints fromPd) {
-    safePoints.merge(MetadataCopy.CLUSTER_SCOPE, fromPd.cluster(), Math::max);
-    fromPd
-        .keyspaces()
-        .forEach((id, safePoint) -> safePoints.merge((long) id, safePoint, Math::max));
-    return fromPd;
+  /** Takes the points that GC acts on, which are {@link SafePoints#exclusive} of PD's. */
+  public synchronized SafePoints onSafePoints(SafePoints collected) {
+    raise(MetadataCopy.CLUSTER_SCOPE, collected.cluster());
+    collected.keyspaces().forEach(this::raise);
+    return collected;
+  }
+
+  private void raise(long scope, long collected) {
+    safePoints.merge(scope, collected == 0 ? 0 : collected + 1, Math::max);
   }
 
   /** Whether PD has lost history that this store has seen. */

@@ -62,7 +62,7 @@ final class IdentityChecks implements AutoCloseable {
     return (reason, cause) -> {
       GenerationFile disk = file;
       try {
-        if (disk != null && cause instanceof OutdatedDataException) {
+        if (disk != null && OutdatedDataException.caused(cause)) {
           disk.markOutdated();
         }
       } catch (IOException e) {

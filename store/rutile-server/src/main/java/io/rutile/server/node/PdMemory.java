@@ -62,7 +62,7 @@ final class PdMemory implements AutoCloseable {
   }
 
   /**
-   * Serves the copy, also while the store waits for a PD that has to be rebuilt from it. The port
+   * Serves the copy, also while the store waits for a PD that has to be rebuilt from it. Its port
    * has no access policy then, so the one in the copy decides who may read it.
    */
   void addTo(Router router) {

@@ -17,4 +17,10 @@ public final class OutdatedDataException extends RutileException {
             regionId, storeId),
         cause);
   }
+
+  /** Whether a failure is this one, which the store loop wraps to add the peer's state. */
+  public static boolean caused(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return failure instanceof OutdatedDataException || (cause != null && caused(cause));
+  }
 }
