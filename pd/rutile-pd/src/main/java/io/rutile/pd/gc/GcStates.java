@@ -1,5 +1,7 @@
 package io.rutile.pd.gc;
 
+import io.rutile.proto.pdpb.ErrorType;
+import io.rutile.pd.core.ClusterException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.CorruptionException;
@@ -102,6 +104,65 @@ public final class GcStates {
               keyspaceId));
     }
     return scope;
+  }
+
+  /**
+   * Like {@link Keyspaces#changeConfig}. A keyspace that switches between the unified safe points
+   * and its own takes its points and barriers along.
+   */
+  public KeyspaceMeta changeKeyspaceConfig(
+      String name, Map<String, @Nullable String> changes, Map<String, @Nullable String> expected) {
+    lock.lock();
+    try {
+      return keyspaces.changeConfig(name, changes, expected, this::switchScope);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void switchScope(KeyspaceMeta keyspace) {
+    GcScope own = GcScope.of(keyspace.getId());
+    GcScope unified = GcScope.of(GcScope.UNIFIED);
+    long unifiedTxn = txnSafePoint(unified);
+    if (!Keyspaces.hasOwnGc(keyspace)) {
+      if (Long.compareUnsigned(unifiedTxn, txnSafePoint(own)) > 0) {
+        meta.put(own.txnSafePointPath(), Long.toUnsignedString(unifiedTxn));
+      }
+      if (Long.compareUnsigned(gcSafePoint(unified), gcSafePoint(own)) > 0) {
+        saveGcSafePoint(own, gcSafePoint(own), gcSafePoint(unified));
+      }
+      copyBarriers(unified, own);
+      return;
+    }
+    if (Long.compareUnsigned(txnSafePoint(own), unifiedTxn) > 0
+        || Long.compareUnsigned(gcSafePoint(own), gcSafePoint(unified)) > 0) {
+      throw cannotUnify(keyspace, "its safe point is ahead of the cluster's");
+    }
+    Hold hold = lowestHold(own, unifiedTxn);
+    if (!hold.id().isEmpty()) {
+      throw cannotUnify(keyspace, "the cluster's safe point has passed its " + hold.blocker());
+    }
+    copyBarriers(own, unified);
+  }
+
+  private static ClusterException cannotUnify(KeyspaceMeta keyspace, String reason) {
+    return new ClusterException(
+        ErrorType.INVALID_VALUE,
+        Texts.format("keyspace %s cannot switch to unified GC while %s", keyspace.getName(), reason));
+  }
+
+  /** Where both scopes have a barrier of one name, the copy covers both. */
+  private void copyBarriers(GcScope from, GcScope to) {
+    Map<String, GcBarrier> present = new LinkedHashMap<>();
+    barriers(to).forEach(barrier -> present.put(barrier.id(), barrier));
+    for (GcBarrier barrier : barriers(from)) {
+      if (!barrier.id().equals(GC_WORKER)) {
+        GcBarrier other = present.getOrDefault(barrier.id(), barrier);
+        long ts = Long.compareUnsigned(other.ts(), barrier.ts()) < 0 ? other.ts() : barrier.ts();
+        long expiry = Math.max(barrier.expiresAtSeconds(), other.expiresAtSeconds());
+        meta.put(to.barrierPrefix(paths) + barrier.id(), text(new GcBarrier(barrier.id(), ts, expiry)));
+      }
+    }
   }
 
   public State state(GcScope scope) {

@@ -1,5 +1,6 @@
 package io.rutile.pd.keyspace;
 
+import java.util.function.Consumer;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
 import io.rutile.meta.MetaKv;
@@ -45,7 +46,7 @@ public final class Keyspaces {
     this.paths = paths;
   }
 
-  /** Whether a keyspace has safe points and barriers of its own. This is fixed at its creation. */
+  /** Whether a keyspace has safe points and barriers of its own. */
   public static boolean hasOwnGc(KeyspaceMeta keyspace) {
     return "keyspace_level".equals(keyspace.getConfigMap().get(GC_TYPE));
   }
@@ -228,11 +229,11 @@ public final class Keyspaces {
    * Changes config items; a null value removes one.
    *
    * @param expected what items must have before; null stands for one that must not be there
+   * @param beforeGcSwitch given the unchanged keyspace if {@link #hasOwnGc} is about to change
    * @throws ConfigConflictException when one has another value; nothing is changed then
-   * @throws ClusterException when the keyspace would move to other safe points
    */
   public KeyspaceMeta changeConfig(
-      String name, Map<String, @Nullable String> changes, Map<String, @Nullable String> expected) {
+      String name, Map<String, @Nullable String> changes, Map<String, @Nullable String> expected, Consumer<KeyspaceMeta> beforeGcSwitch) {
     lock.lock();
     try {
       KeyspaceMeta before = load(name);
@@ -251,12 +252,7 @@ public final class Keyspaces {
         }
       });
       if (hasOwnGc(changed.build()) != hasOwnGc(before)) {
-        throw new ClusterException(
-            ErrorType.INVALID_VALUE,
-            Texts.format(
-                "cannot change %s of keyspace %s: it would lose its safe points and GC barriers;"
-                    + " set it when you create a keyspace",
-                GC_TYPE, name));
+        beforeGcSwitch.accept(before);
       }
       save(changed.build(), false);
       return changed.build();

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 class GcStatesTest {
   private static final long ALL = GcScope.UNIFIED;
   private static final long FOR_EVER = Long.MAX_VALUE;
+  private static final Map<String, String> OWN_GC = Map.of("gc_management_type", "keyspace_level");
 
   private final ManualClock clock = new ManualClock(1_700_000_000_000L);
   private final MetaKv meta = new MetaKv(new MemoryMetaStore(clock));
@@ -56,19 +57,35 @@ class GcStatesTest {
   }
 
   @Test
-  void aKeyspaceCannotMoveToOtherSafePoints() {
-    Map<String, String> own = Map.of("gc_management_type", "keyspace_level");
-    Map<String, String> unified = Map.of("gc_management_type", "unified");
-    keyspaces.create("own", own);
-    keyspaces.create("shared", Map.of());
+  void aKeyspaceTakesThePointsAndBarriersIntoItsOwnGc() {
+    GcScope shop = GcScope.of(keyspaces.create("shop", Map.of()).getId());
+    gc.setBarrier(shop.keyspaceId(), "cdc-1", 1500, 3600);
+    gc.updateGcSafePoint(ALL, 1000);
 
-    assertThatThrownBy(() -> keyspaces.changeConfig("shared", own, Map.of()))
-        .hasMessageContaining("cannot change gc_management_type");
-    assertThatThrownBy(() -> keyspaces.changeConfig("own", unified, Map.of()))
-        .hasMessageContaining("cannot change gc_management_type");
-    assertThat(keyspaces.changeConfig("shared", unified, Map.of()).getConfigMap())
-        .isEqualTo(unified);
-    assertThat(keyspaces.load("own").getConfigMap()).isEqualTo(own);
+    gc.changeKeyspaceConfig("shop", OWN_GC, Map.of());
+
+    assertThat(gc.gcSafePoint(shop)).isEqualTo(1000);
+    assertThat(gc.txnSafePoint(shop)).isEqualTo(1000);
+    assertThat(gc.updateGcSafePoint(shop.keyspaceId(), 2000)).isEqualTo(1500);
+  }
+
+  @Test
+  void aKeyspaceReturnsToUnifiedGcOnlyIfThatLosesNothing() {
+    long shop = keyspaces.create("shop", OWN_GC).getId();
+    Map<String, String> unified = Map.of("gc_management_type", "unified");
+    gc.updateGcSafePoint(shop, 1000);
+    assertThatThrownBy(() -> gc.changeKeyspaceConfig("shop", unified, Map.of()))
+        .hasMessageContaining("ahead of the cluster's");
+
+    gc.setBarrier(shop, "cdc-1", 1500, 3600);
+    gc.updateGcSafePoint(ALL, 2000);
+    assertThatThrownBy(() -> gc.changeKeyspaceConfig("shop", unified, Map.of()))
+        .hasMessageContaining("cdc-1");
+    assertThat(keyspaces.load("shop").getConfigMap()).isEqualTo(OWN_GC);
+
+    gc.setBarrier(shop, "cdc-1", 2500, 3600);
+    gc.changeKeyspaceConfig("shop", unified, Map.of());
+    assertThat(gc.updateGcSafePoint(ALL, 3000)).isEqualTo(2500);
   }
 
   @Test
