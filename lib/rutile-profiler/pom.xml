@@ -19,6 +19,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-common</artifactId>
+    </dependency>
+    <dependency>
       <groupId>tools.profiler</groupId>
       <artifactId>async-profiler</artifactId>
     </dependency>

@@ -128,6 +128,12 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-embedded</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- Only orders the build, for the examples. The jar would duplicate rutile-client. -->
     <dependency>
       <groupId>io.rutile</groupId>

@@ -1,25 +1,28 @@
 package io.rutile.profiler;
 
+import io.rutile.base.error.RutileException;
+import io.rutile.base.error.ErrorCategory;
 /** A profile could not be taken: another one is running, or this platform has no profiler. */
-public final class ProfilerException extends RuntimeException {
+public final class ProfilerException extends RutileException {
   private static final long serialVersionUID = 1;
+  private static final String CODE = "KV:Server:Profiler";
 
-  private ProfilerException(String message) {
-    super(message);
+  private ProfilerException(ErrorCategory category, String message) {
+    super(CODE, category, message);
   }
 
   private ProfilerException(String message, Throwable cause) {
-    super(message, cause);
+    super(CODE, ErrorCategory.CALLER, message, cause);
   }
 
   static ProfilerException alreadyRunning() {
     return new ProfilerException(
-        "a profile is already being collected; only one can run at a time");
+ErrorCategory.RETRY_LATER, "a profile is already being collected; only one can run at a time");
   }
 
   static ProfilerException outOfBounds(int samplesPerSecond) {
     return new ProfilerException(
-        "sampling frequency "
+ErrorCategory.CALLER, "sampling frequency "
             + samplesPerSecond
             + " is not within 1.."
             + ProfilerGuard.MAX_FREQUENCY

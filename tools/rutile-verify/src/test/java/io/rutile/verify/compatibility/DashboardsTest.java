@@ -197,6 +197,17 @@ class DashboardsTest {
   }
 
   @Test
+  void releasedMetricsAreStillExported() {
+    await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkReleased);
+  }
+
+  private static void checkReleased() throws IOException {
+    scrape();
+    List<String> names = series.stream().map(Series::name).toList();
+    assertThat(ReleasedNames.missing("metrics", names)).as("metrics no longer exported").isEmpty();
+  }
+
+  @Test
   void theManualSaysHowMuchOfEachDashboardIsThere() {
     await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkDashboards);
   }

@@ -27,7 +27,7 @@ class LayeringTest {
           Map.entry("raft", Set.of("proto", "base")),
           Map.entry("engine", Set.of("base")),
           Map.entry("rpc", Set.of("proto", "base")),
-          Map.entry("profiler", Set.of()),
+          Map.entry("profiler", Set.of("base")),
           Map.entry("dashboard", Set.of("base", "rpc", "profiler")),
           Map.entry("client", Set.of("proto", "base", "rpc")),
           Map.entry("region", Set.of("proto", "base", "engine")),

@@ -1,0 +1,19 @@
+package io.rutile.cli.pdctl;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Exposes pd-ctl's subcommands, which picocli does not know, to tests in other packages. */
+public final class PdCtlProbe {
+  private PdCtlProbe() {}
+
+  /** Each subcommand, alone and with each of its flags. */
+  public static List<String> subcommandsAndFlags() {
+    List<String> names = new ArrayList<>();
+    for (Verb verb : VerbTable.all().verbs()) {
+      names.add(verb.words());
+      verb.options().keySet().forEach(flag -> names.add(verb.words() + " --" + flag));
+    }
+    return names;
+  }
+}
