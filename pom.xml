@@ -94,6 +94,9 @@
     <!-- Error Prone warnings that find real bugs; they fail the build, in tests too. -->
     <errorprone.checks>-XepDisableAllWarnings -Xep:AssertionFailureIgnored:ERROR -Xep:ClassInitializationDeadlock:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:EqualsIncompatibleType:ERROR -Xep:FallThrough:ERROR -Xep:Finally:ERROR -Xep:IntLongMath:ERROR -Xep:MissingFail:ERROR -Xep:MissingOverride:ERROR -Xep:ModifiedButNotUsed:ERROR -Xep:NarrowCalculation:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:NonAtomicVolatileUpdate:ERROR -Xep:ObjectToString:ERROR -Xep:StreamResourceLeak:ERROR -Xep:StringCaseLocaleUsage:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:UnusedMethod:ERROR -Xep:UnusedNestedClass:ERROR -Xep:UnusedVariable:ERROR -Xep:WaitNotInLoop:ERROR</errorprone.checks>
 
+    <!-- The lint profile turns the format check on. -->
+    <spotless.check.skip>true</spotless.check.skip>
+
     <!-- When the libraries for applications are shaded, bundled and documented. No other build pays for that. -->
     <libraries.phase>install</libraries.phase>
 
@@ -110,8 +113,10 @@
     <test.timeout>5m</test.timeout>
     <!-- A test that ignores the interrupt fails when its module's tests have taken this many seconds. -->
     <test.moduleTimeoutSeconds>1800</test.moduleTimeoutSeconds>
-    <!-- Processes that run the tests of one module at a time; two modules are built at a time anyway. -->
+    <!-- JVMs that run the tests of one module; two modules are built at a time anyway. -->
     <test.forks>1</test.forks>
+    <!-- The same for the last modules of the build, which run alone and whose tests often wait for servers. -->
+    <test.serverForks>3</test.serverForks>
     <test.jvmArgs>-XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading</test.jvmArgs>
   </properties>
 
@@ -603,34 +608,15 @@
           <failOnWarning>true</failOnWarning>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-requires-automatic,-options,-path</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode ${errorprone.checks} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand -XepExcludedPaths:.*/target/.*</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
         <executions>
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <!-- As strict as main code, but without NullAway; tests open resources only to close them (-try). -->
+              <!-- Tests open resources only to close them (-try). -->
               <compilerArgs combine.self="override">
                 <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-options,-path,-try</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne ${errorprone.checks} -XepExcludedPaths:.*/target/.*</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -694,10 +680,59 @@
 
   <profiles>
     <profile>
-      <!-- Inner loop: no format check, no static analysis. -->
+      <!-- The format check, Error Prone and NullAway, which add minutes to a build. CI runs them. -->
+      <id>lint</id>
+      <properties>
+        <spotless.check.skip>false</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.self="override">
+                <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-requires-automatic,-options,-path</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode ${errorprone.checks} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand -XepExcludedPaths:.*/target/.*</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <!-- As strict as main code, but without NullAway; tests open resources only to close them (-try). -->
+                  <compilerArgs combine.self="override">
+                    <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-options,-path,-try</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.checks} -XepExcludedPaths:.*/target/.*</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Inner loop: compiler warnings do not fail the build. -->
       <id>quick</id>
       <properties>
-        <spotless.check.skip>true</spotless.check.skip>
         <enforcer.skip>true</enforcer.skip>
       </properties>
       <build>
@@ -728,6 +763,7 @@
         <!-- The examples are tested against the finished libraries. -->
         <libraries.phase>package</libraries.phase>
         <test.compiler/>
+        <test.serverForks>2</test.serverForks>
         <test.excludedGroups>interop</test.excludedGroups>
         <test.timeout>45m</test.timeout>
         <test.moduleTimeoutSeconds>21600</test.moduleTimeoutSeconds>
@@ -738,6 +774,7 @@
       <id>interop</id>
       <properties>
         <test.groups>interop</test.groups>
+        <test.serverForks>2</test.serverForks>
         <test.excludedGroups/>
         <test.timeout>45m</test.timeout>
         <test.moduleTimeoutSeconds>7200</test.moduleTimeoutSeconds>

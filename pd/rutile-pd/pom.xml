@@ -11,6 +11,10 @@
   <artifactId>rutile-pd</artifactId>
   <name>Rutile: Placement Driver</name>
 
+  <properties>
+    <test.forks>${test.serverForks}</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.rutile</groupId>

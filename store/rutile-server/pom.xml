@@ -11,6 +11,10 @@
   <artifactId>rutile-server</artifactId>
   <name>Rutile: composition root of a store</name>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.rutile</groupId>

@@ -11,6 +11,10 @@
   <artifactId>rutile-bench</artifactId>
   <name>Rutile: benchmarks and load tool</name>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>ch.qos.logback</groupId>

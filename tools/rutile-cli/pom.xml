@@ -11,6 +11,10 @@
   <artifactId>rutile-cli</artifactId>
   <name>Rutile: launcher and commands</name>
 
+  <properties>
+    <test.forks>${test.serverForks}</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>ch.qos.logback</groupId>

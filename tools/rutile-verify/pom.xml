@@ -14,8 +14,7 @@
   <properties>
     <!-- By package: the longest classes do not come last, where one process would wait for the other. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
-    <!-- Nothing is built beside this module. -->
-    <test.forks>2</test.forks>
+    <test.forks>${test.serverForks}</test.forks>
   </properties>
 
   <dependencies>
