@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.base.config.ConfigRecords;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -196,7 +197,8 @@ class StoreNodeTest {
 
   @Test
   void versionsThatNobodyCanSeeAreCollectedUpToThePlacementDriversSafePoint() throws Exception {
-    LiveConfig live = config(pd, APIVersion.V1, 0);
+    TikvConfig polling = ConfigRecords.with(config(pd, APIVersion.V1, 0).current(), Map.of("gc.poll-interval", "200ms"));
+    LiveConfig live = new LiveConfig(polling, null, _ -> {});
     live.change(
         Map.of(
             "gc.auto-compaction.redundant-rows-threshold", "1",

@@ -1,5 +1,7 @@
 package io.rutile.verify.cluster;
 
+import java.util.ArrayList;
+import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -36,8 +38,13 @@ class DataMovementSimTest {
   @Test
   @Tag("night")
   void promisesHoldForManySeeds() {
-    List<DataMovementSim.Outcome> outcomes =
-        run(Long.getLong("rutile.from", 1), Integer.getInteger("rutile.seeds", NIGHT_SEEDS));
+    long first = Long.getLong("rutile.from", 1);
+    int seeds = Integer.getInteger("rutile.seeds", Nightly.rounds(20, NIGHT_SEEDS));
+    List<DataMovementSim.Outcome> outcomes = new ArrayList<>(run(first, seeds));
+    // A brief run continues until it has reached the rare probes too.
+    while (outcomes.size() < NIGHT_SEEDS && !missed(outcomes, DataMovementSim.RARE_PROBES).isEmpty()) {
+      outcomes.addAll(run(first + outcomes.size(), 1));
+    }
 
     assertReached(outcomes, DataMovementSim.COMMON_PROBES);
     assertReached(outcomes, DataMovementSim.RARE_PROBES);
@@ -55,8 +62,12 @@ class DataMovementSimTest {
   }
 
   private static void assertReached(List<DataMovementSim.Outcome> outcomes, List<String> places) {
+    assertThat(missed(outcomes, places)).as("not reached").isEmpty();
+  }
+
+  private static List<String> missed(List<DataMovementSim.Outcome> outcomes, List<String> places) {
     Probes probes = new Probes();
     outcomes.forEach(outcome -> probes.add(outcome.probes()));
-    assertThat(places).filteredOn(place -> probes.count(place) == 0).as("not reached").isEmpty();
+    return places.stream().filter(place -> probes.count(place) == 0).toList();
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.verify.fuzz;
 
+import io.rutile.base.testing.Nightly;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,11 +18,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Each decoder against inputs that Jazzer finds by coverage, in a process of its own, as Jazzer
- * rewrites the code that it watches. Half a minute each, or {@code -Drutile.fuzz.seconds}.
+ * rewrites the code that it watches. Half a minute each (less in CI), or {@code -Drutile.fuzz.seconds}.
  */
 @Tag("night")
 class CoverageFuzzTest {
-  private static final long SECONDS = 30;
+  private static final long SECONDS = Nightly.rounds(5, 30);
   private static final Pattern DONE = Pattern.compile("Done (\\d+) runs in (\\d+) second");
   private static final Pattern COVERED = Pattern.compile("cov: (\\d+)");
 

@@ -1,5 +1,6 @@
 package io.rutile.verify.process;
 
+import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
@@ -57,7 +58,7 @@ class ClusterFaultTest {
     if (only != null) {
       faults.keySet().retainAll(List.of(only.split(",")));
     }
-    run(faults, Integer.getInteger("rutile.faults", 5));
+    run(faults, Integer.getInteger("rutile.faults", Nightly.rounds(1, 5)));
   }
 
   private void run(Map<String, Fault> faults, int times) throws InterruptedException {

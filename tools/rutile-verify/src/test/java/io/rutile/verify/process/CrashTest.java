@@ -1,5 +1,6 @@
 package io.rutile.verify.process;
 
+import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
@@ -44,8 +45,8 @@ class CrashTest {
 
   @Test
   @Tag("night")
-  void twentyKillsLoseNothing() {
-    run(20);
+  void manyKillsLoseNothing() {
+    run(Nightly.rounds(5, 20));
   }
 
   private void run(int kills) {

@@ -1,5 +1,6 @@
 package io.rutile.verify.process;
 
+import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.clock.Clock;
@@ -58,7 +59,7 @@ class PdFailoverTest {
   @Test
   @Tag("night")
   void timestampsOnlyGrowWhileLeadersAreLostAllNight() throws Exception {
-    run(Integer.getInteger("rutile.faults", 60));
+    run(Integer.getInteger("rutile.faults", Nightly.rounds(12, 60)));
   }
 
   private void run(int faults) throws Exception {

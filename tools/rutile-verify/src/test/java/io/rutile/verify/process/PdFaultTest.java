@@ -1,5 +1,6 @@
 package io.rutile.verify.process;
 
+import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
@@ -49,7 +50,7 @@ class PdFaultTest {
           run.play(
               "kill-pd-leader",
               each -> killLeader(each, watch),
-              Integer.getInteger("rutile.faults", 12));
+              Integer.getInteger("rutile.faults", Nightly.rounds(4, 12)));
       List<String> disorder = watch.end();
       System.out.println(result.line());
       List<Long> sorted = outageMillis.stream().sorted().toList();

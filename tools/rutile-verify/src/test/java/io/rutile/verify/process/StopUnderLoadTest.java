@@ -1,5 +1,6 @@
 package io.rutile.verify.process;
 
+import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -37,7 +38,7 @@ class StopUnderLoadTest {
   @Test
   @Tag("night")
   void itStopsEachTime() {
-    run(30);
+    run(Nightly.rounds(6, 30));
   }
 
   private void run(int stops) {

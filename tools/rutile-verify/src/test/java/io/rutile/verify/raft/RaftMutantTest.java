@@ -1,10 +1,12 @@
 package io.rutile.verify.raft;
 
+import org.junit.jupiter.api.Tag;
 import io.rutile.base.mutant.SeedHunt;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The test of the test: each planted fault must be noticed by {@link RaftSim}. */
+@Tag("night")
 class RaftMutantTest {
   private static final int SEEDS_MAX = 400;
   private static final int TROUBLE_TICKS = 600;

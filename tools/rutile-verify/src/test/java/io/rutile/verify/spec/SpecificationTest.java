@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Has TLC look at every state of the small models in {@code specs/}, and prints how many there are.
- * To run one: {@code -Dtest=SpecificationTest#percolator}.
+ * To run one: {@code -Pnight -Dtest=SpecificationTest#percolator}.
  */
+@Tag("night")
 class SpecificationTest {
   private static final Pattern RULE = Pattern.compile("Holds\\(\"([^\"]+)\"\\)");
   private static final Pattern LIVENESS_RULE = Pattern.compile("Upholds\\(\"([^\"]+)\"\\)");
@@ -43,7 +44,6 @@ class SpecificationTest {
   }
 
   @Test
-  @Tag("night")
   void leaderLeaseWithStoreLiveness() {
     holds("LeaderLease", "LeaderLeaseSupport.cfg");
   }
@@ -54,7 +54,6 @@ class SpecificationTest {
   }
 
   @Test
-  @Tag("night")
   void largerModels() {
     holds("Percolator", "PercolatorNight.cfg");
     holds("RegionMerge", "RegionMergeNight.cfg");
@@ -64,7 +63,6 @@ class SpecificationTest {
 
   /** A specification says why each of its rules is there: without it some promise is broken. */
   @Test
-  @Tag("night")
   void everyRuleIsNeeded() throws IOException {
     List<String> idle = new ArrayList<>();
     int rules = 0;
@@ -89,7 +87,6 @@ class SpecificationTest {
   }
 
   @Test
-  @Tag("night")
   void everyRuleOfStoreLivenessIsNeeded() throws IOException {
     String text = Files.readString(Tlc.SPECS.resolve("LeaderLease.tla"));
     List<String> rules = LIVENESS_RULE.matcher(text).results().map(rule -> rule.group(1)).toList();

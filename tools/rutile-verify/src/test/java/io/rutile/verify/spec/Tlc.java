@@ -127,7 +127,8 @@ final class Tlc {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
+            // Exhaustive checks run long enough to repay the optimizing compiler.
+            "-XX:TieredStopAtLevel=" + (module.endsWith("Trace") ? 1 : 4),
             "-Xmx700m",
             "-Djava.io.tmpdir=" + directory.toAbsolutePath(),
             "-cp",

@@ -98,6 +98,7 @@ class TraceTest {
   }
 
   @Test
+  @Tag("night")
   void aReadThatDoesNotRaiseMaxTsIsRefused() throws ReflectiveOperationException {
     Mutant fault =
         TxnMutants.all().stream()
@@ -118,6 +119,7 @@ class TraceTest {
   }
 
   @Test
+  @Tag("night")
   void aLeaderWithoutLeaseIsRefused() {
     refused("LeaderLeaseTrace", traces(1, 6, seed -> MetaSteps.run(seed, directory, false)));
   }

@@ -1,5 +1,6 @@
 package io.rutile.verify.txn;
 
+import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.mutant.Mutant;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The test of the tests: each planted fault must be noticed by the scripts or by the model. */
+@Tag("night")
 class TxnMutantTest {
   private static final int TRANSACTIONS = 12;
   private static final List<String> UNDER_TEST =
@@ -26,9 +28,8 @@ class TxnMutantTest {
 
   /** How far the model alone gets. */
   @Test
-  @Tag("night")
   void theModelAloneIsGivenTime() throws ReflectiveOperationException {
-    hunt("TxnMutantsNight", 500, 500);
+    hunt("TxnMutantsNight", Nightly.rounds(20, 500), 500);
   }
 
   /**
