@@ -1,7 +1,8 @@
 package io.rutile.profiler;
 
-import io.rutile.base.error.RutileException;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+
 /** A profile could not be taken: another one is running, or this platform has no profiler. */
 public final class ProfilerException extends RutileException {
   private static final long serialVersionUID = 1;
@@ -17,12 +18,14 @@ public final class ProfilerException extends RutileException {
 
   static ProfilerException alreadyRunning() {
     return new ProfilerException(
-ErrorCategory.RETRY_LATER, "a profile is already being collected; only one can run at a time");
+        ErrorCategory.RETRY_LATER,
+        "a profile is already being collected; only one can run at a time");
   }
 
   static ProfilerException outOfBounds(int samplesPerSecond) {
     return new ProfilerException(
-ErrorCategory.CALLER, "sampling frequency "
+        ErrorCategory.CALLER,
+        "sampling frequency "
             + samplesPerSecond
             + " is not within 1.."
             + ProfilerGuard.MAX_FREQUENCY

@@ -1,16 +1,16 @@
 package io.rutile.pd.gc;
 
-import io.rutile.proto.pdpb.ErrorType;
-import io.rutile.pd.core.ClusterException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.text.Texts;
 import io.rutile.meta.MetaKv;
+import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.keyspace.Keyspaces;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.mvccpb.KeyValue;
+import io.rutile.proto.pdpb.ErrorType;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -148,7 +148,8 @@ public final class GcStates {
   private static ClusterException cannotUnify(KeyspaceMeta keyspace, String reason) {
     return new ClusterException(
         ErrorType.INVALID_VALUE,
-        Texts.format("keyspace %s cannot switch to unified GC while %s", keyspace.getName(), reason));
+        Texts.format(
+            "keyspace %s cannot switch to unified GC while %s", keyspace.getName(), reason));
   }
 
   /** Where both scopes have a barrier of one name, the copy covers both. */
@@ -160,7 +161,8 @@ public final class GcStates {
         GcBarrier other = present.getOrDefault(barrier.id(), barrier);
         long ts = Long.compareUnsigned(other.ts(), barrier.ts()) < 0 ? other.ts() : barrier.ts();
         long expiry = Math.max(barrier.expiresAtSeconds(), other.expiresAtSeconds());
-        meta.put(to.barrierPrefix(paths) + barrier.id(), text(new GcBarrier(barrier.id(), ts, expiry)));
+        meta.put(
+            to.barrierPrefix(paths) + barrier.id(), text(new GcBarrier(barrier.id(), ts, expiry)));
       }
     }
   }

@@ -239,7 +239,9 @@ public final class ClusterRoutes {
       return HttpResponse.json(
           Json.keyspace(
               session
-                  .gc().changeKeyspaceConfig(request.pathParameter("name"), items(changes), items(expected))));
+                  .gc()
+                  .changeKeyspaceConfig(
+                      request.pathParameter("name"), items(changes), items(expected))));
     } catch (ConfigConflictException e) {
       throw new HttpException(409, String.valueOf(e.getMessage()));
     }

@@ -1,6 +1,5 @@
 package io.rutile.pd.keyspace;
 
-import java.util.function.Consumer;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
 import io.rutile.meta.MetaKv;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -233,7 +233,10 @@ public final class Keyspaces {
    * @throws ConfigConflictException when one has another value; nothing is changed then
    */
   public KeyspaceMeta changeConfig(
-      String name, Map<String, @Nullable String> changes, Map<String, @Nullable String> expected, Consumer<KeyspaceMeta> beforeGcSwitch) {
+      String name,
+      Map<String, @Nullable String> changes,
+      Map<String, @Nullable String> expected,
+      Consumer<KeyspaceMeta> beforeGcSwitch) {
     lock.lock();
     try {
       KeyspaceMeta before = load(name);

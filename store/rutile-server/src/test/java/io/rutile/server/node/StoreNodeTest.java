@@ -1,6 +1,5 @@
 package io.rutile.server.node;
 
-import io.rutile.base.config.ConfigRecords;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +10,7 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
+import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.thread.Fatal;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -197,7 +197,9 @@ class StoreNodeTest {
 
   @Test
   void versionsThatNobodyCanSeeAreCollectedUpToThePlacementDriversSafePoint() throws Exception {
-    TikvConfig polling = ConfigRecords.with(config(pd, APIVersion.V1, 0).current(), Map.of("gc.poll-interval", "200ms"));
+    TikvConfig polling =
+        ConfigRecords.with(
+            config(pd, APIVersion.V1, 0).current(), Map.of("gc.poll-interval", "200ms"));
     LiveConfig live = new LiveConfig(polling, null, _ -> {});
     live.change(
         Map.of(

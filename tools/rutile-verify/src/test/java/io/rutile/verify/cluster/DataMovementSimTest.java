@@ -1,9 +1,9 @@
 package io.rutile.verify.cluster;
 
-import java.util.ArrayList;
-import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.Nightly;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -42,7 +42,8 @@ class DataMovementSimTest {
     int seeds = Integer.getInteger("rutile.seeds", Nightly.rounds(20, NIGHT_SEEDS));
     List<DataMovementSim.Outcome> outcomes = new ArrayList<>(run(first, seeds));
     // A brief run continues until it has reached the rare probes too.
-    while (outcomes.size() < NIGHT_SEEDS && !missed(outcomes, DataMovementSim.RARE_PROBES).isEmpty()) {
+    while (outcomes.size() < NIGHT_SEEDS
+        && !missed(outcomes, DataMovementSim.RARE_PROBES).isEmpty()) {
       outcomes.addAll(run(first + outcomes.size(), 1));
     }
 

@@ -32,7 +32,8 @@ class ReleaseDataTest {
 
   @ParameterizedTest
   @CsvSource({"0.1.0, 1", "0.2.0-encrypted,", "0.3.0, 2", "0.3.0-encrypted,"})
-  void everythingIsThereAndTakesNewWrites(String fixture, @Nullable Integer logFormat) throws IOException {
+  void everythingIsThereAndTakesNewWrites(String fixture, @Nullable Integer logFormat)
+      throws IOException {
     List<Path> files = unpack(fixture);
     boolean encrypted = fixture.endsWith("-encrypted");
     assertThat(files).anyMatch(file -> file.toString().endsWith(".sst"));
@@ -41,13 +42,15 @@ class ReleaseDataTest {
       assertThat(newestLogFormat(files)).isEqualTo(logFormat);
     }
 
-    try (OneNode node = OneNode.start(directory, encrypted ? ReleaseData.encryption(directory) : Map.of());
+    try (OneNode node =
+            OneNode.start(directory, encrypted ? ReleaseData.encryption(directory) : Map.of());
         Connections cluster = new Connections(node.pd.clientUrl())) {
       Rutile db = cluster.db();
       assertThat(Connections.patiently(() -> read(db.raw().scan(prefix(ReleaseData.RAW)))))
           .isEqualTo(ReleaseData.after(ReleaseData.RAW, Round.RAFT_LOG_ONLY));
       for (Round round : Round.values()) {
-        long ts = db.raw().get(Bytes.of(ReleaseData.TIMESTAMP + round.ordinal())).orElseThrow().toLong();
+        long ts =
+            db.raw().get(Bytes.of(ReleaseData.TIMESTAMP + round.ordinal())).orElseThrow().toLong();
         assertThat(db.timestamp()).isGreaterThan(ts);
         assertThat(read(db.snapshot(ts).scan(prefix(ReleaseData.TXN))))
             .as("after round %s", round)
@@ -74,7 +77,8 @@ class ReleaseDataTest {
     int newest = 0;
     for (Path file : files) {
       if (file.startsWith(directory.resolve("tikv")) && file.toString().endsWith(".raftlog")) {
-        newest = Math.max(newest, ByteBuffer.wrap(Files.readAllBytes(file)).getInt(LOG_FORMAT_OFFSET));
+        newest =
+            Math.max(newest, ByteBuffer.wrap(Files.readAllBytes(file)).getInt(LOG_FORMAT_OFFSET));
       }
     }
     return newest;
@@ -82,7 +86,8 @@ class ReleaseDataTest {
 
   private List<Path> unpack(String fixture) throws IOException {
     List<Path> files = new ArrayList<>();
-    try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(ReleaseData.FOLDER.resolve(fixture + ".zip")))) {
+    try (ZipInputStream zip =
+        new ZipInputStream(Files.newInputStream(ReleaseData.FOLDER.resolve(fixture + ".zip")))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Path file = directory.resolve(entry.getName());
         Files.createDirectories(file.getParent());

@@ -69,9 +69,22 @@ public final class ReleaseDataWriter {
       settings.putAll(ReleaseData.encryption(directory));
     }
     Path config = directory.resolve("tikv.toml");
-    Files.write(config, settings.entrySet().stream().map(item -> item.getKey() + " = '" + item.getValue() + "'").toList());
-    spawn("pd", "--name=pd", "--client-urls=http://" + address(0), "--peer-urls=http://" + address(1));
-    spawn("tikv", "--config=" + config, "--pd-endpoints=" + address(0), "--addr=" + address(2), "--status-addr=" + address(3));
+    Files.write(
+        config,
+        settings.entrySet().stream()
+            .map(item -> item.getKey() + " = '" + item.getValue() + "'")
+            .toList());
+    spawn(
+        "pd",
+        "--name=pd",
+        "--client-urls=http://" + address(0),
+        "--peer-urls=http://" + address(1));
+    spawn(
+        "tikv",
+        "--config=" + config,
+        "--pd-endpoints=" + address(0),
+        "--addr=" + address(2),
+        "--status-addr=" + address(3));
   }
 
   private void spawn(String server, String... options) throws IOException {
@@ -84,7 +97,10 @@ public final class ReleaseDataWriter {
   private void writeAndCrash() throws IOException {
     Map<Path, Long> walSizes = new HashMap<>();
     try (Connections cluster = new Connections(address(0))) {
-      Awaitility.await().atMost(Duration.ofMinutes(3)).ignoreExceptions().until(() -> cluster.split(Bytes.of(ReleaseData.RAW + 2).toByteArray()));
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(3))
+          .ignoreExceptions()
+          .until(() -> cluster.split(Bytes.of(ReleaseData.RAW + 2).toByteArray()));
       write(cluster.db(), Round.COMPACTED_SST);
       compact();
       write(cluster.db(), Round.WAL);
@@ -98,7 +114,8 @@ public final class ReleaseDataWriter {
     }
     for (Map.Entry<Path, Long> wal : walSizes.entrySet()) {
       try (FileChannel file = FileChannel.open(wal.getKey(), WRITE)) {
-        System.out.println("Cutting " + wal.getKey() + " from " + file.size() + " to " + wal.getValue());
+        System.out.println(
+            "Cutting " + wal.getKey() + " from " + file.size() + " to " + wal.getValue());
         file.truncate(wal.getValue());
       }
     }
@@ -106,10 +123,14 @@ public final class ReleaseDataWriter {
 
   private static void write(Rutile db, Round round) {
     try (Transaction txn = db.begin()) {
-      ReleaseData.changes(ReleaseData.TXN, round).forEach((key, value) -> value.ifPresentOrElse(bytes -> txn.put(key, bytes), () -> txn.delete(key)));
+      ReleaseData.changes(ReleaseData.TXN, round)
+          .forEach((key, value) ->
+              value.ifPresentOrElse(bytes -> txn.put(key, bytes), () -> txn.delete(key)));
       txn.commit();
     }
-    ReleaseData.changes(ReleaseData.RAW, round).forEach((key, value) -> value.ifPresentOrElse(bytes -> db.raw().put(key, bytes), () -> db.raw().delete(key)));
+    ReleaseData.changes(ReleaseData.RAW, round)
+        .forEach((key, value) ->
+            value.ifPresentOrElse(bytes -> db.raw().put(key, bytes), () -> db.raw().delete(key)));
     db.raw().put(Bytes.of(ReleaseData.TIMESTAMP + round.ordinal()), Bytes.ofLong(db.timestamp()));
   }
 
@@ -117,7 +138,8 @@ public final class ReleaseDataWriter {
     ManagedChannel channel = ManagedChannelBuilder.forTarget(address(2)).usePlaintext().build();
     try {
       for (String cf : List.of("default", "lock", "write", "raft")) {
-        DebugGrpc.newBlockingStub(channel).compact(CompactRequest.newBuilder().setDb(DB.KV).setCf(cf).build());
+        DebugGrpc.newBlockingStub(channel)
+            .compact(CompactRequest.newBuilder().setDb(DB.KV).setCf(cf).build());
       }
     } finally {
       channel.shutdownNow();

@@ -1,9 +1,9 @@
 package io.rutile.verify.fuzz;
 
-import io.rutile.base.testing.Nightly;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Each decoder against inputs that Jazzer finds by coverage, in a process of its own, as Jazzer
- * rewrites the code that it watches. Half a minute each (less in CI), or {@code -Drutile.fuzz.seconds}.
+ * rewrites the code that it watches. Half a minute each (less in CI), or {@code
+ * -Drutile.fuzz.seconds}.
  */
 @Tag("night")
 class CoverageFuzzTest {

@@ -1,10 +1,10 @@
 package io.rutile.verify.process;
 
-import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.testing.FirstSeed;
+import io.rutile.base.testing.Nightly;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;

@@ -1,9 +1,9 @@
 package io.rutile.verify.process;
 
-import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
+import io.rutile.base.testing.Nightly;
 import io.rutile.verify.workload.Connections;
 import io.rutile.verify.workload.FaultRun;
 import io.rutile.verify.workload.Keys;

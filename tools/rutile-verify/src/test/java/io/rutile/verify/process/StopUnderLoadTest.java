@@ -1,12 +1,12 @@
 package io.rutile.verify.process;
 
-import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;
 import io.rutile.base.testing.FirstSeed;
+import io.rutile.base.testing.Nightly;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.debugpb.CompactRequest;
 import io.rutile.proto.debugpb.DB;

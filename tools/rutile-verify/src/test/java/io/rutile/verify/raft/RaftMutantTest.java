@@ -1,8 +1,8 @@
 package io.rutile.verify.raft;
 
-import org.junit.jupiter.api.Tag;
 import io.rutile.base.mutant.SeedHunt;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The test of the test: each planted fault must be noticed by {@link RaftSim}. */

@@ -1,10 +1,10 @@
 package io.rutile.verify.txn;
 
-import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.mutant.Mutant;
 import io.rutile.base.mutant.MutantLoader;
+import io.rutile.base.testing.Nightly;
 import io.rutile.txn.golden.GoldenScripts;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
