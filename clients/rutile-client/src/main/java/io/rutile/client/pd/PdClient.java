@@ -130,7 +130,9 @@ public interface PdClient extends AutoCloseable {
       String serviceId, long ttlSeconds, long safePoint);
 
   /** Resource groups of no keyspace. */
-  CompletableFuture<List<ResourceGroup>> resourceGroups();
+  default CompletableFuture<List<ResourceGroup>> resourceGroups() {
+    return unsupported("resourceGroups");
+  }
 
   CompletableFuture<Void> reportMinResolvedTs(long storeId, long minResolvedTs);
 
@@ -142,20 +144,32 @@ public interface PdClient extends AutoCloseable {
   CompletableFuture<Void> storeGlobalConfig(String path, List<GlobalConfigItem> changes);
 
   /** Pairs of PD's own store whose keys lie in [key, end), in order. */
-  CompletableFuture<List<KeyValue>> metaGet(byte[] key, byte[] end);
+  default CompletableFuture<List<KeyValue>> metaGet(byte[] key, byte[] end) {
+    return unsupported("metaGet");
+  }
 
-  CompletableFuture<Void> metaPut(byte[] key, byte[] value);
+  default CompletableFuture<Void> metaPut(byte[] key, byte[] value) {
+    return unsupported("metaPut");
+  }
 
   /** Removes the pairs whose keys lie in [key, end). */
-  CompletableFuture<Void> metaDelete(byte[] key, byte[] end);
+  default CompletableFuture<Void> metaDelete(byte[] key, byte[] end) {
+    return unsupported("metaDelete");
+  }
 
   /**
    * A transaction on PD's own store. It is sent again if its answer gets lost. Implementations
    * written before this method existed fail with {@link PdException.Kind#UNIMPLEMENTED}.
    */
   default CompletableFuture<TxnResponse> metaTxn(TxnRequest transaction) {
+    return unsupported("metaTxn");
+  }
+
+  /** The default of the methods that implementations for an earlier release lack. */
+  private static <T> CompletableFuture<T> unsupported(String method) {
     return CompletableFuture.failedFuture(
-        new PdException(PdException.Kind.UNIMPLEMENTED, "this PD client does not support metaTxn"));
+        new PdException(
+            PdException.Kind.UNIMPLEMENTED, "this PD client does not support " + method));
   }
 
   /** Ends all streams; what is under way fails with {@link PdException.Kind#CLOSED}. */
