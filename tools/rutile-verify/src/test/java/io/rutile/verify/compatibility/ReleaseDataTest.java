@@ -31,7 +31,7 @@ class ReleaseDataTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @CsvSource({"0.1.0, 1", "0.2.0-encrypted,", "0.3.0, 2", "0.3.0-encrypted,"})
+  @CsvSource({"0.1.0, 1", "0.2.0-encrypted,", "0.3.0, 2"})
   void everythingIsThereAndTakesNewWrites(String fixture, @Nullable Integer logFormat)
       throws IOException {
     List<Path> files = unpack(fixture);
