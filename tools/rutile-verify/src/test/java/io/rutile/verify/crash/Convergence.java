@@ -1,4 +1,4 @@
-package io.rutile.store.crash;
+package io.rutile.verify.crash;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -24,6 +24,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,11 +38,13 @@ final class Convergence {
   private final CrashRun run;
   private final SimCluster cluster;
   private final Map<String, Optional<String>> acknowledged;
+  private final Set<String> ingested;
 
   Convergence(CrashRun run, Operator operator) {
     this.run = run;
     this.cluster = run.cluster();
     this.acknowledged = operator.acknowledged();
+    this.ingested = operator.ingested();
   }
 
   void await() {
@@ -107,10 +110,15 @@ final class Convergence {
   }
 
   private @Nullable String wrongData(int store, List<Region> own) {
-    Map<String, String> expected = new TreeMap<>();
-    own.forEach(region -> expected.putAll(expected(region)));
+    Map<String, String> all = new TreeMap<>();
+    own.forEach(region -> all.putAll(expected(region)));
     for (Cf cf : Cf.data()) {
+      Map<String, String> expected = new TreeMap<>(all);
       Map<String, String> found = read(store, cf, Region.getDefaultInstance());
+      if (cf == Cf.LOCK) {
+        expected.keySet().removeAll(ingested);
+        found.keySet().removeAll(ingested);
+      }
       if (!found.equals(expected)) {
         return "has " + found + " in the " + cf + " CF instead of " + expected;
       }

@@ -1,15 +1,22 @@
-package io.rutile.store.crash;
+package io.rutile.verify.crash;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.proto.importsstpb.SSTMeta;
-import io.rutile.store.crash.CrashPoints.Crash;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.store.testing.SimPd;
+import io.rutile.verify.crash.CrashPoints.Crash;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,25 +44,45 @@ final class CrashRun {
           .with("raftstore.raft-log-gc-count-limit", 20);
 
   private final CrashPoints points = new CrashPoints();
-  private final List<Machine> machines = new ArrayList<>();
+  private final SimFiles files =
+      new SimFiles((path, name, write) -> points.file(storeOf(path), path, name, write));
+  private final Map<Integer, Machine> machines = new HashMap<>();
   private final SimCluster cluster;
-  private final Path directory;
   private final int point;
   private final Outage outage;
   private final boolean staysDown;
   private final boolean crashesInRecovery;
   private @Nullable Crash crash;
 
-  CrashRun(long seed, int point, Outage outage, Path directory) {
+  CrashRun(long seed, int point, Outage outage) {
     this.point = point;
     this.outage = outage;
-    this.directory = directory;
     SplittableRandom random = new SplittableRandom(seed * 1_000_003 + point * 31L);
     this.staysDown = random.nextBoolean();
     this.crashesInRecovery = random.nextBoolean();
-    this.cluster =
-        new SimCluster(
-            seed, 0, 0, CONFIG, directory, (store, _) -> machines.get(store), SimPd::new);
+    this.cluster = new SimCluster(seed, 0, 0, CONFIG, files.root(), this::boot, SimPd::new);
+  }
+
+  private Machine boot(int store, Clock clock) {
+    machines.put(store, new Machine(store, points, importDirectory(store), this::sendSst, clock));
+    return machines.get(store);
+  }
+
+  private CompletionStage<Void> sendSst(long storeId, SSTMeta meta, Path file) {
+    int store = cluster.indexOf(storeId);
+    if (!cluster.isUp(store)) {
+      return CompletableFuture.failedFuture(new IOException("store " + store + " is down"));
+    }
+    try {
+      machine(store).upload(meta, Files.readAllBytes(file));
+      return CompletableFuture.completedFuture(null);
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  Machine machine(int store) {
+    return machines.get(store);
   }
 
   SimCluster cluster() {
@@ -63,7 +90,16 @@ final class CrashRun {
   }
 
   Path snapshotDirectory(int store) {
-    return directory.resolve("snap-" + store);
+    return files.root().resolve("snap-" + store);
+  }
+
+  private Path importDirectory(int store) {
+    return files.root().resolve("import-" + store);
+  }
+
+  private static int storeOf(Path path) {
+    String top = path.getName(0).toString();
+    return Integer.parseInt(top.substring(top.indexOf('-') + 1));
   }
 
   /** The crash, with the stack of the write; null until the point is reached. */
@@ -77,13 +113,8 @@ final class CrashRun {
   }
 
   void addStore() {
-    machines.add(new Machine(cluster.size(), points, directory));
     int store = cluster.add(CONFIG);
     survive(() -> cluster.start(store));
-  }
-
-  void upload(SSTMeta file, String value) {
-    machines.forEach(machine -> machine.upload(file, value));
   }
 
   /** Repeats an order, as PD or a client would, until it has had its effect. */
@@ -100,7 +131,7 @@ final class CrashRun {
         throw new AssertionError(found);
       }
       if (now() >= nextOrder) {
-        order.run();
+        survive(order);
         nextOrder = now() + RETRY_NANOS;
       }
       survive(() -> runFor(POLL_NANOS));
@@ -111,7 +142,7 @@ final class CrashRun {
   void blackout() {
     points.disarm();
     for (int store = 0; store < cluster.size(); store++) {
-      Outage.BLACKOUT.strike(cluster, store);
+      strike(Outage.BLACKOUT, store);
     }
     for (int store = 0; store < cluster.size(); store++) {
       cluster.start(store);
@@ -121,13 +152,14 @@ final class CrashRun {
   private void survive(Runnable action) {
     try {
       action.run();
+      points.rethrow();
     } catch (Crash reached) {
       crash = reached;
       points.disarm();
       List<Integer> down = new ArrayList<>();
       for (int store = 0; store < cluster.size(); store++) {
         if (outage.hits(store, reached.store)) {
-          outage.strike(cluster, store);
+          strike(outage, store);
           down.add(store);
         }
       }
@@ -136,13 +168,19 @@ final class CrashRun {
     }
   }
 
+  private void strike(Outage kind, int store) {
+    kind.strike(cluster, store);
+    kind.strike(files, snapshotDirectory(store));
+    kind.strike(files, importDirectory(store));
+  }
+
   private void restart(int store) {
     for (int next = 1; !cluster.isUp(store); next++) {
       points.arm(crashesInRecovery ? next : 0);
       try {
         cluster.start(store);
       } catch (Crash again) {
-        outage.strike(cluster, store);
+        strike(outage, store);
       }
       points.disarm();
     }

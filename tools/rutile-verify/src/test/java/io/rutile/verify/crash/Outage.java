@@ -1,6 +1,7 @@
-package io.rutile.store.crash;
+package io.rutile.verify.crash;
 
 import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
 /** What a crash takes down, and which unsynced writes it loses. */
@@ -9,7 +10,7 @@ enum Outage {
   KILL(false, false),
   /** The machine loses power, and every unsynced write. */
   POWER_CUT(true, true),
-  /** The machine loses power after the Raft log happened to reach the disk. */
+  /** The machine loses power after the Raft log and the files' names happened to reach the disk. */
   POWER_CUT_LOSING_ENGINE_WRITES(true, false),
   /** The machine loses power after the engine's WAL happened to reach the disk. */
   POWER_CUT_LOSING_LOG_WRITES(false, true),
@@ -30,6 +31,12 @@ enum Outage {
 
   void strike(SimCluster cluster, int store) {
     cluster.crash(store, new Survivors(losesEngineWrites), new Survivors(losesLogWrites));
+  }
+
+  void strike(SimFiles files, Path directory) {
+    if (this != KILL) {
+      files.cutPower(directory, this != POWER_CUT_LOSING_ENGINE_WRITES);
+    }
   }
 
   /** Chooses none or all of the unsynced writes. */

@@ -1,9 +1,11 @@
-package io.rutile.store.crash;
+package io.rutile.verify.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,19 +21,39 @@ class CrashAtEveryWriteTest {
   private static final int MIN_POINTS = 10;
 
   private final long seed = FirstSeed.get();
-  @TempDir Path directory;
 
   @Test
   void aReplicaRemovalSurvivesAKillAtEveryWrite() {
     sweep(Operation.REMOVE_REPLICA, Outage.KILL);
   }
 
-  /** The outages rotate over the points, so five consecutive seeds try each at every point. */
+  @ParameterizedTest
+  @EnumSource(names = {"KILL", "POWER_CUT", "POWER_CUT_LOSING_ENGINE_WRITES"})
+  void keyRotationSurvivesACrashAtEveryWrite(Outage outage, @TempDir Path secrets) {
+    int point = 1;
+    try {
+      while (new KeyRotation(outage, secrets).crashAt(point)) {
+        point++;
+      }
+    } catch (IOException | RuntimeException | AssertionError e) {
+      throw new AssertionError("%s at point %d: %s".formatted(outage, point, e.getMessage()), e);
+    }
+    assertThat(point).as("crash points").isGreaterThan(MIN_POINTS);
+  }
+
   @Tag("night")
   @ParameterizedTest
   @EnumSource
-  void anOperationSurvivesACrashAtEveryWrite(Operation operation) {
-    sweep(operation, Outage.values());
+  void anOperationSurvivesAKillAtEveryWrite(Operation operation) {
+    sweep(operation, Outage.KILL);
+  }
+
+  /** The kinds rotate over the points, so four consecutive seeds try each at every point. */
+  @Tag("night")
+  @ParameterizedTest
+  @EnumSource
+  void anOperationSurvivesAPowerCutAtEveryWrite(Operation operation) {
+    sweep(operation, EnumSet.complementOf(EnumSet.of(Outage.KILL)).toArray(Outage[]::new));
   }
 
   private void sweep(Operation operation, Outage... outages) {
@@ -39,12 +61,13 @@ class CrashAtEveryWriteTest {
     while (crashAt(operation, point, outages[Math.floorMod(seed + point, outages.length)])) {
       point++;
     }
+    System.out.printf("RESULT crash %s %s points=%d%n", operation, outages[0], point - 1);
     assertThat(point).as("crash points of %s", operation).isGreaterThan(MIN_POINTS);
   }
 
   /** Returns whether the operation reached the point. */
   private boolean crashAt(Operation operation, int point, Outage outage) {
-    CrashRun run = new CrashRun(seed, point, outage, directory.resolve("point-" + point));
+    CrashRun run = new CrashRun(seed, point, outage);
     try {
       Operator operator = new Operator(run);
       Convergence convergence = new Convergence(run, operator);

@@ -1,14 +1,16 @@
-package io.rutile.store.crash;
+package io.rutile.verify.crash;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the points at which the stores of a cluster can crash, just before and just after each
- * write, and crashes a store at a chosen one. Owned by: the simulation's thread.
+ * write to the engine or the Raft log and after each change of a file, and crashes a store at a
+ * chosen one. Owned by: the simulation's thread.
  *
  * <p>Every method of a storage interface is a write unless it is listed as a read, so neither a new
  * call nor a new method needs a change here.
@@ -28,6 +30,7 @@ final class CrashPoints {
           "forEachGroup",
           "get",
           "inPlace",
+          "integrity",
           "isLevel0Backlogged",
           "iterator",
           "lastIndex",
@@ -52,11 +55,6 @@ final class CrashPoints {
     }
   }
 
-  /** A write to storage. */
-  interface Write<T, E extends Throwable> {
-    T run() throws E;
-  }
-
   private int countdown;
   private @Nullable Crash unwinding;
 
@@ -77,26 +75,40 @@ final class CrashPoints {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (_, method, arguments) ->
-                READS.contains(method.getName())
-                    ? invoke(target, method, arguments)
-                    : write(
-                        store,
-                        type.getSimpleName() + "." + method.getName(),
-                        () -> invoke(target, method, arguments))));
+            (_, method, arguments) -> {
+              if (READS.contains(method.getName())) {
+                return invoke(target, method, arguments);
+              }
+              String name = type.getSimpleName() + "." + method.getName();
+              pass(store, "before ", name);
+              Object result = invoke(target, method, arguments);
+              pass(store, "after ", name);
+              return result;
+            }));
   }
 
-  <T, E extends Throwable> T write(int store, String name, Write<T, E> write) throws E {
-    pass(store, "before ", name);
-    T result = write.run();
-    pass(store, "after ", name);
-    return result;
+  /** Makes a change to one of a store's files. */
+  void file(int store, Path path, String name, Runnable write) {
+    stopIfDead(store);
+    write.run();
+    pass(store, "after ", name + " of " + path);
+  }
+
+  /** Throws a crash that a future has swallowed. */
+  void rethrow() {
+    if (unwinding != null) {
+      throw unwinding;
+    }
   }
 
   private void pass(int store, String side, String name) {
     if (countdown > 0 && --countdown == 0) {
       unwinding = new Crash(store, side + name);
     }
+    stopIfDead(store);
+  }
+
+  private void stopIfDead(int store) {
     Crash crash = unwinding;
     if (crash != null && crash.store == store) {
       throw crash; // again in a finally block, which a dead process does not run

@@ -1,2 +1,2 @@
 /** Crashes a simulated cluster at every write of each life-cycle operation. */
-package io.rutile.store.crash;
+package io.rutile.verify.crash;

@@ -1,4 +1,4 @@
-package io.rutile.store.crash;
+package io.rutile.verify.crash;
 
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.testing.SimCluster;

@@ -1,9 +1,14 @@
-package io.rutile.store.crash;
+package io.rutile.verify.crash;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.SstWriter;
+import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.SSTMeta;
@@ -20,17 +25,25 @@ import io.rutile.region.Modify;
 import io.rutile.region.RegionContext;
 import io.rutile.region.WriteBatchData;
 import io.rutile.store.Store;
+import io.rutile.store.region.DataKeys;
 import io.rutile.store.testing.SimCluster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.zip.CRC32;
 
 /**
  * Acts as PD and as a client. Each method returns once it has had its effect, whatever crashes
@@ -40,6 +53,7 @@ final class Operator {
   private final CrashRun run;
   private final SimCluster cluster;
   private final Map<String, Optional<String>> acknowledged = new TreeMap<>();
+  private final Set<String> ingested = new HashSet<>();
   private int sequence;
 
   Operator(CrashRun run) {
@@ -62,24 +76,54 @@ final class Operator {
     acknowledged.put(key, Optional.empty());
   }
 
+  /** Keys that were ingested. An import cannot write them to the lock CF. */
+  Set<String> ingested() {
+    return ingested;
+  }
+
+  /** Uploads SSTs to the leader, whose importer sends them to the other replicas and proposes. */
   void ingest(String key, String value) {
+    ingested.add(key);
+    byte[] sst = sst(key, value);
+    CRC32 crc = new CRC32();
+    crc.update(sst);
     call(
         "an ingest of " + key,
         key,
         (store, at) -> {
+          Machine leader = run.machine(cluster.indexOf(store.storeId()));
           ByteString bound = ByteString.copyFromUtf8(key);
-          SSTMeta file =
+          SSTMeta.Builder file =
               SSTMeta.newBuilder()
                   .setUuid(ByteString.copyFromUtf8("%016d".formatted(sequence++)))
-                  .setCfName("default")
+                  .setCrc32((int) crc.getValue())
                   .setRegionId(at.regionId())
                   .setRegionEpoch(at.proto().getRegionEpoch())
-                  .setRange(Range.newBuilder().setStart(bound).setEnd(bound))
-                  .build();
-          run.upload(file, value);
-          return store.ingest(at, List.of(file));
+                  .setRange(Range.newBuilder().setStart(bound).setEnd(bound));
+          List<SSTMeta> files =
+              List.of(file.setCfName("default").build(), file.setCfName("write").build());
+          files.forEach(each -> leader.upload(each, sst));
+          return leader
+              .importer()
+              .ingest(at.proto(), files)
+              .thenCompose(error ->
+                  error == null
+                      ? completedFuture(null)
+                      : failedFuture(new IOException(error.getMessage())));
         });
     acknowledged.put(key, Optional.of(value));
+  }
+
+  private static byte[] sst(String key, String value) {
+    Path file = new SimFiles((_, _, write) -> write.run()).root().resolve("sst");
+    try (KvEngine engine = new MemoryKvEngine();
+        SstWriter writer = engine.newSstWriter(Cf.DEFAULT, file)) {
+      writer.put(DataKeys.of(bytes(key)), bytes(value));
+      writer.finish();
+      return Files.readAllBytes(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Prepares a flashback, or with 0 finishes it. */

@@ -1,0 +1,60 @@
+package io.rutile.verify.crash;
+
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
+
+/** The contents of a file of {@link SimFiles}, which its hard links share. */
+final class SimFile {
+  private byte[] contents = new byte[0];
+  private byte[] durable = contents;
+
+  int size() {
+    return contents.length;
+  }
+
+  int read(ByteBuffer into, int at) {
+    if (at >= contents.length) {
+      return -1;
+    }
+    int length = Math.min(into.remaining(), contents.length - at);
+    into.put(contents, at, length);
+    return length;
+  }
+
+  void write(ByteBuffer from, int at) {
+    contents = Arrays.copyOf(contents, Math.max(contents.length, at + from.remaining()));
+    from.get(contents, at, from.remaining());
+  }
+
+  void truncate(int size) {
+    contents = Arrays.copyOf(contents, Math.min(contents.length, size));
+  }
+
+  void sync() {
+    durable = contents;
+  }
+
+  void loseUnsynced() {
+    contents = durable;
+  }
+
+  /** A file's attributes, or a view of them. Only its kind and size are simulated. */
+  static <T> T attributes(Class<T> type, boolean directory, long size) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            SimFile.class.getClassLoader(),
+            new Class<?>[] {type},
+            (_, method, _) ->
+                switch (method.getName()) {
+                  case "isDirectory" -> directory;
+                  case "isRegularFile" -> !directory;
+                  case "isSymbolicLink" -> false;
+                  case "size" -> size;
+                  case "permissions" -> PosixFilePermissions.fromString("rw-------");
+                  case "setPermissions" -> null;
+                  default -> throw new UnsupportedOperationException(method.getName());
+                }));
+  }
+}
