@@ -53,6 +53,12 @@ final class CrashPoints {
       super("store " + store + " " + point);
       this.store = store;
     }
+
+    /** Another instance, because try-with-resources cannot suppress an error with itself. */
+    Crash(Crash first) {
+      super(first.getMessage(), first);
+      this.store = first.store;
+    }
   }
 
   private int countdown;
@@ -111,7 +117,7 @@ final class CrashPoints {
   private void stopIfDead(int store) {
     Crash crash = unwinding;
     if (crash != null && crash.store == store) {
-      throw crash; // again in a finally block, which a dead process does not run
+      throw new Crash(crash); // also in a finally block, which a dead process does not run
     }
   }
 
