@@ -1,0 +1,207 @@
+package io.rutile.verify.client;
+
+import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.client.Bytes;
+import io.rutile.client.Change;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.Rutile;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
+import io.rutile.client.Watch;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.pd.PdClient;
+import io.rutile.verify.check.LinearizabilityChecker.Verdict;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+
+/**
+ * Runs random calls from several clients, each with another kind of executor, while GC follows them
+ * closely. The test adds the faults. Owned by the test thread.
+ *
+ * <p>The seed decides the calls and faults but not their timing, so a replay is likely, not
+ * certain.
+ */
+final class ClientHistory implements AutoCloseable {
+  private static final Duration GC_STEP = Duration.ofMillis(100);
+
+  /** The client assumes that the safe point is more than a second old. */
+  private static final int GC_LAG_STEPS = 15;
+
+  private final ExecutorService callbacks = Executors.newSingleThreadExecutor();
+  private final List<Rutile> clients = new ArrayList<>();
+  private final List<Thread> threads = new ArrayList<>();
+  private final Map<String, Integer> probes = new ConcurrentHashMap<>();
+  private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+  private final Queue<Change> listened = new ConcurrentLinkedQueue<>();
+  private final RawWorkload raw = new RawWorkload(this::probe);
+  private final Random seeds;
+  private final TxnWorkload txns;
+  private final Watch polled;
+  private final Watch listening;
+  private final List<Change> feed = new ArrayList<>();
+  private final Queue<Long> candidates = new ArrayDeque<>();
+  private final CompletableFuture<Void> listener;
+  private volatile boolean stopping;
+
+  ClientHistory(String pdEndpoint, PdClient pd, long seed) {
+    seeds = new Random(seed);
+    ClientOptions options = ClientCluster.PATIENT;
+    Random refusals = new Random(seeds.nextLong());
+    Executor overloaded =
+        task -> {
+          if (refusals.nextInt(4) == 0) {
+            throw new RejectedExecutionException("the queue is full");
+          }
+          callbacks.execute(task);
+        };
+    clients.add(Rutile.connect(pdEndpoint, options));
+    clients.add(Rutile.connect(pdEndpoint, options.withExecutor(Runnable::run)));
+    clients.add(Rutile.connect(pdEndpoint, options.withExecutor(overloaded)));
+    long firstTs = clients.getFirst().timestamp();
+    txns = new TxnWorkload(firstTs, this::probe);
+    polled = clients.getFirst().watch(Bytes.of(RecordedTxn.PREFIX), firstTs);
+    listening = clients.getLast().watch(Bytes.of(RecordedTxn.PREFIX), firstTs);
+    listener = listening.listen(callbacks, listened::add);
+    for (Rutile db : clients) {
+      repeat(random -> txns.transact(db, random));
+      repeat(random -> mix(db, random));
+    }
+    repeat(_ -> collect(pd));
+  }
+
+  private void mix(Rutile db, Random random) {
+    switch (random.nextInt(16)) {
+      case 0, 1 -> txns.transact(db, random);
+      case 2 -> raw.batch(db.raw(), random);
+      case 3, 4, 5, 6, 7, 8, 9 -> raw.register(db.raw(), random);
+      default -> txns.readSnapshot(db, random);
+    }
+  }
+
+  /**
+   * Like TiDB, passes no transaction that may still commit. It passes no lock either, because the
+   * watches wait for those. Snapshots get no such protection.
+   */
+  private void collect(PdClient pd) {
+    pause(GC_STEP);
+    drain();
+    candidates.add(txns.oldestStartTs());
+    if (candidates.size() <= GC_LAG_STEPS) {
+      return;
+    }
+    long safePoint =
+        Math.min(candidates.remove(), Math.min(polled.checkpoint(), listening.checkpoint()));
+    txns.safePoint.accumulateAndGet(safePoint, Math::max);
+    pd.updateGcSafePoint(safePoint).join();
+  }
+
+  private void drain() {
+    try {
+      for (var next = polled.poll(Duration.ZERO);
+          next.isPresent();
+          next = polled.poll(Duration.ZERO)) {
+        feed.add(next.get());
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  static void pause(Duration time) {
+    try {
+      Thread.sleep(time);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Runs a step on a thread of its own until the history ends. */
+  void repeat(Consumer<Random> step) {
+    Random random = new Random(seeds.nextLong());
+    threads.add(
+        Thread.ofPlatform()
+            .daemon()
+            .start(() -> {
+              while (!stopping) {
+                try {
+                  step.accept(random);
+                } catch (RuntimeException | AssertionError e) {
+                  Throwable cause = Futures.unwrap(e);
+                  if (!(cause instanceof UnavailableException
+                      || cause instanceof UndeterminedException)) {
+                    failures.add(cause);
+                    stopping = true;
+                  }
+                }
+              }
+            }));
+  }
+
+  private void probe(String event) {
+    probes.merge(event, 1, Integer::sum);
+  }
+
+  /** Lets the clients run for at least {@code time}, and until all these events have happened. */
+  void run(Duration time, Set<String> events) {
+    long endNanos = System.nanoTime() + time.toNanos();
+    await()
+        .atMost(time.plus(PATIENCE))
+        .untilAsserted(() -> {
+          if (!stopping) {
+            assertThat(System.nanoTime() - endNanos).isPositive();
+            assertThat(probes.keySet()).containsAll(events);
+          }
+        });
+  }
+
+  /** Ends the history and checks it. The cluster must be healthy again. */
+  void check() throws InterruptedException {
+    stopping = true;
+    for (Thread thread : threads) {
+      assertThat(thread.join(PATIENCE)).as("a call has not returned").isTrue();
+    }
+    System.out.println(
+        "RESULT client history " + txns.recorded.size() + " transactions " + new TreeMap<>(probes));
+    if (!failures.isEmpty()) {
+      throw new AssertionError("a client failed", failures.peek());
+    }
+    long endTs = clients.getFirst().timestamp();
+    await()
+        .atMost(PATIENCE)
+        .until(() -> {
+          drain();
+          return polled.checkpoint() >= endTs
+              && (listened.size() >= feed.size() || listener.isDone());
+        });
+    assertThat(listener).isNotDone();
+    assertThat(TxnHistory.check(txns.recorded, feed).stream().limit(5).toList()).isEmpty();
+    assertThat(listened.stream().limit(feed.size()).toList()).isEqualTo(feed);
+    var registers = raw.check();
+    assertThat(registers.verdict()).as("%s", registers.culprit()).isEqualTo(Verdict.LINEARIZABLE);
+  }
+
+  @Override
+  public void close() {
+    stopping = true;
+    clients.forEach(Rutile::close);
+    callbacks.close();
+  }
+}

@@ -1,0 +1,95 @@
+package io.rutile.verify.client;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.testing.FirstSeed;
+import io.rutile.base.testing.FreePorts;
+import io.rutile.client.Bytes;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.verify.workload.CommitMode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The Java client's API under the history checkers. {@code -Drutile.seconds} sets the length of a
+ * history, and {@code -Drutile.seed} repeats its choices.
+ */
+@Tag("night")
+class ClientHistoryTest {
+  /** A store collects every ten seconds. */
+  private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("rutile.seconds", 25));
+
+  private static final int SPLITS_MAX = 3;
+
+  private final long seed = FirstSeed.get();
+
+  @TempDir Path directory;
+
+  @Test
+  void historiesAreCorrectUnderLostMessagesSplitsFastClocksAndGc() throws Exception {
+    String address = "127.0.0.1:" + FreePorts.next();
+    try (FlakyProxy proxy = new FlakyProxy(address, seed);
+        ClientCluster cluster =
+            new ClientCluster(directory, settings(address, proxy), ClientCluster.PATIENT);
+        ClientHistory history = new ClientHistory(cluster.node.pd.clientUrl(), cluster.pd, seed)) {
+      Set<String> splits = new HashSet<>();
+      history.repeat(random -> {
+        ClientHistory.pause(Duration.ofMillis(random.nextInt(1500)));
+        if (random.nextInt(3) == 0 && splits.size() < SPLITS_MAX) {
+          String key = RecordedTxn.KEYS.get(random.nextInt(RecordedTxn.KEYS.size()));
+          splits.add(key);
+          cluster.split(key, false);
+        } else {
+          readAhead(cluster, random);
+        }
+      });
+      proxy.setFailing(true);
+      history.run(LENGTH, events());
+      proxy.setFailing(false);
+      history.check();
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError("replay with -Drutile.seed=" + seed, e);
+    }
+  }
+
+  private static Map<String, String> settings(String address, FlakyProxy proxy) {
+    return Map.of(
+        "server.addr",
+        address,
+        "server.advertise-addr",
+        proxy.address(),
+        "gc.enable-compaction-filter",
+        "false");
+  }
+
+  private static Set<String> events() {
+    Set<String> events =
+        new HashSet<>(
+            Set.of(
+                "ConflictException",
+                "KeyExistsException",
+                "SnapshotTooOldException",
+                "swap",
+                "raw batch"));
+    CommitMode.ALL.forEach(mode -> events.add("commit in " + mode));
+    return events;
+  }
+
+  /** Reads as a program does that takes its timestamps from a fast clock. */
+  private static void readAhead(ClientCluster cluster, Random random) {
+    long leadMillis = random.nextInt(8) == 0 ? 1500 : random.nextInt(200);
+    GetRequest.Builder get =
+        GetRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("other"))
+            .setVersion(cluster.db.timestamp() + TimeStamp.compose(leadMillis, 0));
+    cluster.send(Bytes.of("other"), Rpc.GET, context -> get.setContext(context).build());
+  }
+}

@@ -1,0 +1,235 @@
+package io.rutile.verify.client;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import io.rutile.proto.cdcpb.ChangeDataGrpc;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.errorpb.StaleCommand;
+import io.rutile.proto.tikvpb.BatchCommandsResponse;
+import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Stands before a store and fails single gRPC messages. It loses a request or a response, delivers
+ * a request after its call has failed, or answers an executed request with StaleCommand, as a
+ * deposed TiKV leader may. All forwarding happens on one thread.
+ */
+final class FlakyProxy implements AutoCloseable {
+  private static final int LATE_MILLIS_MAX = 200;
+
+  /** A broken stream fails many requests at once, so streams get fewer faults. */
+  private static final int STREAM_MESSAGES_PER_FAULT = 40;
+
+  private static final int UNARY_MESSAGES_PER_FAULT = 8;
+  private static final Error STALE =
+      Error.newBuilder().setStaleCommand(StaleCommand.getDefaultInstance()).build();
+
+  private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+  private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final Random random;
+  private final Server server;
+  private final Channel store;
+  private volatile boolean failing;
+
+  FlakyProxy(String storeAddress, long seed) throws IOException {
+    random = new Random(seed);
+    store = channels.channel(storeAddress);
+    server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .executor(thread)
+            .addService(forwarding(TikvGrpc.getServiceDescriptor()))
+            .addService(forwarding(ChangeDataGrpc.getServiceDescriptor()))
+            .build()
+            .start();
+  }
+
+  String address() {
+    return "127.0.0.1:" + server.getPort();
+  }
+
+  void setFailing(boolean on) {
+    failing = on;
+  }
+
+  private ServerServiceDefinition forwarding(ServiceDescriptor service) {
+    ServerServiceDefinition.Builder definition = ServerServiceDefinition.builder(service);
+    service.getMethods().forEach(method -> forward(definition, method));
+    return definition.build();
+  }
+
+  private <Q, A> void forward(
+      ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
+    ServerCallHandler<Q, A> handler =
+        ServerCalls.asyncBidiStreamingCall(
+            client -> new Relay<>(method, (ServerCallStreamObserver<A>) client));
+    service.addMethod(method, handler);
+  }
+
+  /** Replaces the response to one command; leaves a message without a region error as it is. */
+  private static Message stale(Message response) {
+    if (response instanceof BatchCommandsResponse batch && batch.getResponsesCount() > 0) {
+      BatchCommandsResponse.Builder changed = batch.toBuilder();
+      batch
+          .getResponses(0)
+          .getAllFields()
+          .forEach((command, value) ->
+              changed.getResponsesBuilder(0).setField(command, stale((Message) value)));
+      return changed.build();
+    }
+    FieldDescriptor field = response.getDescriptorForType().findFieldByName("region_error");
+    return field == null ? response : response.newBuilderForType().setField(field, STALE).build();
+  }
+
+  @Override
+  public void close() {
+    server.shutdownNow();
+    channels.close();
+    try {
+      server.awaitTermination();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    thread.close();
+  }
+
+  /** One call. The call to the store outlives the client's for as long as a request can be late. */
+  private final class Relay<Q, A> implements StreamObserver<Q> {
+    private final ServerCallStreamObserver<A> client;
+    private final Context.CancellableContext upstream = Context.ROOT.withCancellation();
+    private final StreamObserver<Q> requests;
+
+    /** Splits are the test's own requests. */
+    private final boolean spared;
+
+    private final int messagesPerFault;
+    private boolean ended;
+
+    Relay(MethodDescriptor<Q, A> method, ServerCallStreamObserver<A> client) {
+      this.client = client;
+      this.messagesPerFault =
+          method.getType() == MethodDescriptor.MethodType.UNARY
+              ? UNARY_MESSAGES_PER_FAULT
+              : STREAM_MESSAGES_PER_FAULT;
+      this.spared = method.equals(TikvGrpc.getSplitRegionMethod());
+      client.setOnCancelHandler(this::end);
+      Context previous = upstream.attach();
+      try {
+        requests =
+            ClientCalls.asyncBidiStreamingCall(
+                store.newCall(method, CallOptions.DEFAULT.withExecutor(thread)), new Responses());
+      } finally {
+        upstream.detach(previous);
+      }
+    }
+
+    @Override
+    public void onNext(Q request) {
+      if (ended) {
+        return;
+      }
+      if (!strikes()) {
+        requests.onNext(request);
+        return;
+      }
+      cut();
+      if (random.nextBoolean()) {
+        later(
+            random.nextInt(LATE_MILLIS_MAX),
+            () -> {
+              requests.onNext(request);
+              requests.onCompleted();
+            });
+      }
+    }
+
+    @Override
+    public void onCompleted() {
+      if (!ended) {
+        requests.onCompleted();
+      }
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      end();
+    }
+
+    private boolean strikes() {
+      return failing && !spared && random.nextInt(messagesPerFault) == 0;
+    }
+
+    private void cut() {
+      if (end()) {
+        client.onError(Status.UNAVAILABLE.withDescription("cut by the proxy").asException());
+      }
+    }
+
+    private boolean end() {
+      boolean first = !ended;
+      ended = true;
+      if (first) {
+        later(2 * LATE_MILLIS_MAX, upstream::close);
+      }
+      return first;
+    }
+
+    private void later(int millis, Runnable action) {
+      if (!thread.isShutdown()) {
+        var _ = thread.schedule(action, millis, TimeUnit.MILLISECONDS);
+      }
+    }
+
+    private final class Responses implements StreamObserver<A> {
+      @Override
+      @SuppressWarnings("unchecked") // A changed message has the type of the original.
+      public void onNext(A response) {
+        if (ended) {
+          return;
+        }
+        if (!strikes()) {
+          client.onNext(response);
+        } else if (random.nextBoolean()) {
+          client.onNext((A) stale((Message) response));
+        } else {
+          cut();
+        }
+      }
+
+      @Override
+      public void onError(Throwable failure) {
+        if (end()) {
+          client.onError(failure);
+        }
+      }
+
+      @Override
+      public void onCompleted() {
+        if (end()) {
+          client.onCompleted();
+        }
+      }
+    }
+  }
+}

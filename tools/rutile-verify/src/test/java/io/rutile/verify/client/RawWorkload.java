@@ -1,0 +1,149 @@
+package io.rutile.verify.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.client.Bytes;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.RawKv;
+import io.rutile.client.SwapResult;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.verify.check.LinearizabilityChecker;
+import io.rutile.verify.check.Operation;
+import io.rutile.verify.check.RegisterModel;
+import io.rutile.verify.check.RegisterModel.Answer;
+import io.rutile.verify.check.RegisterModel.Call;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Raw keys. Atomic operations on shared keys must be linearizable. Plain writes may be applied
+ * twice, so each batch gets keys of its own and only puts or only deletes them. Thread-safe.
+ */
+final class RawWorkload {
+  /** Keeps the history of each key short enough for the checker. */
+  private static final int CALLS_PER_KEY = 40;
+
+  private static final long CHECKER_STEPS = 50_000_000;
+
+  private final Queue<Operation<Call, Answer>> history = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger calls = new AtomicInteger();
+  private final Consumer<String> probes;
+  private volatile Optional<String> lastSeen = Optional.empty();
+
+  RawWorkload(Consumer<String> probes) {
+    this.probes = probes;
+  }
+
+  LinearizabilityChecker.Result<Call, Answer> check() {
+    return new LinearizabilityChecker<>(new RegisterModel(), CHECKER_STEPS)
+        .check(List.copyOf(history));
+  }
+
+  void register(RawKv raw, Random random) {
+    int id = calls.getAndIncrement();
+    String key = "raw/register/" + id / CALLS_PER_KEY;
+    Call call =
+        switch (random.nextInt(8)) {
+          case 0 -> new Call.Delete(key);
+          case 1, 2 -> new Call.Put(key, "v" + id);
+          case 3, 4, 5 -> new Call.CompareAndSwap(key, lastSeen, "v" + id);
+          default -> new Call.Get(key);
+        };
+    long called = System.nanoTime();
+    try {
+      Answer answer = send(raw.atomic(), call, random);
+      history.add(new Operation<>(id, call, called, answer, System.nanoTime()));
+      lastSeen =
+          answer.swapped() || call instanceof Call.Put ? Optional.of("v" + id) : answer.value();
+      if (answer.swapped()) {
+        probes.accept("swap");
+      }
+    } catch (RuntimeException e) {
+      switch (Futures.unwrap(e)) {
+        case UndeterminedException _ ->
+            history.add(new Operation<>(id, call, called, Answer.DONE, Operation.OPEN));
+        case UnavailableException _ -> {}
+        default -> throw e;
+      }
+    }
+  }
+
+  private static Answer send(RawKv raw, Call call, Random random) {
+    Bytes key = Bytes.of(call.key());
+    return switch (call) {
+      case Call.Get _ ->
+          Answer.read(
+              (random.nextBoolean() ? raw.get(key) : raw.getAsync(key).join())
+                  .map(Bytes::toString));
+      case Call.Put(String _, String value) -> {
+        either(
+            random, () -> raw.put(key, Bytes.of(value)), () -> raw.putAsync(key, Bytes.of(value)));
+        yield Answer.DONE;
+      }
+      case Call.Delete _ -> {
+        either(random, () -> raw.delete(key), () -> raw.deleteAsync(key));
+        yield Answer.DONE;
+      }
+      case Call.CompareAndSwap(String _, Optional<String> expected, String value) -> {
+        SwapResult result =
+            random.nextBoolean()
+                ? raw.compareAndSwap(key, expected.map(Bytes::of), Bytes.of(value))
+                : raw.compareAndSwapAsync(key, expected.map(Bytes::of), Bytes.of(value)).join();
+        yield Answer.swap(result.swapped(), result.previous().map(Bytes::toString));
+      }
+    };
+  }
+
+  void batch(RawKv raw, Random random) {
+    String prefix = "raw/batch/" + calls.getAndIncrement() + "/";
+    Range range = Range.prefix(Bytes.of(prefix));
+    Map<Bytes, Bytes> model = new TreeMap<>();
+    random
+        .ints(1 + random.nextInt(50))
+        .forEach(i -> model.put(Bytes.of(prefix + i), Bytes.ofLong(i)));
+    List<Bytes> keys = List.copyOf(model.keySet());
+    switch (random.nextInt(3)) {
+      case 0 -> either(random, () -> raw.putAll(model), () -> raw.putAllAsync(model));
+      case 1 -> {
+        raw.atomic().putAll(model);
+        List<Bytes> some = keys.stream().filter(_ -> random.nextBoolean()).toList();
+        either(random, () -> raw.deleteAll(some), () -> raw.deleteAllAsync(some));
+        some.forEach(model::remove);
+      }
+      default -> {
+        raw.atomic().putAll(model);
+        int end = random.nextInt(keys.size());
+        Range head = Range.of(range.start(), keys.get(end));
+        either(random, () -> raw.deleteRange(head), () -> raw.deleteRangeAsync(head));
+        keys.subList(0, end).forEach(model::remove);
+      }
+    }
+    assertThat(random.nextBoolean() ? raw.getAll(keys) : raw.getAllAsync(keys).join())
+        .isEqualTo(model);
+    assertThat(raw.scan(range).keysOnly().toListAsync().join())
+        .map(KeyValue::key)
+        .containsExactlyElementsOf(model.keySet());
+    probes.accept("raw batch");
+  }
+
+  private static void either(
+      Random random, Runnable blocking, Supplier<CompletableFuture<Void>> async) {
+    if (random.nextBoolean()) {
+      blocking.run();
+    } else {
+      async.get().join();
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.rutile.verify.client;
+
+import io.rutile.client.Bytes;
+import io.rutile.client.Change;
+import io.rutile.verify.check.TimestampReplayChecker;
+import io.rutile.verify.check.Transaction;
+import io.rutile.verify.client.RecordedTxn.Outcome;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Checks what transactions were told against a watch of their keys, and then for snapshot
+ * isolation. The watch settles the undetermined commits, and the reads check the watch in turn.
+ */
+final class TxnHistory {
+  private record Version(long commitTs, String key, Optional<String> value) {}
+
+  private final List<String> violations = new ArrayList<>();
+  private final List<Transaction> history = new ArrayList<>();
+  private final List<Version> written = new ArrayList<>();
+
+  private TxnHistory() {}
+
+  /**
+   * @param feed all changes up to a timestamp after the last transaction ended
+   */
+  static List<String> check(Collection<RecordedTxn> transactions, List<Change> feed) {
+    List<Version> watched =
+        feed.stream()
+            .map(c ->
+                new Version(
+                    c.commitTimestamp(), c.key().toString(), c.value().map(Bytes::toString)))
+            .toList();
+    Map<Long, Long> commits = new HashMap<>();
+    for (Version version : watched) {
+      version
+          .value()
+          .ifPresent(value -> commits.put(RecordedTxn.writerOf(value), version.commitTs()));
+    }
+    TxnHistory checked = new TxnHistory();
+    for (RecordedTxn txn : transactions) {
+      checked.add(txn, txn.writes.isEmpty() ? txn.commitTs : commits.getOrDefault(txn.startTs, 0L));
+    }
+    checked.compare(watched);
+    for (TimestampReplayChecker.Violation violation :
+        TimestampReplayChecker.check(checked.history)) {
+      checked.violations.add(violation.rule() + ": " + violation.detail());
+    }
+    return checked.violations;
+  }
+
+  private void add(RecordedTxn txn, long commitTs) {
+    boolean truthful =
+        switch (txn.outcome) {
+          case COMMITTED ->
+              txn.writes.isEmpty()
+                  || (commitTs != 0 && (txn.commitTs == 0 || txn.commitTs == commitTs));
+          case UNDETERMINED -> true;
+          case NOT_COMMITTED -> commitTs == 0;
+        };
+    if (!truthful) {
+      violations.add("outcome: " + txn + " was told " + txn.commitTs + ", the watch " + commitTs);
+    }
+    Map<String, Optional<String>> writes = commitTs == 0 ? Map.of() : txn.writes;
+    Map<String, Long> guards =
+        writes.keySet().stream()
+            .filter(txn::guardsFromStart)
+            .collect(Collectors.toMap(key -> key, _ -> txn.startTs));
+    history.add(
+        new Transaction(
+            txn.startTs,
+            commitTs,
+            txn.snapshotReads,
+            writes,
+            guards,
+            txn.begunNanos,
+            txn.endedNanos));
+    writes.forEach((key, value) -> written.add(new Version(commitTs, key, value)));
+    if (commitTs != 0) {
+      // Locks and inserts hold until the commit, so they amount to a snapshot just before it.
+      history.add(
+          new Transaction(
+              commitTs - 1, 0, txn.latestReads, Map.of(), Long.MIN_VALUE, Long.MIN_VALUE));
+    }
+    if (txn.mustNotCommit && (commitTs != 0 || txn.outcome == Outcome.COMMITTED)) {
+      violations.add("insert of an existing key: " + txn);
+    }
+  }
+
+  private void compare(List<Version> watched) {
+    written.sort(Comparator.comparingLong(Version::commitTs).thenComparing(Version::key));
+    for (int i = 0; i < Math.max(written.size(), watched.size()); i++) {
+      Version expected = i < written.size() ? written.get(i) : null;
+      Version actual = i < watched.size() ? watched.get(i) : null;
+      if (expected == null || !expected.equals(actual)) {
+        violations.add("watch: change " + i + " is " + actual + ", not " + expected);
+        return;
+      }
+    }
+  }
+}

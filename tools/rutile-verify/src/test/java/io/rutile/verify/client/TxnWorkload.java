@@ -1,0 +1,190 @@
+package io.rutile.verify.client;
+
+import io.rutile.client.ConflictException;
+import io.rutile.client.KeyExistsException;
+import io.rutile.client.Rutile;
+import io.rutile.client.Snapshot;
+import io.rutile.client.SnapshotTooOldException;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.verify.client.RecordedTxn.Outcome;
+import io.rutile.verify.workload.CommitMode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Consumer;
+
+/** Every way to run a transaction or to read a snapshot, chosen at random. Thread-safe. */
+final class TxnWorkload {
+  private static final long IN_THE_PAST = Long.MIN_VALUE;
+
+  final Queue<RecordedTxn> recorded = new ConcurrentLinkedQueue<>();
+
+  /** No GC safe point above this has been sent to PD. */
+  final AtomicLong safePoint = new AtomicLong();
+
+  private final Consumer<String> probes;
+
+  /** For each thread in a transaction, a timestamp that is not above its start ts. */
+  private final Map<Thread, Long> open = new ConcurrentHashMap<>();
+
+  private final AtomicLong recentTs;
+  private final AtomicLong recentCommitTs;
+
+  /** Read again and again, until GC has overtaken them. */
+  private final AtomicReferenceArray<Snapshot> kept = new AtomicReferenceArray<>(16);
+
+  TxnWorkload(long firstTs, Consumer<String> probes) {
+    this.recentTs = new AtomicLong(firstTs);
+    this.recentCommitTs = new AtomicLong(firstTs);
+    this.probes = probes;
+  }
+
+  /** Not above the start ts of any transaction that can still commit. */
+  long oldestStartTs() {
+    long recent = recentTs.get();
+    return open.values().stream().reduce(recent, Math::min);
+  }
+
+  void transact(Rutile db, Random random) {
+    CommitMode mode = CommitMode.ALL.get(random.nextInt(CommitMode.ALL.size()));
+    TransactionOptions options =
+        mode.options()
+            .withLockTtl(Duration.ofMillis(random.nextInt(4) == 0 ? 20 : 300))
+            .withTimeout(Duration.ofMillis(random.nextInt(6) == 0 ? 1 + random.nextInt(50) : 1000))
+            .withRetryTimeout(Duration.ofMillis(100));
+    Attempts attempts = new Attempts(mode.pessimistic(), random);
+    open.put(Thread.currentThread(), recentTs.get());
+    try {
+      switch (random.nextInt(4)) {
+        case 0 -> db.update(options, txn -> attempts.begin(txn, true).run(txn).join());
+        case 1 -> db.runAsync(options, txn -> attempts.begin(txn, false).run(txn)).join();
+        default -> {
+          if (!byHand(db, options, attempts, random)) {
+            return;
+          }
+        }
+      }
+      attempts.end(Outcome.COMMITTED);
+      if (!attempts.last().writes.isEmpty()) {
+        probes.accept("commit in " + mode);
+        readBack(db, attempts.last(), random);
+      }
+    } catch (RuntimeException e) {
+      Throwable failure = Futures.unwrap(e);
+      switch (failure) {
+        case UndeterminedException _ -> attempts.end(Outcome.UNDETERMINED);
+        case ConflictException _, KeyExistsException _, UnavailableException _ -> {}
+        default -> throw e;
+      }
+      probes.accept(failure.getClass().getSimpleName());
+    } finally {
+      open.remove(Thread.currentThread());
+    }
+  }
+
+  /** Returns false after a rollback. */
+  private boolean byHand(Rutile db, TransactionOptions options, Attempts attempts, Random random) {
+    try (Transaction txn =
+        random.nextBoolean() ? db.begin(options) : db.beginAsync(options).join()) {
+      RecordedTxn record = attempts.begin(txn, true);
+      record.run(txn).join();
+      if (random.nextInt(10) == 0) {
+        return false;
+      }
+      record.commitTs = random.nextBoolean() ? txn.commit() : txn.commitAsync().join();
+      recentCommitTs.accumulateAndGet(record.commitTs, Math::max);
+      return true;
+    }
+  }
+
+  private void readBack(Rutile db, RecordedTxn committed, Random random) {
+    long begunNanos = System.nanoTime();
+    Snapshot snapshot = db.snapshot();
+    record(snapshot, begunNanos, random)
+        .getAll(snapshot, committed.writes.keySet().stream().toList())
+        .join();
+  }
+
+  void readSnapshot(Rutile db, Random random) {
+    long begunNanos = System.nanoTime();
+    switch (random.nextInt(8)) {
+      case 0 -> read(db.snapshot(), begunNanos, random);
+      case 1 -> read(db.snapshotAsync().join().withFollowerReads(), begunNanos, random);
+      case 2 ->
+          read(db.staleSnapshot(Duration.ofMillis(1 + random.nextInt(1000))), IN_THE_PAST, random);
+      case 3 -> read(db.snapshot(recentCommitTs.get()), IN_THE_PAST, random);
+      default -> {
+        int slot = random.nextInt(kept.length());
+        Snapshot old = kept.get(slot);
+        if (old == null || !read(old, IN_THE_PAST, random)) {
+          kept.set(slot, db.snapshot());
+        }
+      }
+    }
+  }
+
+  /** Returns false if GC has overtaken the snapshot. */
+  private boolean read(Snapshot snapshot, long begunNanos, Random random) {
+    try {
+      record(snapshot, begunNanos, random).read(snapshot).join();
+      return true;
+    } catch (RuntimeException e) {
+      if (Futures.unwrap(e) instanceof SnapshotTooOldException
+          && snapshot.timestamp() < safePoint.get()) {
+        probes.accept("SnapshotTooOldException");
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private RecordedTxn record(Snapshot snapshot, long begunNanos, Random random) {
+    RecordedTxn record =
+        new RecordedTxn(snapshot.timestamp(), begunNanos, false, true, random.nextLong());
+    recorded.add(record);
+    return record;
+  }
+
+  /** The attempts of one call. All but the last have failed. */
+  private final class Attempts {
+    private final long begunNanos = System.nanoTime();
+    private final AtomicReference<RecordedTxn> last = new AtomicReference<>();
+    private final boolean pessimistic;
+    private final Random random;
+
+    Attempts(boolean pessimistic, Random random) {
+      this.pessimistic = pessimistic;
+      this.random = random;
+    }
+
+    RecordedTxn begin(Transaction txn, boolean mayBlock) {
+      recentTs.accumulateAndGet(txn.startTimestamp(), Math::max);
+      last.set(
+          new RecordedTxn(
+              txn.startTimestamp(), begunNanos, pessimistic, mayBlock, random.nextLong()));
+      recorded.add(last());
+      return last();
+    }
+
+    RecordedTxn last() {
+      return last.get();
+    }
+
+    void end(Outcome outcome) {
+      last().outcome = outcome;
+      if (outcome == Outcome.COMMITTED) {
+        last().endedNanos = System.nanoTime();
+      }
+    }
+  }
+}
