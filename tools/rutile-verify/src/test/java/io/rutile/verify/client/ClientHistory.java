@@ -4,16 +4,15 @@ import static io.rutile.verify.client.ClientCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rutile.client.Bytes;
 import io.rutile.client.Change;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.Rutile;
 import io.rutile.client.UnavailableException;
 import io.rutile.client.UndeterminedException;
-import io.rutile.client.Watch;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.client.pd.PdClient;
 import io.rutile.verify.check.LinearizabilityChecker.Verdict;
+import io.rutile.verify.workload.Connections;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,7 +22,6 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -50,20 +48,21 @@ final class ClientHistory implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private final Map<String, Integer> probes = new ConcurrentHashMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
-  private final Queue<Change> listened = new ConcurrentLinkedQueue<>();
-  private final RawWorkload raw = new RawWorkload(this::probe);
+  private final RawWorkload raw;
   private final Random seeds;
   private final TxnWorkload txns;
-  private final Watch polled;
-  private final Watch listening;
-  private final List<Change> feed = new ArrayList<>();
+  private final Watchers watchers;
   private final Queue<Long> candidates = new ArrayDeque<>();
-  private final CompletableFuture<Void> listener;
   private volatile boolean stopping;
 
-  ClientHistory(String pdEndpoint, PdClient pd, long seed) {
+  /**
+   * @param apiV2 whether the stores have keyspaces and TTLs
+   */
+  ClientHistory(String pdEndpoint, PdClient pd, boolean apiV2, long seed) {
     seeds = new Random(seed);
-    ClientOptions options = ClientCluster.PATIENT;
+    raw = new RawWorkload(apiV2, this::probe);
+    ClientOptions options =
+        apiV2 ? ClientCluster.PATIENT.withKeyspace("DEFAULT") : ClientCluster.PATIENT;
     Random refusals = new Random(seeds.nextLong());
     Executor overloaded =
         task -> {
@@ -77,9 +76,7 @@ final class ClientHistory implements AutoCloseable {
     clients.add(Rutile.connect(pdEndpoint, options.withExecutor(overloaded)));
     long firstTs = clients.getFirst().timestamp();
     txns = new TxnWorkload(firstTs, this::probe);
-    polled = clients.getFirst().watch(Bytes.of(RecordedTxn.PREFIX), firstTs);
-    listening = clients.getLast().watch(Bytes.of(RecordedTxn.PREFIX), firstTs);
-    listener = listening.listen(callbacks, listened::add);
+    watchers = new Watchers(clients, firstTs, callbacks, seeds.nextLong());
     for (Rutile db : clients) {
       repeat(random -> txns.transact(db, random));
       repeat(random -> mix(db, random));
@@ -102,27 +99,14 @@ final class ClientHistory implements AutoCloseable {
    */
   private void collect(PdClient pd) {
     pause(GC_STEP);
-    drain();
+    long watchedTs = watchers.checkpoint();
     candidates.add(txns.oldestStartTs());
     if (candidates.size() <= GC_LAG_STEPS) {
       return;
     }
-    long safePoint =
-        Math.min(candidates.remove(), Math.min(polled.checkpoint(), listening.checkpoint()));
+    long safePoint = Math.min(candidates.remove(), watchedTs);
     txns.safePoint.accumulateAndGet(safePoint, Math::max);
-    pd.updateGcSafePoint(safePoint).join();
-  }
-
-  private void drain() {
-    try {
-      for (var next = polled.poll(Duration.ZERO);
-          next.isPresent();
-          next = polled.poll(Duration.ZERO)) {
-        feed.add(next.get());
-      }
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    Connections.patiently(() -> PdClient.await(pd.updateGcSafePoint(safePoint)));
   }
 
   static void pause(Duration time) {
@@ -183,17 +167,8 @@ final class ClientHistory implements AutoCloseable {
     if (!failures.isEmpty()) {
       throw new AssertionError("a client failed", failures.peek());
     }
-    long endTs = clients.getFirst().timestamp();
-    await()
-        .atMost(PATIENCE)
-        .until(() -> {
-          drain();
-          return polled.checkpoint() >= endTs
-              && (listened.size() >= feed.size() || listener.isDone());
-        });
-    assertThat(listener).isNotDone();
+    List<Change> feed = watchers.changes(clients.getFirst().timestamp());
     assertThat(TxnHistory.check(txns.recorded, feed).stream().limit(5).toList()).isEmpty();
-    assertThat(listened.stream().limit(feed.size()).toList()).isEqualTo(feed);
     var registers = raw.check();
     assertThat(registers.verdict()).as("%s", registers.culprit()).isEqualTo(Verdict.LINEARIZABLE);
   }

@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -29,9 +30,16 @@ class ClientHistoryTest {
 
   private static final int SPLITS_MAX = 3;
 
+  /** The prefix of transactional keys in the default keyspace. */
+  private static final String KEYSPACE = "x\0\0\0";
+
+  /** Stores of API V2 accept TiDB's keys without a keyspace. */
+  private static final String TABLE_KEY = "t";
+
   private final long seed = FirstSeed.get();
 
-  @TempDir Path directory;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
 
   @Test
   void historiesAreCorrectUnderLostMessagesSplitsFastClocksAndGc() throws Exception {
@@ -39,14 +47,15 @@ class ClientHistoryTest {
     try (FlakyProxy proxy = new FlakyProxy(address, seed);
         ClientCluster cluster =
             new ClientCluster(directory, settings(address, proxy), ClientCluster.PATIENT);
-        ClientHistory history = new ClientHistory(cluster.node.pd.clientUrl(), cluster.pd, seed)) {
+        ClientHistory history =
+            new ClientHistory(cluster.node.pd.clientUrl(), cluster.pd, true, seed)) {
       Set<String> splits = new HashSet<>();
       history.repeat(random -> {
         ClientHistory.pause(Duration.ofMillis(random.nextInt(1500)));
         if (random.nextInt(3) == 0 && splits.size() < SPLITS_MAX) {
           String key = RecordedTxn.KEYS.get(random.nextInt(RecordedTxn.KEYS.size()));
           splits.add(key);
-          cluster.split(key, false);
+          cluster.split(KEYSPACE + key, false);
         } else {
           readAhead(cluster, random);
         }
@@ -66,6 +75,10 @@ class ClientHistoryTest {
         address,
         "server.advertise-addr",
         proxy.address(),
+        "storage.api-version",
+        "2",
+        "storage.enable-ttl",
+        "true",
         "gc.enable-compaction-filter",
         "false");
   }
@@ -78,6 +91,7 @@ class ClientHistoryTest {
                 "KeyExistsException",
                 "SnapshotTooOldException",
                 "swap",
+                "TTL",
                 "raw batch"));
     CommitMode.ALL.forEach(mode -> events.add("commit in " + mode));
     return events;
@@ -88,8 +102,8 @@ class ClientHistoryTest {
     long leadMillis = random.nextInt(8) == 0 ? 1500 : random.nextInt(200);
     GetRequest.Builder get =
         GetRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("other"))
+            .setKey(ByteString.copyFromUtf8(TABLE_KEY))
             .setVersion(cluster.db.timestamp() + TimeStamp.compose(leadMillis, 0));
-    cluster.send(Bytes.of("other"), Rpc.GET, context -> get.setContext(context).build());
+    cluster.send(Bytes.of(TABLE_KEY), Rpc.GET, context -> get.setContext(context).build());
   }
 }

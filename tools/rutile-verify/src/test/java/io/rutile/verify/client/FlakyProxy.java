@@ -59,6 +59,8 @@ final class FlakyProxy implements AutoCloseable {
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .executor(thread)
+            .permitKeepAliveTime(0, TimeUnit.SECONDS)
+            .permitKeepAliveWithoutCalls(true)
             .addService(forwarding(TikvGrpc.getServiceDescriptor()))
             .addService(forwarding(ChangeDataGrpc.getServiceDescriptor()))
             .build()

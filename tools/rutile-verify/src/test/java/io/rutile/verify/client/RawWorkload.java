@@ -15,6 +15,7 @@ import io.rutile.verify.check.Operation;
 import io.rutile.verify.check.RegisterModel;
 import io.rutile.verify.check.RegisterModel.Answer;
 import io.rutile.verify.check.RegisterModel.Call;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,14 +36,17 @@ final class RawWorkload {
   /** Keeps the history of each key short enough for the checker. */
   private static final int CALLS_PER_KEY = 40;
 
+  private static final Duration TTL = Duration.ofHours(1);
   private static final long CHECKER_STEPS = 50_000_000;
 
   private final Queue<Operation<Call, Answer>> history = new ConcurrentLinkedQueue<>();
   private final AtomicInteger calls = new AtomicInteger();
+  private final boolean hasTtl;
   private final Consumer<String> probes;
   private volatile Optional<String> lastSeen = Optional.empty();
 
-  RawWorkload(Consumer<String> probes) {
+  RawWorkload(boolean hasTtl, Consumer<String> probes) {
+    this.hasTtl = hasTtl;
     this.probes = probes;
   }
 
@@ -63,7 +67,8 @@ final class RawWorkload {
         };
     long called = System.nanoTime();
     try {
-      Answer answer = send(raw.atomic(), call, random);
+      Duration timeout = Duration.ofMillis(random.nextInt(6) == 0 ? 1 + random.nextInt(50) : 2000);
+      Answer answer = send(raw.atomic().withTimeout(timeout), call, random);
       history.add(new Operation<>(id, call, called, answer, System.nanoTime()));
       lastSeen =
           answer.swapped() || call instanceof Call.Put ? Optional.of("v" + id) : answer.value();
@@ -114,7 +119,7 @@ final class RawWorkload {
         .ints(1 + random.nextInt(50))
         .forEach(i -> model.put(Bytes.of(prefix + i), Bytes.ofLong(i)));
     List<Bytes> keys = List.copyOf(model.keySet());
-    switch (random.nextInt(3)) {
+    switch (random.nextInt(hasTtl ? 4 : 3)) {
       case 0 -> either(random, () -> raw.putAll(model), () -> raw.putAllAsync(model));
       case 1 -> {
         raw.atomic().putAll(model);
@@ -122,6 +127,7 @@ final class RawWorkload {
         either(random, () -> raw.deleteAll(some), () -> raw.deleteAllAsync(some));
         some.forEach(model::remove);
       }
+      case 3 -> putWithTtl(raw, model, random);
       default -> {
         raw.atomic().putAll(model);
         int end = random.nextInt(keys.size());
@@ -136,6 +142,14 @@ final class RawWorkload {
         .map(KeyValue::key)
         .containsExactlyElementsOf(model.keySet());
     probes.accept("raw batch");
+  }
+
+  private void putWithTtl(RawKv raw, Map<Bytes, Bytes> values, Random random) {
+    raw.withTtl(TTL).putAll(values);
+    Bytes key = values.keySet().iterator().next();
+    Optional<Duration> left = random.nextBoolean() ? raw.ttl(key) : raw.ttlAsync(key).join();
+    assertThat(left.orElseThrow()).isBetween(TTL.dividedBy(2), TTL);
+    probes.accept("TTL");
   }
 
   private static void either(

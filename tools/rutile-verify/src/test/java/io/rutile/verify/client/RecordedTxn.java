@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.StreamSupport;
 
 /**
  * Random operations on one transaction or snapshot, and what the application learned from them.
@@ -47,7 +48,7 @@ final class RecordedTxn {
   final Map<String, Optional<String>> latestReads = new TreeMap<>();
 
   final Map<String, Optional<String>> writes = new TreeMap<>();
-  Outcome outcome = Outcome.NOT_COMMITTED;
+  volatile Outcome outcome = Outcome.NOT_COMMITTED;
 
   /** 0 if the application was not told. */
   long commitTs;
@@ -204,7 +205,7 @@ final class RecordedTxn {
     boolean streams = random.nextBoolean();
     List<KeyValue> each = new ArrayList<>();
     return either(
-            () -> streams ? scan.stream().toList() : scan.toList(),
+            () -> collect(scan),
             () -> streams ? scan.forEachAsync(each::add).thenApply(_ -> each) : scan.toListAsync())
         .thenAccept(found -> {
           int next = 0;
@@ -219,6 +220,19 @@ final class RecordedTxn {
           }
           assertThat(found).as("%s", this).hasSize(next);
         });
+  }
+
+  private List<KeyValue> collect(Scan scan) {
+    return switch (random.nextInt(4)) {
+      case 0 -> scan.toList();
+      case 1 -> scan.stream().toList();
+      case 2 -> StreamSupport.stream(scan.spliterator(), false).toList();
+      default -> {
+        List<KeyValue> all = new ArrayList<>();
+        scan.iterator().forEachRemaining(all::add);
+        yield all;
+      }
+    };
   }
 
   private <T> CompletableFuture<T> either(

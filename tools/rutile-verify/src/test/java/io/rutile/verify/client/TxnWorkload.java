@@ -62,12 +62,16 @@ final class TxnWorkload {
             .withLockTtl(Duration.ofMillis(random.nextInt(4) == 0 ? 20 : 300))
             .withTimeout(Duration.ofMillis(random.nextInt(6) == 0 ? 1 + random.nextInt(50) : 1000))
             .withRetryTimeout(Duration.ofMillis(100));
+    if (random.nextInt(3) == 0) { // so that a busy machine commits too
+      options = options.withLockTtl(Duration.ofSeconds(2)).withTimeout(Duration.ofSeconds(10));
+    }
     Attempts attempts = new Attempts(mode.pessimistic(), random);
     open.put(Thread.currentThread(), recentTs.get());
     try {
-      switch (random.nextInt(4)) {
+      switch (random.nextInt(6)) {
         case 0 -> db.update(options, txn -> attempts.begin(txn, true).run(txn).join());
-        case 1 -> db.runAsync(options, txn -> attempts.begin(txn, false).run(txn)).join();
+        case 1 -> db.run(options, txn -> attempts.begin(txn, true).run(txn).join());
+        case 2, 3 -> db.runAsync(options, txn -> attempts.begin(txn, false).run(txn)).join();
         default -> {
           if (!byHand(db, options, attempts, random)) {
             return;
@@ -99,6 +103,9 @@ final class TxnWorkload {
       RecordedTxn record = attempts.begin(txn, true);
       record.run(txn).join();
       if (random.nextInt(10) == 0) {
+        if (random.nextBoolean()) {
+          txn.rollback();
+        }
         return false;
       }
       record.commitTs = random.nextBoolean() ? txn.commit() : txn.commitAsync().join();
@@ -135,8 +142,12 @@ final class TxnWorkload {
 
   /** Returns false if GC has overtaken the snapshot. */
   private boolean read(Snapshot snapshot, long begunNanos, Random random) {
+    Snapshot view =
+        random.nextInt(4) == 0
+            ? snapshot.withTimeout(Duration.ofMillis(1 + random.nextInt(200)))
+            : snapshot;
     try {
-      record(snapshot, begunNanos, random).read(snapshot).join();
+      record(view, begunNanos, random).read(view).join();
       return true;
     } catch (RuntimeException e) {
       if (Futures.unwrap(e) instanceof SnapshotTooOldException

@@ -1,0 +1,91 @@
+package io.rutile.verify.client;
+
+import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.client.Bytes;
+import io.rutile.client.Change;
+import io.rutile.client.Rutile;
+import io.rutile.client.Watch;
+import io.rutile.verify.workload.Connections;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+
+/**
+ * Three watches of the transactions' keys, which must agree. One is polled, one has a listener, and
+ * one blocks a thread and is often reopened at its checkpoint. Thread-safe.
+ */
+final class Watchers {
+  private static final Bytes PREFIX = Bytes.of(RecordedTxn.PREFIX);
+  private static final int COMMITS_PER_REOPENING = 10;
+
+  private final Watch polled;
+  private final Watch listening;
+  private volatile Watch reopened;
+  private final List<Change> feed = new ArrayList<>();
+  private final Queue<Change> listened = new ConcurrentLinkedQueue<>();
+  private final Queue<Change> taken = new ConcurrentLinkedQueue<>();
+  private final CompletableFuture<Void> listener;
+  private final CompletableFuture<Void> taker;
+
+  /** The watches end when their clients are closed. */
+  Watchers(List<Rutile> clients, long fromTs, Executor callbacks, long seed) {
+    polled = clients.get(0).watch(PREFIX, fromTs);
+    reopened = clients.get(1).watch(PREFIX, fromTs);
+    listening = clients.get(2).watch(PREFIX, fromTs);
+    listener = listening.listen(callbacks, listened::add);
+    taker =
+        CompletableFuture.runAsync(
+            () -> take(clients.get(1), new Random(seed)), Thread.ofPlatform().daemon()::start);
+  }
+
+  private void take(Rutile db, Random random) {
+    try {
+      while (true) {
+        Change change = random.nextBoolean() ? reopened.take() : reopened.iterator().next();
+        taken.add(change);
+        if (change.lastInCommit() && random.nextInt(COMMITS_PER_REOPENING) == 0) {
+          reopened.close();
+          reopened = Connections.patiently(() -> db.watch(PREFIX, reopened.checkpoint()));
+        }
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Every watch has handed out all changes up to this timestamp. */
+  synchronized long checkpoint() {
+    try {
+      for (var next = polled.poll(Duration.ZERO);
+          next.isPresent();
+          next = polled.poll(Duration.ZERO)) {
+        feed.add(next.get());
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+    return Math.min(polled.checkpoint(), Math.min(listening.checkpoint(), reopened.checkpoint()));
+  }
+
+  /** All changes, once nothing commits after {@code endTs} any more. */
+  List<Change> changes(long endTs) {
+    await()
+        .atMost(PATIENCE)
+        .until(() -> {
+          listener.getNow(null); // throws if the consumer has failed
+          taker.getNow(null);
+          return checkpoint() >= endTs && Math.min(listened.size(), taken.size()) >= feed.size();
+        });
+    assertThat(listened).as("the listener's changes").containsExactlyElementsOf(feed);
+    assertThat(taken).as("the reopened watch's changes").containsExactlyElementsOf(feed);
+    return feed;
+  }
+}
