@@ -5,17 +5,10 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
 import io.rutile.proto.metapb.Peer;
-import io.rutile.rpc.access.AccessControl;
-import io.rutile.rpc.access.AccessDeniedException;
-import io.rutile.rpc.access.CallerChain;
-import io.rutile.rpc.access.RequestFilter;
-import io.rutile.rpc.access.Right;
-import io.rutile.rpc.http.HttpRequest;
-import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
-import io.rutile.rpc.metadata.MetadataCopy;
 import io.rutile.server.metadata.ClusterClock;
 import io.rutile.server.metadata.KeptMetadata;
+import io.rutile.server.metadata.MetadataRoute;
 import io.rutile.server.metadata.MetadataSync;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
@@ -42,7 +35,6 @@ final class PdMemory implements AutoCloseable {
   private final Clock clock;
   private final KeptMetadata kept;
   private final ClusterClock time;
-  private final AccessControl readers;
   private @Nullable MetadataSync sync;
   private @Nullable Repeating syncing;
 
@@ -50,7 +42,6 @@ final class PdMemory implements AutoCloseable {
     this.clock = clock;
     this.kept = KeptMetadata.load(directory, clock);
     this.time = new ClusterClock(clock);
-    this.readers = new AccessControl(clock, RequestFilter.REFUSE_ALL);
   }
 
   KeptMetadata kept() {
@@ -61,29 +52,8 @@ final class PdMemory implements AutoCloseable {
     return time;
   }
 
-  /**
-   * Serves the copy, also while the store waits for a PD that has to be rebuilt from it. Its port
-   * has no access policy then, so the one in the copy decides who may read it.
-   */
   void addTo(Router router) {
-    router.get(MetadataCopy.PATH, this::serve).allow(Right.ANYONE, MetadataCopy.PATH);
-  }
-
-  private HttpResponse serve(HttpRequest request) {
-    MetadataCopy copy = kept.copy().orElse(null);
-    if (copy == null) {
-      return HttpResponse.text(404, "this store has no copy of PD's metadata");
-    }
-    String chain = request.header(CallerChain.HEADER);
-    try {
-      if (chain != null) {
-        readers.update(copy.policy());
-        readers.caller(CallerChain.parse(chain)).require(Right.ADMIN, "GET " + MetadataCopy.PATH);
-      }
-    } catch (AccessDeniedException e) {
-      return HttpResponse.text(e.httpStatus(), String.valueOf(e.getMessage()));
-    }
-    return HttpResponse.bytes(200, "application/octet-stream", copy.toBytes());
+    new MetadataRoute(kept, clock).addTo(router);
   }
 
   /** Call it once the data is known to belong to PD's cluster, and before the store registers. */

@@ -13,6 +13,7 @@ import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.config.PdFile;
 import io.rutile.rpc.http.Router;
 import io.rutile.server.config.TikvConfig;
+import io.rutile.server.metadata.MetadataRoute;
 import io.rutile.server.status.DashboardRoutes;
 import io.rutile.server.status.LoadSampler;
 import io.rutile.server.status.OnlineConfig;
@@ -213,6 +214,7 @@ class ReferencePagesTest {
     Router router =
         new StatusRoutes(metrics, new Readiness(), none, id -> Optional.empty(), () -> "").router();
     new ScrubRoutes(() -> null).addTo(router);
+    new MetadataRoute(null, Clock.system()).addTo(router);
     LoadSampler load = new LoadSampler(Clock.system(), metrics);
     new DashboardRoutes(Clock.system(), load, none, Map::of, Optional::empty).addTo(router);
     return router;
