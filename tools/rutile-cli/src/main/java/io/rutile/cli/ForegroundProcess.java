@@ -2,6 +2,7 @@ package io.rutile.cli;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.log.Logging;
+import io.rutile.base.thread.Fatal;
 import io.rutile.base.thread.ProcessEnd;
 import io.rutile.base.thread.Signals;
 import java.time.Duration;
@@ -71,6 +72,8 @@ final class ForegroundProcess {
     try {
       start.run(process);
     } catch (RuntimeException e) {
+      // The caller prints it too, but a supervisor may keep only the log file.
+      LOG.error(Fatal.FATAL, "failed to start: {}", e.getMessage());
       process.stop();
       process.stopLimit.interrupt(); // nothing hangs, and the caller decides how to exit
       throw e;

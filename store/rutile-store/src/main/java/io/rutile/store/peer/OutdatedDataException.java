@@ -13,8 +13,8 @@ public final class OutdatedDataException extends RutileException {
         Texts.format(
             "region %d has lost log entries that it acknowledged: the data directory is an old"
                 + " copy, or the disk dropped synced writes. Run `pd-ctl store delete %d`, and start"
-                + " this store with an empty data directory",
-            regionId, storeId),
+                + " this store with an empty data directory (%s)",
+            regionId, storeId, String.valueOf(cause.getMessage())),
         cause);
   }
 
