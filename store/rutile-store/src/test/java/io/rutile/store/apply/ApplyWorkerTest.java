@@ -87,8 +87,9 @@ class ApplyWorkerTest {
         index);
   }
 
+  /** The ID may have been reused, and then no snapshot would bring the data back. */
   @Test
-  void aSplitLeavesNoDataOfAPartWhosePeerWasRemovedHere() {
+  void aSplitKeepsTheDataOfAPartWhoseIdHasARecord() {
     try (WriteBatch before = engine.newWriteBatch()) {
       before.put(Cf.RAFT, LocalKeys.regionState(3), new byte[] {1}); // its tombstone
       before.put(Cf.DEFAULT, key("za"), new byte[] {1});
@@ -123,7 +124,8 @@ class ApplyWorkerTest {
     worker.turn();
     assertThat(events).containsExactly("region 2 applied 6");
     assertThat(engine.get(Cf.DEFAULT, key("za"))).containsExactly(1);
-    assertThat(engine.get(Cf.DEFAULT, key("zx"))).isNull();
+    assertThat(engine.get(Cf.DEFAULT, key("zx"))).containsExactly(2);
+    assertThat(engine.get(Cf.RAFT, LocalKeys.regionState(3))).containsExactly(1);
   }
 
   private static byte[] key(String text) {

@@ -2,6 +2,8 @@ package io.rutile.verify.fuzz;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
@@ -58,5 +60,35 @@ final class ByteStream {
       requests.onCompleted();
     }
     return new End(end.join(), List.copyOf(answers));
+  }
+
+  /**
+   * For a stream that outlives a half-close: sends the requests, and cancels at the first answer.
+   */
+  static Status firstAnswer(Channel channel, String name, byte[]... requests) {
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    ClientCall<byte[], byte[]> call =
+        channel.newCall(ByteCalls.method(name, MethodType.BIDI_STREAMING), options);
+    CompletableFuture<Status> outcome = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(byte[] answer) {
+            outcome.complete(Status.OK);
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            outcome.complete(status);
+          }
+        },
+        new Metadata());
+    call.request(1);
+    for (byte[] request : requests) {
+      call.sendMessage(request);
+    }
+    Status status = outcome.join();
+    call.cancel("answered", null);
+    return status;
   }
 }

@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.rutile.base.clock.ThreadTimers;
 import io.rutile.meta.etcd.EtcdKvService;
@@ -79,6 +80,13 @@ final class EtcdTarget implements FuzzTarget {
           Method.unary("Lease/LeaseLeases", LeaseLeasesRequest.parser()),
           Method.stream("Lease/LeaseKeepAlive", LeaseKeepAliveRequest.parser()),
           Method.stream("Watch/Watch", WatchRequest.parser()));
+
+  /** Follows a fuzzed watch request, which may have no answer of its own. */
+  private static final byte[] ANSWERED_WATCH =
+      WatchRequest.newBuilder()
+          .setCreateRequest(WatchCreateRequest.getDefaultInstance())
+          .build()
+          .toByteArray();
 
   private final PdStore pd;
   private final ThreadTimers timers = new ThreadTimers("fuzz-etcd");
@@ -174,13 +182,15 @@ final class EtcdTarget implements FuzzTarget {
     Method method = METHODS.get((input[0] & 0xFF) % METHODS.size());
     byte[] request = Arrays.copyOfRange(input, 1, input.length);
     var channel = channels.channel(ADDRESS + ':' + server.port());
-    ByteStream.End end = ByteStream.call(channel, method.name(), method.type(), request);
-    if (method.isMessage(request)) {
-      if (!end.status().isOk()) {
-        assertThat(end.status().getCode()).as(end.status().toString()).isIn(REFUSALS);
-      }
-    } else {
-      assertThat(end.status().getCode()).isEqualTo(Code.UNKNOWN);
+    boolean valid = method.isMessage(request);
+    Status status =
+        valid && method.name().endsWith("/Watch")
+            ? ByteStream.firstAnswer(channel, method.name(), request, ANSWERED_WATCH)
+            : ByteStream.call(channel, method.name(), method.type(), request).status();
+    if (!valid) {
+      assertThat(status.getCode()).isEqualTo(Code.UNKNOWN);
+    } else if (!status.isOk()) {
+      assertThat(status.getCode()).as(status.toString()).isIn(REFUSALS);
     }
     assertThat(pd.fatal).isEmpty();
   }
