@@ -71,7 +71,7 @@ class ClientFaultTest {
         "commits", PATIENCE, () -> lists.fewestCommits() >= appends && bank.moves() >= moves);
   }
 
-  private static int leader(ClusterProcesses cluster, Connections connections, byte[] key) {
+  static int leader(ClusterProcesses cluster, Connections connections, byte[] key) {
     cluster.await("a leader", () -> connections.leaderStoreOf(key).isPresent());
     long storeId = connections.leaderStoreOf(key).orElseThrow();
     return IntStream.range(0, STORES)

@@ -43,6 +43,8 @@ final class ClientHistory implements AutoCloseable {
   /** The client assumes that the safe point is more than a second old. */
   private static final int GC_LAG_STEPS = 15;
 
+  private static final int COMMITS_PER_STEP = 5;
+
   private final ExecutorService callbacks = Executors.newSingleThreadExecutor();
   private final List<Rutile> clients = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
@@ -154,6 +156,14 @@ final class ClientHistory implements AutoCloseable {
             assertThat(probes.keySet()).containsAll(events);
           }
         });
+  }
+
+  /** Waits until transactions that begin from now on have committed. */
+  void awaitProgress() {
+    long sinceNanos = System.nanoTime();
+    await()
+        .atMost(PATIENCE)
+        .until(() -> stopping || txns.commitsBegunAfter(sinceNanos) >= COMMITS_PER_STEP);
   }
 
   /** Ends the history and checks it. The cluster must be healthy again. */

@@ -1,16 +1,24 @@
 package io.rutile.verify.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.ByteString;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.base.testing.FreePorts;
 import io.rutile.client.Bytes;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.verify.process.ClusterProcesses;
 import io.rutile.verify.workload.CommitMode;
+import io.rutile.verify.workload.Connections;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -29,6 +37,7 @@ class ClientHistoryTest {
   private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("rutile.seconds", 25));
 
   private static final int SPLITS_MAX = 3;
+  private static final int STORES = 3;
 
   /** The prefix of transactional keys in the default keyspace. */
   private static final String KEYSPACE = "x\0\0\0";
@@ -67,6 +76,42 @@ class ClientHistoryTest {
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError("replay with -Drutile.seed=" + seed, e);
     }
+  }
+
+  /** Every fault once, in the seed's order. Even seeds have three PD members. */
+  @Test
+  void historiesAreCorrectThroughStoreFailoversAndPdFaults() throws Exception {
+    Random random = new Random(seed);
+    List<ClusterFault> faults = new ArrayList<>(List.of(ClusterFault.values()));
+    Collections.shuffle(faults, random);
+    String settings = "[gc]\nenable-compaction-filter = false\n";
+    try (ClusterProcesses cluster =
+            ClusterProcesses.start(directory, STORES, seed % 2 == 0 ? 3 : 1, settings);
+        Connections connections = new Connections(cluster.pdEndpoints())) {
+      cluster.await("three replicas", () -> connections.replicated(STORES));
+      cluster.await("a split", () -> connections.split(encoded(RecordedTxn.KEYS.get(8))));
+      String pd = String.join(",", cluster.pdEndpoints());
+      try (ClientHistory history = new ClientHistory(pd, connections.pd(), false, seed)) {
+        history.awaitProgress();
+        for (ClusterFault fault : faults) {
+          String key = RecordedTxn.KEYS.get(random.nextInt(RecordedTxn.KEYS.size()));
+          int victim =
+              Connections.patiently(
+                  () -> ClientFaultTest.leader(cluster, connections, encoded(key)));
+          System.out.println(
+              "RESULT client history fault " + fault + ", leader on store " + victim);
+          fault.inject(cluster, victim, history::awaitProgress);
+        }
+        history.run(Duration.ZERO, Set.of("SnapshotTooOldException", "swap", "raw batch"));
+        history.check();
+      }
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError("replay with -Drutile.seed=" + seed + "; logs in " + directory, e);
+    }
+  }
+
+  private static byte[] encoded(String key) {
+    return KeyCodec.encode(key.getBytes(UTF_8));
   }
 
   private static Map<String, String> settings(String address, FlakyProxy proxy) {

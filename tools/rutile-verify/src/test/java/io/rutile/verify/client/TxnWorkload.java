@@ -55,6 +55,13 @@ final class TxnWorkload {
     return open.values().stream().reduce(recent, Math::min);
   }
 
+  long commitsBegunAfter(long nanos) {
+    return recorded.stream()
+        .filter(txn -> txn.outcome == Outcome.COMMITTED && txn.begunNanos > nanos)
+        .filter(txn -> !txn.writes.isEmpty())
+        .count();
+  }
+
   void transact(Rutile db, Random random) {
     CommitMode mode = CommitMode.ALL.get(random.nextInt(CommitMode.ALL.size()));
     TransactionOptions options =

@@ -1,0 +1,62 @@
+package io.rutile.verify.client;
+
+import io.rutile.verify.process.ClusterProcesses;
+import io.rutile.verify.process.Links;
+import java.time.Duration;
+
+/** What can happen to a cluster of processes. Each fault is healed before it returns. */
+enum ClusterFault {
+  STORE_KILLED,
+  STORE_PAUSED,
+  /** Clients still reach the store, so it can accept writes that it cannot decide. */
+  STORE_PARTITIONED,
+  STORE_CUT_FROM_PD,
+  PD_LEADER_KILLED;
+
+  private static final Duration PD_OUTAGE = Duration.ofSeconds(2);
+
+  /**
+   * @param store the store that a store's fault hits
+   * @param progress returns once the clients have committed again
+   */
+  void inject(ClusterProcesses cluster, int store, Runnable progress) {
+    switch (this) {
+      case STORE_KILLED -> {
+        cluster.kill(store);
+        progress.run();
+        cluster.restart(store);
+      }
+      case STORE_PAUSED -> {
+        cluster.pause(store);
+        progress.run();
+        cluster.resume(store);
+      }
+      case STORE_PARTITIONED -> {
+        for (int other = 0; other < cluster.size(); other++) {
+          if (other != store) {
+            cluster.link(store, other, Links.State.STALL);
+            cluster.link(other, store, Links.State.STALL);
+          }
+        }
+        progress.run();
+        cluster.healLinks();
+      }
+      case STORE_CUT_FROM_PD -> {
+        cluster.linkToPd(store, Links.State.CUT);
+        ClientHistory.pause(PD_OUTAGE);
+        cluster.healLinks();
+      }
+      case PD_LEADER_KILLED -> {
+        int leader = cluster.pdLeader();
+        cluster.killPd(leader);
+        if (cluster.pdEndpoints().size() > 1) {
+          progress.run();
+        }
+        cluster.restartPd(leader);
+        cluster.awaitPd(leader);
+      }
+    }
+    cluster.awaitServing();
+    progress.run();
+  }
+}
