@@ -66,7 +66,12 @@ final class GroupChanges {
     try {
       propose(type, record.getId(), command.toByteString());
     } catch (ProposalDroppedException e) {
-      pending.refuse(sequence, refused("etcdserver: cannot change members now: " + e.reason()));
+      MetaStoreException.Kind kind =
+          e.reason() == ProposalDroppedException.Reason.INVALID_CONF_CHANGE
+              ? MetaStoreException.Kind.MEMBER
+              : MetaStoreException.Kind.BUSY;
+      String text = "etcdserver: cannot change members now: " + e.reason();
+      pending.refuse(sequence, new MetaStoreException(kind, text));
     }
   }
 

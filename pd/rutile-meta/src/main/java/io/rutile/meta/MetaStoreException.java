@@ -11,6 +11,8 @@ public final class MetaStoreException extends RutileException {
     NOT_LEADER("PD:etcd:ErrEtcdNotLeader", ErrorCategory.RETRY_ELSEWHERE),
     /** The outcome is not known: the write may or may not take effect. */
     UNKNOWN_OUTCOME("PD:etcd:ErrEtcdTimeout", ErrorCategory.RETRY_LATER),
+    /** Another membership change or a leader transfer is in progress: nothing was written. */
+    BUSY("PD:member:ErrEtcdMember", ErrorCategory.RETRY_LATER),
     COMPACTED("PD:etcd:ErrEtcdCompacted", ErrorCategory.CALLER),
     FUTURE_REVISION("PD:etcd:ErrEtcdFutureRev", ErrorCategory.CALLER),
     LEASE_NOT_FOUND("PD:etcd:ErrEtcdLeaseNotFound", ErrorCategory.CALLER),

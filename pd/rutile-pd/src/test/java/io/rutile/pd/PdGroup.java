@@ -1,5 +1,8 @@
 package io.rutile.pd;
 
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ExecutorService;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -38,7 +41,7 @@ public final class PdGroup implements AutoCloseable {
 
   private final Path directory;
   private final Map<String, PdServerConfig> configs = new TreeMap<>();
-  private final Map<String, PdServer> running = new TreeMap<>();
+  private final Map<String, PdServer> running = new ConcurrentSkipListMap<>();
   private final Set<String> ended = ConcurrentHashMap.newKeySet();
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
 
@@ -106,6 +109,20 @@ public final class PdGroup implements AutoCloseable {
   /** A new member that joins by the URLs of those that run. */
   PdServer join(String name) {
     return join(name, running.values().stream().map(PdServer::clientUrl).toList());
+  }
+
+  /** New members that all ask to join at the same moment, as the pods of a StatefulSet do. */
+  void joinTogether(List<String> names) {
+    List<String> urls = running.values().stream().map(PdServer::clientUrl).toList();
+    for (String name : names) {
+      configs.put(name, config(name, "http://127.0.0.1:" + FreePorts.next(), List.of(), urls));
+    }
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      names.stream()
+          .map(name -> CompletableFuture.runAsync(() -> start(name), threads))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
   }
 
   /** A new member that joins by the peer URL of another. */

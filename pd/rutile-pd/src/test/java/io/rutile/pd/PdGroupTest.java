@@ -204,6 +204,15 @@ class PdGroupTest {
   }
 
   @Test
+  void membersThatJoinAtOnceAreAllAdded() {
+    try (PdGroup group = PdGroup.start(directory, 1)) {
+      group.joinTogether(List.of("a", "b", "c", "d"));
+      group.awaitComplete();
+      assertThat(group.members()).hasSize(5);
+    }
+  }
+
+  @Test
   void membersComeAndGo() throws Exception {
     try (PdGroup group = PdGroup.start(directory, 1)) {
       long first = group.timestamp();

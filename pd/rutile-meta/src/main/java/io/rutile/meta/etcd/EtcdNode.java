@@ -110,7 +110,7 @@ public final class EtcdNode {
       case MetaStoreException refused -> {
         Status.Code code =
             switch (refused.kind()) {
-              case NOT_LEADER, UNKNOWN_OUTCOME, CLOSED -> Status.Code.UNAVAILABLE;
+              case NOT_LEADER, UNKNOWN_OUTCOME, BUSY, CLOSED -> Status.Code.UNAVAILABLE;
               case COMPACTED, FUTURE_REVISION -> Status.Code.OUT_OF_RANGE;
               case LEASE_NOT_FOUND -> Status.Code.NOT_FOUND;
               case LEASE_EXISTS, MEMBER -> Status.Code.FAILED_PRECONDITION;

@@ -197,7 +197,7 @@ public final class Gate {
     return switch (failure.kind()) {
       case NOT_LEADER -> notLeader();
       case CLOSED -> Status.UNAVAILABLE.withDescription("server not started").asRuntimeException();
-      case UNKNOWN_OUTCOME ->
+      case UNKNOWN_OUTCOME, BUSY ->
           Status.UNAVAILABLE.withDescription(message(failure)).asRuntimeException();
       case COMPACTED, FUTURE_REVISION ->
           Status.OUT_OF_RANGE.withDescription(message(failure)).asRuntimeException();
