@@ -28,7 +28,8 @@ public final class JvmReports {
       Path directory = Files.createTempDirectory(WorkDirectory.path(), "rutile-threads");
       Path file = directory.resolve("dump");
       try {
-        command("threadDumpToFile", file.toAbsolutePath().toString());
+        // The JVM splits unquoted arguments at spaces.
+        command("threadDumpToFile", '"' + file.toAbsolutePath().toString() + '"');
         return Files.readString(file);
       } catch (JMException e) { // before Java 21
         return command("threadPrint");

@@ -1,5 +1,9 @@
 package io.rutile.profiler;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +25,17 @@ class JvmReportsTest {
     } finally {
       end.countDown();
       waiting.join();
+    }
+  }
+
+  @Test
+  void theWorkDirectoryMayHaveSpacesInItsName(@TempDir Path directory) throws IOException {
+    String property = "one.profiler.extractPath";
+    System.setProperty(property, Files.createDirectory(directory.resolve("my files")).toString());
+    try {
+      assertThat(JvmReports.threads()).contains("\"main\"");
+    } finally {
+      System.clearProperty(property);
     }
   }
 
