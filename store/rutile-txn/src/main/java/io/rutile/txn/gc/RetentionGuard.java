@@ -93,8 +93,18 @@ public final class RetentionGuard {
     return isOn() && Long.compareUnsigned(timestamp, known.safePoints().newest()) < 0;
   }
 
-  /** The error for a transaction that is known to be below the safe point, or null. */
-  public @Nullable TxnError refusal(long timestamp, byte[] start, byte[] end) {
+  /**
+   * The error for a write by a transaction that GC has overtaken, or null. GC removes rollback
+   * records up to and including the point that it collects to, so a write must start after it.
+   */
+  public @Nullable TxnError writeRefusal(long startTs, byte[] key) {
+    long collected = known.safePoints().within(key, key);
+    return isOn() && collected != 0 && Long.compareUnsigned(startTs, collected) <= 0
+        ? new TxnError.BelowSafePoint(startTs, collected + 1)
+        : null;
+  }
+
+  private @Nullable TxnError readRefusal(long timestamp, byte[] start, byte[] end) {
     long safePoint = known.safePoints().within(start, end);
     return isOn() && Long.compareUnsigned(timestamp, safePoint) < 0
         ? new TxnError.BelowSafePoint(timestamp, safePoint)
@@ -112,7 +122,7 @@ public final class RetentionGuard {
       return;
     }
     Known now = known;
-    TxnError refusal = refusal(timestamp, start, end);
+    TxnError refusal = readRefusal(timestamp, start, end);
     if (refusal != null) {
       throw refusal.exception();
     }

@@ -333,7 +333,7 @@ final class TxnKvFacade implements TxnKv {
       return refusal;
     }
     byte[] key = KeyCodec.encode(mutations.getFirst().getKey().toByteArray());
-    return services.retention().refusal(startTs, key, key);
+    return services.retention().writeRefusal(startTs, key);
   }
 
   @Override

@@ -27,7 +27,7 @@ class RetentionGuardTest {
   void withoutTheSettingNothingIsRefused() {
     learn(SafePoints.ofCluster(minutesAgo(10)));
 
-    assertThat(guard.refusal(minutesAgo(20), Bytes.EMPTY, Bytes.EMPTY)).isNull();
+    assertThat(guard.writeRefusal(minutesAgo(20), Bytes.EMPTY)).isNull();
     read(minutesAgo(20));
   }
 
@@ -40,6 +40,14 @@ class RetentionGuardTest {
     assertThatThrownBy(() -> read(minutesAgo(30) - 1))
         .isInstanceOf(TxnException.class)
         .hasMessageContaining("below the GC safe point");
+  }
+
+  @Test
+  void aWriteMustStartAfterTheCollectedPoint() {
+    learn(SafePoints.ofCluster(minutesAgo(30)).withRetention(RETENTION));
+
+    assertThat(guard.writeRefusal(minutesAgo(30), Bytes.EMPTY)).isNotNull();
+    assertThat(guard.writeRefusal(minutesAgo(30) + 1, Bytes.EMPTY)).isNull();
   }
 
   @Test
