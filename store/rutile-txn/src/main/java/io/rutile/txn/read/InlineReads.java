@@ -14,8 +14,8 @@ import java.util.List;
  *
  * <p>An inline read is {@linkplain CacheOnlyReads cache-only}. It is abandoned, and restarts on the
  * pool, when it needs a file, scans a few thousand entries, or outgrows the free part of its {@link
- * RequestMemory}. Consecutive failures back off exponentially, so a workload that does not fit the
- * cache seldom pays for both attempts.
+ * RequestMemory}. An abandoned attempt costs more than a completed one saves, so once more than a
+ * fifth of them are abandoned, each sends the next requests straight to the pool.
  *
  * <p>Thread-safe. Lost updates only change the length of a backoff.
  */
@@ -27,11 +27,14 @@ public final class InlineReads {
   private static final int CHECKS_MAX = 16;
 
   private static final int SCAN_ROWS_MAX = 64;
-  private static final int BACKOFF_MAX = 63;
+  /** An abandoned attempt adds this to the debt, and a completed one takes one off. */
+  private static final int ABANDON_COST = 4;
+
+  private static final int DEBT_MAX = 128;
 
   private final CompatCounter.Child completed;
   private final CompatCounter.Child abandoned;
-  private volatile int backoff;
+  private volatile int debt;
   private volatile int toSkip;
 
   public InlineReads(MetricRegistry registry, String pool) {
@@ -55,14 +58,18 @@ public final class InlineReads {
 
   /** The snapshot for a cache-only command, which is abandoned if it exceeds the work budget. */
   public static RegionSnapshot budgeted(RegionSnapshot snapshot) {
-    int[] checks = {0};
-    return new WatchedSnapshot(snapshot, () -> checkBudget(++checks[0]));
+    return new WatchedSnapshot(snapshot, withBudget(() -> {}));
   }
 
-  static void checkBudget(int checks) {
-    if (checks > CHECKS_MAX) {
-      throw CacheOnlyReads.abandon();
-    }
+  /** A {@link WatchedSnapshot} check that also abandons the read when its budget is spent. */
+  static Runnable withBudget(Runnable check) {
+    int[] checks = {0};
+    return () -> {
+      check.run();
+      if (++checks[0] > CHECKS_MAX) {
+        throw CacheOnlyReads.abandon();
+      }
+    };
   }
 
   boolean admits(List<? extends Read<?>> reads, Turn turn, Asker asker) {
@@ -86,24 +93,30 @@ public final class InlineReads {
       return false;
     }
 
+    return !skips();
+  }
+
+  /** Whether this request falls into a backoff. */
+  boolean skips() {
     int left = toSkip;
     if (left > 0) {
       toSkip = left - 1;
     }
-    return left == 0;
+    return left > 0;
   }
 
   public void onCompleted() {
     completed.increment();
-    if (backoff != 0) {
-      backoff = 0;
+    int owed = debt;
+    if (owed > 0) {
+      debt = owed - 1;
     }
   }
 
   public void onAbandoned() {
     abandoned.increment();
-    int skipped = backoff;
-    toSkip = skipped;
-    backoff = Math.min(2 * skipped + 1, BACKOFF_MAX);
+    int owed = debt;
+    toSkip = owed;
+    debt = Math.min(owed + ABANDON_COST, DEBT_MAX);
   }
 }

@@ -241,20 +241,18 @@ public final class ReadExecutor {
       if (useless != null) {
         group.failAll(useless);
       } else {
-        group.read(snapshot, gathered, () -> check(group, context, cacheOnly), cacheOnly);
+        Runnable check = () -> check(group, context);
+        group.read(snapshot, gathered, cacheOnly ? InlineReads.withBudget(check) : check, cacheOnly);
       }
     } catch (CompletionException e) {
       group.failAll(cause(e));
     }
   }
 
-  private void check(Group<?> group, RegionContext context, boolean cacheOnly) {
+  private void check(Group<?> group, RegionContext context) {
     RegionErrorException useless = uselessness(group, context);
     if (useless != null) {
       throw useless;
-    }
-    if (cacheOnly) {
-      InlineReads.checkBudget(++group.checks);
     }
   }
 
@@ -278,7 +276,7 @@ public final class ReadExecutor {
     private final List<Read<R>> reads;
     private final Sink<R> sink;
     private final Asker asker;
-    private int checks;
+    
 
     /** Positions of the reads that are open, in order. */
     private int[] open;

@@ -1,0 +1,45 @@
+package io.rutile.txn.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.testing.FirstSeed;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class InlineReadsTest {
+  private static final int REQUESTS = 100_000;
+
+  private final InlineReads inline = new InlineReads(new MetricRegistry(), "read");
+  private final long seed = FirstSeed.get();
+  private final Random random = new Random(seed);
+
+  /** The share of requests that start inline when {@code missRate} of those are abandoned. */
+  private double shareTried(double missRate) {
+    int tried = 0;
+    for (int i = 0; i < REQUESTS; i++) {
+      if (inline.skips()) {
+        continue;
+      }
+      tried++;
+      if (random.nextDouble() < missRate) {
+        inline.onAbandoned();
+      } else {
+        inline.onCompleted();
+      }
+    }
+    return (double) tried / REQUESTS;
+  }
+
+  @Test
+  void aWorkloadThatOftenMissesTheCacheStaysOnThePool() {
+    assertThat(shareTried(0.3)).as("seed %d", seed).isLessThan(0.05);
+  }
+
+  @Test
+  void aWorkloadReturnsInlineOnceTheCacheIsWarm() {
+    shareTried(1);
+
+    assertThat(shareTried(0.02)).as("seed %d", seed).isGreaterThan(0.97);
+  }
+}
