@@ -1,5 +1,6 @@
 package io.rutile.verify.client;
 
+import io.rutile.base.clock.Clock;
 import static io.rutile.verify.client.ClientCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -112,11 +113,8 @@ final class ClientHistory implements AutoCloseable {
   }
 
   static void pause(Duration time) {
-    try {
-      Thread.sleep(time);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    Clock clock = Clock.system();
+    assertThat(clock.awaitMonotonic(clock.monotonicNanos() + time.toNanos())).isTrue();
   }
 
   /** Runs a step on a thread of its own until the history ends. */
