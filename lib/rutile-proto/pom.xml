@@ -62,11 +62,14 @@
           <showWarnings>false</showWarnings>
           <failOnWarning>false</failOnWarning>
           <proc>none</proc>
-          <!-- A compiler of its own, with its just-in-time compiler whole: half the time for this much code. -->
+          <!-- A million lines need a JVM of their own. These flags cost the least CPU. -->
           <fork>true</fork>
           <maxmem>3072m</maxmem>
           <compilerArgs combine.self="override">
             <arg>-Xlint:none</arg>
+            <arg>-J-XX:+UseSerialGC</arg>
+            <arg>-J-Xmn1g</arg>
+            <arg>-J-XX:TieredStopAtLevel=1</arg>
           </compilerArgs>
           <annotationProcessorPaths combine.self="override"/>
         </configuration>

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
  * then rests, no region ever loses its quorum (the simulation itself checks that at each change of
  * members), and no peer that was brought is taken away again.
  */
+@Tag("night")
 class PdSimCasesTest {
   private static final long SEED = Long.getLong("rutile.seed", 42);
   private static final String[] ZONES = {"a", "b", "c", "d", "e"};

@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.base.testing.Nightly;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Clients of change feeds that do not read, and those that have nothing to read. */
 class SilentClientsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final Duration NIGHT = Duration.ofMinutes(10);
+  private static final Duration NIGHT = Duration.ofSeconds(Nightly.rounds(45, 600));
   private static final int TURNS = 500;
   private static final long QUOTA_BYTES = 4 << 20;
   private static final byte[] KEY = "row".getBytes(StandardCharsets.UTF_8);

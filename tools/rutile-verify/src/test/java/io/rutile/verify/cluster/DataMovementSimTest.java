@@ -10,9 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs seeds of {@link DataMovementSim}. {@code -Drutile.seed=N} repeats one seed; the night test
+ * Runs seeds of {@link DataMovementSim}. {@code -Drutile.seed=N} repeats one seed; the longer test
  * takes {@code -Drutile.from=N} and {@code -Drutile.seeds=N}.
  */
+@Tag("night")
 class DataMovementSimTest {
   static final int TROUBLE_SECONDS = 90;
 
@@ -36,7 +37,6 @@ class DataMovementSimTest {
   }
 
   @Test
-  @Tag("night")
   void promisesHoldForManySeeds() {
     long first = Long.getLong("rutile.from", 1);
     int seeds = Integer.getInteger("rutile.seeds", Nightly.rounds(20, NIGHT_SEEDS));

@@ -65,6 +65,10 @@ class CoverageFuzzTest {
             "com.code_intelligence.jazzer.Jazzer",
             "--target_class=" + JazzerEntry.class.getName(),
             "--instrumentation_includes=io.rutile.**",
+            // Rewriting every library and generated message would take most of a short run.
+            "--instrumentation_excludes=io.rutile.proto.**",
+            "--custom_hook_includes=io.rutile.**",
+            "--custom_hook_excludes=io.rutile.proto.**",
             "-max_total_time=" + seconds,
             "-rss_limit_mb=0",
             corpus.toString()));

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Latches and memory locks under chosen interleavings, and faults that these bring to light. */
+@Tag("night")
 class InterleavingTest {
-  private static final int FAST = 500;
 
   /** Scales with the time that the open-ended simulations get. */
-  private static final int NIGHT =
+  private static final int INTERLEAVINGS =
       Math.max(4_000, 20_000 * Integer.getInteger("rutile.night.seconds", 600) / 600);
 
   /** Enough for each fault; a run ends with the first interleaving that shows it. */
@@ -37,24 +37,15 @@ class InterleavingTest {
 
   @Test
   void latchesExcludeAndWakeEachCommandOnce() throws IOException, InterruptedException {
-    keepsItsPromise(LatchScenario.class, FAST);
+    keepsItsPromise(LatchScenario.class, INTERLEAVINGS);
   }
 
   @Test
   void noReaderMissesACommitAtOrBelowItsTimestamp() throws IOException, InterruptedException {
-    keepsItsPromise(MemoryLockScenario.class, FAST);
+    keepsItsPromise(MemoryLockScenario.class, INTERLEAVINGS);
   }
 
   @Test
-  @Tag("night")
-  void manyMoreInterleavings() throws IOException, InterruptedException {
-    keepsItsPromise(LatchScenario.class, NIGHT);
-    keepsItsPromise(MemoryLockScenario.class, NIGHT);
-    System.out.printf("RESULT Interleavings latches=%d memory_locks=%d%n", NIGHT, NIGHT);
-  }
-
-  @Test
-  @Tag("night")
   void everyPlantedFaultIsFound() throws Exception {
     List<String> missed = new ArrayList<>();
     missed.addAll(missed(InterleavingMutants.ofLatches(), LatchScenario.class));

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A server that is told to stop in the midst of transactions and of compactions that collect
  * garbage: it ends, soon and in good order, and no money is lost.
  */
+@Tag("night")
 class StopUnderLoadTest {
   private static final int MOVES_BEFORE_STOP = 20;
 
@@ -32,16 +33,7 @@ class StopUnderLoadTest {
 
   @Test
   void aServerThatCollectsGarbageStopsWhenItIsTold() {
-    run(2);
-  }
-
-  @Test
-  @Tag("night")
-  void itStopsEachTime() {
-    run(Nightly.rounds(6, 30));
-  }
-
-  private void run(int stops) {
+    int stops = Nightly.rounds(3, 30);
     long seed = FirstSeed.get();
     Random random = new Random(seed);
     long slowest = 0;

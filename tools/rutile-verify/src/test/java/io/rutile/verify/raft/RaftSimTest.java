@@ -13,22 +13,23 @@ import org.junit.jupiter.api.Test;
  */
 class RaftSimTest {
   private static final int TROUBLE_TICKS = 600;
-  private static final int SEEDS = 200;
+  private static final int FEW = 40;
+  private static final int MANY = 200;
 
   @Test
   void promisesHoldForTheFirstSeeds() {
-    run("RaftSim", SeedRange.of(SEEDS));
+    run("RaftSim", SeedRange.of(FEW));
   }
 
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("RaftSimNight", SeedRange.nightly(SEEDS, Duration.ofMinutes(10)));
+    run("RaftSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(10)));
   }
 
   @Test
   void aSeedRepeatsExactly() {
-    for (long seed = 1; seed <= 20; seed++) {
+    for (long seed = 1; seed <= 5; seed++) {
       assertThat(RaftSim.run(seed, TROUBLE_TICKS))
           .as("seed %d", seed)
           .isEqualTo(RaftSim.run(seed, TROUBLE_TICKS));

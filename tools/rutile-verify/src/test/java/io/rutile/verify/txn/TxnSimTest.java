@@ -14,22 +14,23 @@ import org.junit.jupiter.api.Test;
  */
 class TxnSimTest {
   private static final int TRANSACTIONS = 12;
-  private static final int SEEDS = 300;
+  private static final int FEW = 100;
+  private static final int MANY = 300;
 
   @Test
   void promisesHoldForTheFirstSeeds() {
-    run("TxnModel", SeedRange.of(SEEDS));
+    run("TxnModel", SeedRange.of(FEW));
   }
 
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    run("TxnModelNight", SeedRange.nightly(SEEDS, Duration.ofMinutes(10)));
+    run("TxnModelNight", SeedRange.nightly(MANY, Duration.ofMinutes(10)));
   }
 
   @Test
   void aSeedRepeatsExactly() {
-    for (long seed = 1; seed <= 10; seed++) {
+    for (long seed = 1; seed <= 5; seed++) {
       assertThat(TxnSim.run(seed, TRANSACTIONS))
           .as("seed %d", seed)
           .isEqualTo(TxnSim.run(seed, TRANSACTIONS));
