@@ -97,8 +97,8 @@ final class RunningVerbs {
       name = "consistency-check",
       mixinStandardHelpOptions = true,
       description =
-          "Runs a consistency check on a region that this store leads. A store with an"
-              + " inconsistent replica stops.")
+          "Runs a consistency check on a region that this store leads. A replica that differs"
+              + " from the majority is replaced.")
   static final class ConsistencyCheck implements Callable<Integer> {
     @ParentCommand TikvCtlCommand ctl;
 
