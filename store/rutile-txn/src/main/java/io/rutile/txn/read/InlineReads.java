@@ -27,6 +27,7 @@ public final class InlineReads {
   private static final int CHECKS_MAX = 16;
 
   private static final int SCAN_ROWS_MAX = 64;
+
   /** An abandoned attempt adds this to the debt, and a completed one takes one off. */
   private static final int ABANDON_COST = 4;
 

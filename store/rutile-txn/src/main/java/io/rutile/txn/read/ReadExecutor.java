@@ -242,7 +242,8 @@ public final class ReadExecutor {
         group.failAll(useless);
       } else {
         Runnable check = () -> check(group, context);
-        group.read(snapshot, gathered, cacheOnly ? InlineReads.withBudget(check) : check, cacheOnly);
+        group.read(
+            snapshot, gathered, cacheOnly ? InlineReads.withBudget(check) : check, cacheOnly);
       }
     } catch (CompletionException e) {
       group.failAll(cause(e));
@@ -276,7 +277,6 @@ public final class ReadExecutor {
     private final List<Read<R>> reads;
     private final Sink<R> sink;
     private final Asker asker;
-    
 
     /** Positions of the reads that are open, in order. */
     private int[] open;

@@ -1,10 +1,10 @@
 package io.rutile.verify.client;
 
-import io.rutile.base.clock.Clock;
 import static io.rutile.verify.client.ClientCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.client.Change;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.Rutile;
