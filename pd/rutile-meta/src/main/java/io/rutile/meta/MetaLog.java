@@ -74,6 +74,13 @@ final class MetaLog implements RaftStorage {
     }
   }
 
+  /** The first snapshot is saved before anything is logged, so a used log has lost its snapshot. */
+  static void requireUnused(RaftLog log) {
+    if (log.state(GROUP) != null) {
+      throw corrupt("is there, but the snapshot before it is missing", null);
+    }
+  }
+
   private @Nullable MetaRaftState stored() {
     byte[] bytes = log.state(GROUP);
     try {

@@ -99,6 +99,7 @@ final class MetaLoop implements AutoCloseable {
     boolean fresh = stored == null;
     MetaSnapshot base = stored == null ? first(founding) : SnapshotCheck.checked(stored);
     if (fresh) {
+      MetaLog.requireUnused(options.log());
       snapshotFile.save(base);
     } else if (isRemoved(base.getConfState())) {
       throw MetaStoreException.removed();
@@ -282,7 +283,11 @@ final class MetaLoop implements AutoCloseable {
 
   private void handle(MetaTask task) {
     switch (task) {
-      case MetaTask.Step step -> node.step(step.message());
+      case MetaTask.Step step -> {
+        if (step.message().getTo() == options.memberId()) { // not for a predecessor at this address
+          node.step(step.message());
+        }
+      }
       case MetaTask.Unreachable report -> node.reportUnreachable(report.memberId());
       case MetaTask.SnapshotSent sent -> node.reportSnapshot(sent.memberId(), sent.delivered());
       case MetaTask.Removed() -> leaving = true;

@@ -6,15 +6,10 @@ import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.base.log.Logging;
 import io.rutile.base.memory.MemoryQuota;
-import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.release.Build;
 import io.rutile.base.thread.Fatal;
-import io.rutile.engine.raftlog.RaftLogConfig;
-import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.meta.MetaKv;
-import io.rutile.meta.MetaStoreException;
-import io.rutile.meta.MetaStoreOptions;
 import io.rutile.meta.RaftMetaStore;
 import io.rutile.meta.etcd.EtcdAuthService;
 import io.rutile.meta.etcd.EtcdClusterService;
@@ -25,9 +20,6 @@ import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
 import io.rutile.meta.etcd.LeaderCalls;
 import io.rutile.meta.etcd.PeerMemberList;
-import io.rutile.meta.peer.GrpcPeerTransport;
-import io.rutile.meta.peer.JoinClient;
-import io.rutile.meta.peer.PeerProbes;
 import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.access.AccessException;
 import io.rutile.pd.access.MemberAccess;
@@ -64,7 +56,6 @@ import io.rutile.pd.http.TrendRoutes;
 import io.rutile.pd.http.UnsafeRoutes;
 import io.rutile.pd.member.DrStateFile;
 import io.rutile.pd.member.EtcdLayout;
-import io.rutile.pd.member.ForcedStart;
 import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.pd.member.MemberFiles;
@@ -72,7 +63,6 @@ import io.rutile.pd.member.MemberPublisher;
 import io.rutile.pd.member.MemberSetup;
 import io.rutile.pd.monitor.Monitor;
 import io.rutile.pd.monitor.Servers;
-import io.rutile.pd.restore.Rebuild;
 import io.rutile.pd.restore.StoreCopies;
 import io.rutile.pd.retention.RetentionWorker;
 import io.rutile.pd.schedule.hot.HotHistory;
@@ -89,7 +79,6 @@ import io.rutile.pd.service.ResourceManagerService;
 import io.rutile.pd.service.ServerSurvey;
 import io.rutile.pd.sync.RegionReplica;
 import io.rutile.pd.takeover.Inheritance;
-import io.rutile.pd.takeover.TakeOver;
 import io.rutile.pd.tso.TsoMetrics;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdpb.PDGrpc;
@@ -128,14 +117,9 @@ import org.slf4j.LoggerFactory;
 public final class PdServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PdServer.class);
 
-  private static final long TICK_MILLIS = 100;
-  private static final int ELECTION_TICKS = 20;
-  private static final long SNAPSHOT_ENTRIES = 10_000;
   private static final long START_MILLIS = 30_000;
   private static final long RESIGN_MILLIS = 1_000;
   private static final long SHUTDOWN_GRACE_MILLIS = 500;
-  private static final RaftLogConfig LOG_CONFIG = new RaftLogConfig(4 << 20, 64 << 20, true, 0);
-  private static final Duration REBUILD_TIMEOUT = Duration.ofSeconds(15);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   private final PdServerConfig config;
@@ -167,7 +151,8 @@ public final class PdServer implements AutoCloseable {
     this.clock = clock;
     this.metrics = metrics;
     try {
-      Path directory = prepareDirectory(config);
+      Path directory = MemberFiles.in(config.dataDir());
+      MemberFiles.create(directory);
       TempDirectory.configureLibraries(directory);
       this.tls = config.tls().map(TlsIdentity::load).orElse(null);
       if (tls != null) {
@@ -185,15 +170,12 @@ public final class PdServer implements AutoCloseable {
                   .onEventLoop()
                   .start());
       this.peerUrl = advertised(config.advertisePeerUrl(), peerListen, peerServer.port());
-      ForcedStart forced = new ForcedStart(directory, config.forceNewCluster());
-      forced.check();
-      MemberSetup setup = setup(directory);
+      MemberStore member =
+          new MemberStore.Opener(config, peerUrl, channelOptions, clock, metrics, fatal).open();
+      MemberSetup setup = member.setup();
       this.memberId = setup.memberId();
-      GrpcPeerTransport transport =
-          new GrpcPeerTransport(memberId, setup.groupId(), channelOptions, probes());
-      this.store = opened(openStore(directory, setup, forced, transport, fatal));
+      this.store = opened(member.store());
       EtcdLayout.markAsMember(config.dataDir());
-      transport.attach(store);
       this.meta = new MetaKv(store);
       loadAccessPolicy();
       EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), config.quota());
@@ -212,7 +194,7 @@ public final class PdServer implements AutoCloseable {
       this.clientPort = server.port();
       String urls = advertised(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
-      this.publisher = opened(new MemberPublisher(store, transport, self(urls)));
+      this.publisher = opened(new MemberPublisher(store, member.transport(), self(urls)));
       opened(new RetentionWorker(cycle::session, channels, clientUrl, clock)).start();
     } catch (RuntimeException e) {
       closeParts();
@@ -236,16 +218,6 @@ public final class PdServer implements AutoCloseable {
     return cycle.session();
   }
 
-  private static Path prepareDirectory(PdServerConfig config) {
-    Path directory = config.dataDir().resolve("pd");
-    MemberFiles.prepare(directory);
-    boolean founding = config.join().isEmpty() && MemberFiles.isNew(directory);
-    if (founding && !new Inheritance(directory).exists()) {
-      EtcdLayout.requireNoLog(config.dataDir());
-    }
-    return directory;
-  }
-
   private LeaderCycle leaderCycle(Path directory) {
     return new LeaderCycle(
         clock,
@@ -265,45 +237,6 @@ public final class PdServer implements AutoCloseable {
   private <T extends AutoCloseable> T opened(T part) {
     parts.push(part);
     return part;
-  }
-
-  /**
-   * Takes the cluster of a PD of TiKV's over, for the first start of a member that founds one; see
-   * {@link TakeOver}.
-   *
-   * @param oldUrls of the PD that runs it
-   */
-  public static void takeOver(PdServerConfig config, List<String> oldUrls) {
-    Path directory = config.dataDir().resolve("pd");
-    MemberFiles.prepare(directory);
-    TlsIdentity tls = config.tls().map(TlsIdentity::load).orElse(null);
-    try {
-      String url =
-          config.advertiseClientUrl().isEmpty() ? config.clientUrl() : config.advertiseClientUrl();
-      TakeOver.run(directory, ChannelOptions.of(tls), oldUrls, url, Clock.system());
-    } finally {
-      if (tls != null) {
-        tls.close();
-      }
-    }
-  }
-
-  /**
-   * Prepares the data of a member that replaces a PD whose data is lost; see {@link Rebuild}.
-   *
-   * @param stores the status address of at least one store
-   */
-  public static void rebuild(PdServerConfig config, List<String> stores) {
-    if (config.initialCluster().size() > 1 || !config.join().isEmpty()) {
-      throw new MetaStoreException(
-          MetaStoreException.Kind.MEMBER,
-          "cannot rebuild PD with other members: start this one alone, then add them with --join");
-    }
-    Path directory = config.dataDir().resolve("pd");
-    MemberFiles.prepare(directory);
-    try (TlsIdentity tls = config.tls().map(TlsIdentity::load).orElse(null)) {
-      Rebuild.run(directory, stores, new StoreCopies(tls, REBUILD_TIMEOUT), Clock.system());
-    }
   }
 
   /** Starts with the machine's clock and a registry of its own; logs what ends it. */
@@ -340,59 +273,6 @@ public final class PdServer implements AutoCloseable {
     return given.isEmpty()
         ? listen.getScheme() + "://" + listen.getHost() + ":" + port
         : given.replaceFirst(":0$", ":" + port);
-  }
-
-  private MemberSetup setup(Path directory) {
-    return MemberSetup.establish(
-        directory,
-        config.name(),
-        peerUrl,
-        config.initialCluster(),
-        !config.join().isEmpty(),
-        config.founds(),
-        () ->
-            JoinClient.join(clock, channelOptions, config.join(), config.name(), List.of(peerUrl)));
-  }
-
-  private RaftMetaStore openStore(
-      Path directory,
-      MemberSetup setup,
-      ForcedStart forced,
-      GrpcPeerTransport transport,
-      Fatal fatal) {
-    MetaStoreOptions options =
-        new MetaStoreOptions(
-            memberId,
-            directory,
-            SegmentRaftLog.open(MemberFiles.raftLog(directory), LOG_CONFIG),
-            transport,
-            clock,
-            TICK_MILLIS,
-            ELECTION_TICKS,
-            SNAPSHOT_ENTRIES,
-            Randoms.system().create("pd-election"),
-            metrics
-                    .histogram(
-                        "etcd_disk_wal_fsync_duration_seconds",
-                        "The latency distributions of fsync called by WAL.",
-                        Histogram.exponentialBuckets(0.001, 2, 14))
-                    .labels()
-                ::observeNanos,
-            failure -> fatal.stop("PD member " + config.name() + " has stopped serving", failure));
-    forced.run(options);
-    return new RaftMetaStore(options, setup.founding());
-  }
-
-  /** How far the other members are, as etcd tells it. */
-  private PeerProbes probes() {
-    Histogram times =
-        metrics.histogram(
-            "etcd_network_peer_round_trip_time_seconds",
-            "Round-Trip-Time histogram between peers",
-            Histogram.exponentialBuckets(0.0001, 2, 16),
-            "To");
-    return new PeerProbes(
-        clock, (member, nanos) -> times.labels(Long.toHexString(member)).observeNanos(nanos));
   }
 
   private MemberRecord self(String clientUrls) {

@@ -14,6 +14,7 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.RegionErrorException;
+import io.rutile.store.heal.Quarantine;
 import io.rutile.store.heal.ScrubStatus;
 import io.rutile.store.heal.Scrubber;
 import io.rutile.store.settings.RaftstoreConfig;
@@ -87,6 +88,24 @@ class CorruptionTest {
     assertThat(client.get("h")).isEqualTo("h");
     client.put("i", "new");
     assertThat(client.get("i")).isEqualTo("new");
+  }
+
+  @Test
+  void corruptMetadataAsksForARebuildOnlyOnceAllReplicasHaveLeft() {
+    start(3, true);
+    KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
+    cluster.data(BAD).corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
+    Quarantine quarantine = cluster.store(BAD).quarantine();
+    cluster.store(BAD).scrubber().request();
+    cluster.runNanos(5 * SECOND);
+
+    assertThat(quarantine.corruptMetadata()).isPresent();
+    assertThat(reported()).hasSameSizeAs(KEYS);
+    for (String key : KEYS) {
+      assertThat(quarantine.reopenNeeded().toCompletableFuture()).isNotDone();
+      removeBadPeer(key);
+    }
+    assertThat(quarantine.reopenNeeded().toCompletableFuture()).isDone();
   }
 
   @Test

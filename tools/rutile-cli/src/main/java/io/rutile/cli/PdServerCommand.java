@@ -7,6 +7,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.release.Build;
 import io.rutile.base.release.ReleaseVersion;
 import io.rutile.base.thread.Fatal;
+import io.rutile.pd.PdImport;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.config.PdFile;
@@ -213,10 +214,10 @@ final class PdServerCommand implements Callable<Integer> {
         .addKeyValue("join", member.join())
         .log("starting PD member; it serves requests once a majority of members is up");
     if (rebuildFrom != null) {
-      PdServer.rebuild(member, List.of(rebuildFrom.split(",")));
+      PdImport.rebuild(member, List.of(rebuildFrom.split(",")));
     }
     if (takeOver != null) {
-      PdServer.takeOver(member, List.of(takeOver.split(",")));
+      PdImport.takeOver(member, List.of(takeOver.split(",")));
       FreePort.await(member.clientUrl());
     }
     return ForegroundProcess.run(process ->

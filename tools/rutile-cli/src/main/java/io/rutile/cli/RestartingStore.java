@@ -37,17 +37,17 @@ final class RestartingStore implements AutoCloseable {
 
   private void restart() {
     try {
-      LiveConfig next;
+      StoreNode stopped;
       synchronized (this) {
         if (closed) {
           return;
         }
         LOG.warn("restarting the store to finish a repair");
         node.close();
-        next = node.config().withoutListeners();
+        stopped = node;
       }
       // Unlocked, since a start may wait for PD and must not hold up a shutdown.
-      adopt(StoreRebuild.startOrRebuild(next, fatal));
+      adopt(StoreRebuild.restart(stopped, fatal));
     } catch (RuntimeException | Error e) {
       fatal.stop("failed to restart the store after a repair", e);
     }

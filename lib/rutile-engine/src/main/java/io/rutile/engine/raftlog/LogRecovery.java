@@ -1,6 +1,8 @@
 package io.rutile.engine.raftlog;
 
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.file.MarkFile;
+import io.rutile.base.text.Texts;
 import io.rutile.engine.api.EngineException;
 import java.io.IOException;
 import java.util.List;
@@ -14,11 +16,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Sequences of frames rise by one through all segments, so a lost frame or file is seen. In a
  * closed segment, frames must reach the sequence with which the next one begins. In the last one,
- * the first damaged frame is a torn tail if nothing after it can have been acknowledged: each frame
- * carries the sequence that was durable when it was written, and an intact frame beyond the damage
- * that knew the damaged one to be durable proves corruption. Only then, and for whatever a valid
- * checksum covers but cannot be, start is refused; a torn tail is cut with a line in the log, and
- * unacknowledged frames beyond it are erased lest they come back.
+ * the first bad frame is a torn tail unless it is known to have been synced, and so perhaps
+ * acknowledged. Two things prove that: the directory's {@link MarkFile}, and a later intact frame,
+ * since each carries the sequence that was durable when it was written. Then the start is refused,
+ * as for whatever a valid checksum covers but cannot be. A torn tail is cut with a line in the log,
+ * and unacknowledged frames beyond it are erased lest they come back.
  *
  * <p>Used once, by the thread that opens the log.
  */
@@ -54,6 +56,7 @@ final class LogRecovery {
   /** Replays all; afterwards each segment knows its end and its live bytes. */
   void replay(List<Segment> opened) throws IOException {
     if (opened.isEmpty()) {
+      requireSyncedFrames(directory.path() + " has no segment");
       return;
     }
     Segment first = opened.getFirst();
@@ -144,6 +147,7 @@ final class LogRecovery {
       }
       eraseTo = later.end();
     }
+    requireSyncedFrames(segment.path + " at offset " + end);
     if (eraseTo > 0) {
       segment.zero(end, eraseTo);
     }
@@ -155,6 +159,19 @@ final class LogRecovery {
           .log("truncated an incomplete write at the end of the Raft log");
     }
     segment.force();
+  }
+
+  private void requireSyncedFrames(String where) throws IOException {
+    MarkFile mark = directory.synced();
+    long synced = mark.read().map(numbers -> numbers[0]).orElse(0L);
+    if (synced > lastSequence) {
+      throw new CorruptionException(
+          SegmentRaftLog.CORRUPTION_CODE,
+          Texts.format(
+              "%s: the Raft log ends at frame %d, but frame %d was synced, so its end is corrupt or"
+                  + " missing. %s",
+              where, lastSequence, synced, mark.overrideHint()));
+    }
   }
 
   /** Whether at {@code offset} a frame of this segment was begun. */

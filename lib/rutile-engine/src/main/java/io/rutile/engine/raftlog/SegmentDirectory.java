@@ -1,6 +1,7 @@
 package io.rutile.engine.raftlog;
 
 import io.rutile.base.file.Directories;
+import io.rutile.base.file.MarkFile;
 import io.rutile.engine.crypt.FileKeys;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -20,8 +21,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of one log: {@code LOCK}, segments {@code <id>.raftlog} with ids without a gap, and
- * retired files {@code <id>.recycled} that become segments again.
+ * The files of one log: {@code LOCK}, a {@link MarkFile} with the last synced frame, segments
+ * {@code <id>.raftlog} with ids without a gap, and retired files {@code <id>.recycled} that become
+ * segments again.
  *
  * <p>A file gets a segment's name only after its header is durable, and each rename or deletion is
  * durable before the next begins, so that after any crash the segments are one run of ids. Owned by
@@ -41,6 +43,7 @@ final class SegmentDirectory {
   private final Path path;
   private final RaftLogConfig config;
   private final DirectoryLock lock;
+  private final MarkFile synced;
   private final @Nullable FileKeys keys;
   private final Deque<Path> recycled = new ConcurrentLinkedDeque<>();
   private int sparePurges;
@@ -50,6 +53,7 @@ final class SegmentDirectory {
     this.path = path;
     this.config = config;
     this.lock = lock;
+    this.synced = mark(path);
     this.keys = keys;
   }
 
@@ -68,13 +72,27 @@ final class SegmentDirectory {
     return new SegmentDirectory(path, config, DirectoryLock.take(path), keys);
   }
 
-  static boolean hasSegments(Path path) throws IOException {
+  private static boolean hasSegments(Path path) throws IOException {
     if (Files.notExists(path)) {
       return false;
     }
     try (Stream<Path> files = Files.list(path)) {
       return files.anyMatch(file -> isSegment(file.getFileName().toString()));
     }
+  }
+
+  /** Also true if only the mark is left of a log. */
+  static boolean hasLog(Path path) throws IOException {
+    return hasSegments(path) || mark(path).read().isPresent();
+  }
+
+  private static MarkFile mark(Path path) {
+    return new MarkFile(path, 1);
+  }
+
+  /** Holds the sequence of the last frame that is known to be durable. */
+  MarkFile synced() {
+    return synced;
   }
 
   static boolean isSegment(String name) {
@@ -111,7 +129,11 @@ final class SegmentDirectory {
     }
     Collections.sort(retired);
     for (Path file : retired) {
-      keepOrDelete(file);
+      if (ids.isEmpty()) {
+        Files.delete(file); // a new log reuses the old one's ids, which would revive its frames
+      } else {
+        keepOrDelete(file);
+      }
     }
     Collections.sort(ids);
     List<Segment> segments = new ArrayList<>();
@@ -194,6 +216,7 @@ final class SegmentDirectory {
   }
 
   void close() throws IOException {
+    synced.close();
     lock.close();
   }
 

@@ -88,6 +88,7 @@ public final class SegmentRaftLog implements RaftLog {
       throw e;
     }
     durableSequence = lastSequence;
+    directory.synced().write(durableSequence);
     opened.forEach(segment -> segments.put(segment.id, segment));
     active = opened.getLast();
     durablePosition = active.position();
@@ -124,10 +125,10 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
-  /** Whether the directory holds a log. One that was ever opened has at least one segment. */
+  /** Whether the directory holds a log, or what is left of one. */
   public static boolean exists(Path path) {
     try {
-      return SegmentDirectory.hasSegments(path);
+      return SegmentDirectory.hasLog(path);
     } catch (IOException e) {
       throw translated(path + ": failed to list the Raft log", e);
     }
@@ -288,6 +289,7 @@ public final class SegmentRaftLog implements RaftLog {
     try {
       if (failure == null && durableSequence < lastSequence) {
         active.force();
+        directory.synced().write(lastSequence);
       }
       for (Segment segment : segments.values()) {
         segment.close();
@@ -423,6 +425,7 @@ public final class SegmentRaftLog implements RaftLog {
     }
     durableSequence = lastSequence;
     durablePosition = active.position();
+    directory.synced().write(durableSequence);
   }
 
   /** Starts the next segment; once compression is off, it has format 1 again. */

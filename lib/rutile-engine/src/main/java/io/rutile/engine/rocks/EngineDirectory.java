@@ -55,7 +55,7 @@ public final class EngineDirectory {
   }
 
   /** A new database would delete the data files that it finds as obsolete. */
-  static void requireNoData(Path directory) throws IOException {
+  public static void requireNoData(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       Optional<Path> data =
           files.filter(file -> DATA.matcher(file.getFileName().toString()).matches()).findAny();

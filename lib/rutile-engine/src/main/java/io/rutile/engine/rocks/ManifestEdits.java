@@ -57,7 +57,7 @@ final class ManifestEdits {
     Directories.force(directory);
   }
 
-  private static String currentManifest(Path directory, DataFiles files) throws IOException {
+  static String currentManifest(Path directory, DataFiles files) throws IOException {
     try (InputStream in = files.read(directory.resolve(EngineDirectory.CURRENT))) {
       return new String(in.readAllBytes(), StandardCharsets.US_ASCII).strip();
     }

@@ -154,9 +154,9 @@ public final class RocksKvEngine implements KvEngine {
     BackgroundThreads.use(keys != null);
     RocksKvEngine engine;
     try {
-      RocksOptions options = new RocksOptions(config, filters, keys);
+      DataFiles files = keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys);
+      RocksOptions options = new RocksOptions(config, filters, keys, new ManifestMark(path, files));
       try {
-        DataFiles files = keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys);
         engine =
             new RocksKvEngine(path, options, files, config, RocksOpener.open(path, options, keys));
       } catch (RuntimeException e) {
@@ -357,6 +357,7 @@ public final class RocksKvEngine implements KvEngine {
               how.setWriteGlobalSeqno(false); // others may have links to the file
               database.ingestExternalFile(family(cf), names, how);
             }
+            options.manifest().advance();
           });
     } finally {
       changes.incrementAndGet();

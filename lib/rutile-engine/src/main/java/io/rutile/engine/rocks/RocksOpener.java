@@ -58,9 +58,11 @@ final class RocksOpener {
         if (keys != null) {
           TornWrites.repair(path, keys);
         }
+        options.manifest().check();
         requireOwnFamilies(path, options);
       } else {
         EngineDirectory.requireNoData(path);
+        options.manifest().check();
         writeFormat(path);
         Directories.force(Objects.requireNonNull(path.toAbsolutePath().getParent()));
       }
@@ -86,6 +88,7 @@ final class RocksOpener {
       opened = openFamilies(path, options, wanted);
     }
     requireNumbers(path, opened);
+    options.manifest().advance();
     return opened;
   }
 

@@ -58,6 +58,7 @@ final class RocksOptions implements AutoCloseable {
 
   private final ArrayDeque<AutoCloseable> owned = new ArrayDeque<>();
   private final Map<Cf, ColumnFamilyOptions> families = new EnumMap<>(Cf.class);
+  private final ManifestMark manifest;
   private final DBOptions database;
   private final Cache blockCache;
   private final RateLimiter rateLimiter;
@@ -68,8 +69,14 @@ final class RocksOptions implements AutoCloseable {
   /**
    * @param filters compaction filters, for the column families that have one
    * @param keys encrypt all files; null for plain ones
+   * @param manifest closed with these options
    */
-  RocksOptions(RocksConfig config, Map<Cf, CompactionFilter> filters, @Nullable FileKeys keys) {
+  RocksOptions(
+      RocksConfig config,
+      Map<Cf, CompactionFilter> filters,
+      @Nullable FileKeys keys,
+      ManifestMark manifest) {
+    this.manifest = own(manifest);
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
     blockCache = own(new LRUCache(config.blockCacheBytes(), -1, false, INDEX_SHARE_OF_CACHE));
     statistics = config.statistics() ? own(new Statistics()) : null;
@@ -112,6 +119,10 @@ final class RocksOptions implements AutoCloseable {
   /** What the limiter is told: one that can be changed has to be there from the start. */
   static long rate(RocksConfig config) {
     return config.rateBytesPerSecond() > 0 ? config.rateBytesPerSecond() : NO_RATE_LIMIT;
+  }
+
+  ManifestMark manifest() {
+    return manifest;
   }
 
   RateLimiter rateLimiter() {
@@ -166,7 +177,7 @@ final class RocksOptions implements AutoCloseable {
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
     database.setRateLimiter(rateLimiter);
-    database.setListeners(List.of(own(reports)));
+    database.setListeners(List.of(own(reports), manifest));
     CompactionErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
@@ -178,6 +189,8 @@ final class RocksOptions implements AutoCloseable {
     Properties options = new Properties();
     // Only iterators that ask for it use the prefix extractor; all others see every key.
     options.setProperty("prefix_seek_opt_in_only", "true");
+    // Otherwise recovery skips a WAL that is missing or cut short, and replays the later ones.
+    options.setProperty("track_and_verify_wals_in_manifest", "true");
     return DBOptions.getDBOptionsFromProps(options);
   }
 

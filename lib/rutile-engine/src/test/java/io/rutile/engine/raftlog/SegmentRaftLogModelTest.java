@@ -101,16 +101,14 @@ class SegmentRaftLogModelTest {
   }
 
   @Seeds(15)
-  void damagedByteGivesAPrefixOrIsRefused(long seed) throws IOException {
+  void corruptionOfSyncedFramesIsRefusedOrLosesNothing(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     LogWorkload workload = new LogWorkload(random);
     Path directory = temporary.resolve("log");
     SegmentRaftLog log = SegmentRaftLog.open(directory, TINY);
     MemoryRaftLog model = new MemoryRaftLog();
-    List<Map<Long, String>> states = new ArrayList<>(List.of(LogWorkload.dump(model)));
     for (int step = 0; step < 60; step++) {
       write(workload, log, model, true);
-      states.add(LogWorkload.dump(model));
     }
     long end = log.activeSegment().position();
     Path last = log.activeSegment().path;
@@ -126,7 +124,7 @@ class SegmentRaftLogModelTest {
         assertThat(e.getMessage()).contains(damaged.toString());
         continue;
       }
-      assertThat(found).isIn(states.get(states.size() - 1), states.get(states.size() - 2));
+      assertThat(found).isEqualTo(LogWorkload.dump(model));
     }
   }
 
@@ -233,11 +231,7 @@ class SegmentRaftLogModelTest {
     switch (random.nextInt(3)) {
       case 0 -> content[at] ^= (byte) (1 << random.nextInt(8));
       case 1 -> content[at] = (byte) random.nextInt();
-      default -> {
-        // Cut off what was acknowledged only in the last frame, where it looks like a torn write.
-        boolean isLast = file.endsWith(lastName);
-        content = Arrays.copyOf(content, isLast ? end - 1 - random.nextInt(8) : at);
-      }
+      default -> content = Arrays.copyOf(content, at);
     }
     Files.write(file, content);
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.file.MarkFile;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.RaftLogBatch;
 import java.io.IOException;
@@ -229,6 +230,77 @@ class SegmentRaftLogTest {
     assertThatThrownBy(() -> open(directory))
         .isInstanceOf(CorruptionException.class)
         .hasMessageContaining(file + " at offset " + Segment.HEADER_BYTES);
+  }
+
+  @Test
+  void aCorruptLastFrameIsRefusedIfItWasSyncedAndCutOffOtherwise() throws IOException {
+    Path directory = temporary.resolve("log");
+    Path mark = directory.resolve(MarkFile.NAME);
+    Path file;
+    long last;
+    byte[] beforeLastSync;
+    try (SegmentRaftLog log = open(directory)) {
+      append(log, 1, 1, 100);
+      beforeLastSync = Files.readAllBytes(mark);
+      last = log.activeSegment().position();
+      append(log, 1, 2, 100);
+      file = log.activeSegment().path;
+    }
+    byte[] content = Files.readAllBytes(file);
+    content[(int) last + 60] ^= 1;
+    Files.write(file, content);
+
+    assertThatThrownBy(() -> open(directory))
+        .isInstanceOf(CorruptionException.class)
+        .hasMessageContainingAll(file + " at offset " + last, mark.toString());
+    assertThat(file).hasBinaryContent(content);
+
+    Files.write(mark, beforeLastSync);
+    try (SegmentRaftLog log = open(directory)) {
+      assertThat(log.lastIndex(1)).isOne();
+    }
+  }
+
+  @Test
+  void lostLastSegmentsAreNoticedAndACorruptMarkIsIgnored() throws IOException {
+    Path directory = temporary.resolve("log");
+    try (SegmentRaftLog log = open(directory)) {
+      for (int index = 1; index <= 6; index++) {
+        append(log, 1, index, 900);
+      }
+    }
+    Files.write(directory.resolve(MarkFile.NAME), entry(9, 9, 12));
+    open(directory).close();
+
+    for (Path segment : files(directory, "*.raftlog").reversed()) {
+      Files.delete(segment);
+      assertThat(SegmentRaftLog.exists(directory)).isTrue();
+      assertThatThrownBy(() -> open(directory))
+          .isInstanceOf(CorruptionException.class)
+          .hasMessageContaining("was synced");
+    }
+  }
+
+  @Test
+  void aNewLogDoesNotReviveTheRecycledFilesOfAnOldOne() throws IOException {
+    Path directory = temporary.resolve("log");
+    try (SegmentRaftLog log = open(directory)) {
+      for (int index = 1; index <= 20; index++) {
+        append(log, 1, index, 900);
+      }
+      compact(log, 1, 21);
+      log.purge(_ -> {});
+    }
+    assertThat(files(directory, "*.recycled")).isNotEmpty();
+    for (Path file : files(directory, "{*.raftlog," + MarkFile.NAME + "}")) {
+      Files.delete(file);
+    }
+
+    open(directory).close();
+
+    try (SegmentRaftLog log = open(directory)) {
+      assertThat(log.lastIndex(1)).isZero();
+    }
   }
 
   @Test

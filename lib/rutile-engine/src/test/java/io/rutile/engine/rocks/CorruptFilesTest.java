@@ -25,6 +25,8 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -216,6 +218,52 @@ class CorruptFilesTest {
         DataCipher.AES256_CTR,
         Duration.ofDays(7),
         Clock.system());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aManifestThatLostAFlushIsRefusedBeforeItsFileIsDeleted(boolean encrypted)
+      throws IOException {
+    keys = encrypted ? newKeys() : null;
+    Path manifest;
+    long length;
+    Path flushed;
+    try (RocksKvEngine engine = open()) {
+      manifest = db().resolve(ManifestEdits.currentManifest(db(), engine.files()));
+      length = Files.size(manifest);
+      flushed = writeFlushed(engine, "a");
+    }
+    byte[] whole = Files.readAllBytes(manifest);
+    byte[] longRecord = whole.clone();
+    longRecord[(int) length + 5] ^= 0x10;
+
+    for (byte[] corrupt : List.of(Arrays.copyOf(whole, (int) length), longRecord)) {
+      Files.write(manifest, corrupt);
+      assertThatThrownBy(() -> open().close())
+          .matches(EngineException::isCorruption)
+          .hasMessageContaining(manifest.toString());
+      assertThat(flushed).exists();
+    }
+    Files.write(manifest, whole);
+    try (RocksKvEngine engine = open()) {
+      assertThat(readAll(engine, "a")).isEqualTo(KEYS);
+    }
+  }
+
+  @Test
+  void aMissingWalBeforeTheNewestIsRefused() throws IOException {
+    try (RocksKvEngine engine = open();
+        WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(Cf.LOCK, key("a", 0), key("a", 0));
+      engine.write(batch, true);
+      writeFlushed(engine, "a");
+    }
+    assertThat(files(".log")).hasSize(2);
+    Files.delete(Collections.min(files(".log")));
+
+    assertThatThrownBy(() -> open().close())
+        .matches(EngineException::isCorruption)
+        .hasMessageContaining("WAL");
   }
 
   private Path db() {

@@ -68,7 +68,7 @@ public final class JoinClient {
   }
 
   /** The client URL of the member that answers at {@code url}, which may be its peer URL. */
-  private static String clientUrl(ChannelPool channels, String url) {
+  static String clientUrl(ChannelPool channels, String url) {
     MemberListResponse list = members(channels, url, false);
     return list.getMembersList().stream()
         .filter(member -> member.getID() == list.getHeader().getMemberId())
@@ -77,8 +77,7 @@ public final class JoinClient {
         .orElse(url);
   }
 
-  private static MemberListResponse members(
-      ChannelPool channels, String url, boolean linearizable) {
+  static MemberListResponse members(ChannelPool channels, String url, boolean linearizable) {
     return ClientCalls.blockingUnaryCall(
         channels.channel(url),
         ClusterGrpc.getMemberListMethod(),
@@ -107,7 +106,7 @@ public final class JoinClient {
     return identity(added.getHeader().getClusterId(), added.getMember(), added.getMembersList());
   }
 
-  private static CallOptions options() {
+  static CallOptions options() {
     return CallOptions.DEFAULT.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
@@ -115,7 +114,8 @@ public final class JoinClient {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, text);
   }
 
-  private static MemberIdentity identity(long groupId, Member self, List<Member> members) {
+  /** The identity of {@code self}, with all members as its contacts. */
+  public static MemberIdentity identity(long groupId, Member self, List<Member> members) {
     List<MemberRecord> contacts = new ArrayList<>();
     for (Member member : members) {
       contacts.add(

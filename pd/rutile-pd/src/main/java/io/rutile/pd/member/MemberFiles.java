@@ -1,9 +1,11 @@
 package io.rutile.pd.member;
 
+import io.rutile.base.error.CorruptionException;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.MetaStoreOptions;
+import io.rutile.proto.pdmetapb.MemberIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,12 +23,17 @@ public final class MemberFiles {
     return directory.resolve("raft");
   }
 
+  /** The directory of a member's files within PD's data directory. */
+  public static Path in(Path dataDirectory) {
+    return dataDirectory.resolve("pd");
+  }
+
   /**
-   * Creates the directory, or checks that an existing one is complete.
+   * Creates the directory if needed.
    *
-   * @throws MetaStoreException MEMBER if it cannot be created or has lost some of its files
+   * @throws MetaStoreException MEMBER if it cannot be created or written
    */
-  public static void prepare(Path directory) {
+  public static void create(Path directory) {
     try {
       Files.createDirectories(directory);
     } catch (IOException e) {
@@ -42,15 +49,30 @@ public final class MemberFiles {
           MetaStoreException.Kind.MEMBER,
           "the data directory " + directory + " is not writable: check its owner and its mount");
     }
-    if (!Files.exists(directory.resolve(MetaStoreOptions.SNAPSHOT_FILE))) {
-      return;
-    }
-    if (isNew(directory)) {
-      throw incomplete(directory, "its identity file");
-    }
-    if (!SegmentRaftLog.exists(raftLog(directory))) {
+  }
+
+  /**
+   * @throws CorruptionException if some of the files are lost, or the identity is corrupt
+   */
+  public static void requireComplete(Path directory) {
+    MemberIdentity identity = MemberSetup.identityFile(directory).load();
+    boolean hasSnapshot = Files.exists(snapshot(directory));
+    boolean hasLog = SegmentRaftLog.exists(raftLog(directory));
+    if (identity == null) {
+      if (hasSnapshot || hasLog) {
+        throw incomplete(directory, "its identity file");
+      }
+    } else if (identity.getMemberId() == MemberRebuild.RETIRED) {
+      throw incomplete(directory, "its data, since a rebuild was interrupted");
+    } else if (hasSnapshot && !hasLog) {
       throw incomplete(directory, "its Raft log in " + raftLog(directory));
+    } else if (!hasSnapshot && KnownMembers.hasRun(identity)) {
+      throw incomplete(directory, "its snapshot");
     }
+  }
+
+  static Path snapshot(Path directory) {
+    return directory.resolve(MetaStoreOptions.SNAPSHOT_FILE);
   }
 
   /** Whether no member has founded or joined a cluster from that directory. */
@@ -58,13 +80,8 @@ public final class MemberFiles {
     return MemberSetup.identityFile(directory).load() == null;
   }
 
-  private static MetaStoreException incomplete(Path directory, String missing) {
-    return new MetaStoreException(
-        MetaStoreException.Kind.MEMBER,
-        "the PD member in "
-            + directory
-            + " is missing "
-            + missing
-            + ": mount or restore it. If it is lost, delete the member and join again with an empty directory");
+  private static CorruptionException incomplete(Path directory, String missing) {
+    return new CorruptionException(
+        "PD:etcd:ErrMemberIncomplete", "the PD member in " + directory + " is missing " + missing);
   }
 }

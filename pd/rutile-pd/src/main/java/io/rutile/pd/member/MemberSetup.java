@@ -19,6 +19,7 @@ import java.util.function.Supplier;
  * @param founding what the store begins with if it has nothing yet
  */
 public record MemberSetup(long groupId, long memberId, Founding founding) {
+  static final String IDENTITY_FILE = "identity";
 
   /**
    * Finds out, and writes the identity down when it is new. Blocks while it joins.
@@ -58,7 +59,7 @@ public record MemberSetup(long groupId, long memberId, Founding founding) {
 
   static MessageFile<MemberIdentity> identityFile(Path directory) {
     return new MessageFile<>(
-        directory.resolve("identity"), MessageFile.IDENTITY, MemberIdentity.parser());
+        directory.resolve(IDENTITY_FILE), MessageFile.IDENTITY, MemberIdentity.parser());
   }
 
   /** A lone founder's id comes from its name, since its port may change with each start. */

@@ -44,8 +44,8 @@ public final class Inheritance {
 
   /** Fills a store that knows no cluster yet. */
   public void fill(MetaKv meta) {
-    RangeResponse kept = file.load();
-    if (kept == null || meta.get(MetaPaths.CLUSTER_ID) != null) {
+    RangeResponse kept = meta.get(MetaPaths.CLUSTER_ID) == null ? file.load() : null;
+    if (kept == null) {
       return;
     }
     TxnRequest.Builder write = TxnRequest.newBuilder();

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.pd.PdHarness;
+import io.rutile.pd.PdImport;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.proto.etcdserverpb.KVGrpc;
@@ -162,7 +163,7 @@ class TakeOverTest {
     lead();
 
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
-    PdServer.takeOver(config, List.of(old.pd().clientUrl()));
+    PdImport.takeOver(config, List.of(old.pd().clientUrl()));
 
     assertThat(leader()).as("whom the old members see").isEqualTo("rutile");
     for (int start = 0; start < 2; start++) {
@@ -212,17 +213,17 @@ class TakeOverTest {
   void whatFailsLeavesTheOldPdInPlace() throws Exception {
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
     List<String> urls = List.of(old.pd().clientUrl());
-    assertThatThrownBy(() -> PdServer.takeOver(config, urls))
+    assertThatThrownBy(() -> PdImport.takeOver(config, urls))
         .isInstanceOf(MetaStoreException.class)
         .hasMessageContaining("has no leader");
     lead();
     put("/ms/" + root.substring("/pd/".length()) + "tso/registry/a", "b");
-    assertThatThrownBy(() -> PdServer.takeOver(config, urls)).hasMessageContaining("microservices");
+    assertThatThrownBy(() -> PdImport.takeOver(config, urls)).hasMessageContaining("microservices");
     assertThat(leader()).isEqualTo("pd-0");
     try (Socket silent = new Socket()) { // holds a port where nobody listens
       silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       List<String> nobody = List.of("http://127.0.0.1:" + silent.getLocalPort());
-      assertThatThrownBy(() -> PdServer.takeOver(config, nobody))
+      assertThatThrownBy(() -> PdImport.takeOver(config, nobody))
           .hasMessageContaining("is unreachable")
           .hasMessageNotContaining("\tat ");
     }
@@ -234,18 +235,18 @@ class TakeOverTest {
     List<String> urls = List.of(old.pd().clientUrl());
     put(root + "gc/safe_point", Long.toHexString(1));
     lead();
-    PdServer.takeOver(config, urls);
-    PdServer.takeOver(config, urls); // again, as after a restart: nothing has changed
+    PdImport.takeOver(config, urls);
+    PdImport.takeOver(config, urls); // again, as after a restart: nothing has changed
 
     try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, urls)) {
       assertThat(pd.reinstate()).isTrue();
     }
     put(root + "gc/safe_point", Long.toHexString(2));
     lead();
-    PdServer.takeOver(config, urls);
+    PdImport.takeOver(config, urls);
     PdServerConfig other =
         PdServerConfig.single("other", directory.resolve("other"), "127.0.0.1", 0);
-    assertThatThrownBy(() -> PdServer.takeOver(other, urls)).hasMessageContaining("--give-back");
+    assertThatThrownBy(() -> PdImport.takeOver(other, urls)).hasMessageContaining("--give-back");
     try (PdServer pd = PdServer.start(config)) {
       RequestHeader header = RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
       assertThat(

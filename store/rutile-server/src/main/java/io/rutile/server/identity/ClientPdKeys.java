@@ -1,17 +1,15 @@
 package io.rutile.server.identity;
 
+import static io.rutile.client.pd.PdClient.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.client.pd.PdClient;
-import io.rutile.client.pd.PdException;
 import io.rutile.proto.etcdserverpb.Compare;
 import io.rutile.proto.etcdserverpb.PutRequest;
 import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** {@link PdKeys} over the PD client. Thread-safe; an interrupt ends a call. */
@@ -42,17 +40,5 @@ public record ClientPdKeys(PdClient client) implements PdKeys {
     PutRequest.Builder put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value);
     return TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put));
-  }
-
-  /** Waits for a call of the PD client, and throws what it failed with. */
-  public static <T> T await(CompletableFuture<T> call) {
-    try {
-      return call.get();
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new PdException(PdException.Kind.CLOSED, "interrupted while waiting for PD", e);
-    }
   }
 }

@@ -1,6 +1,6 @@
 package io.rutile.server.metadata;
 
-import static io.rutile.server.identity.ClientPdKeys.await;
+import static io.rutile.client.pd.PdClient.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;

@@ -1,6 +1,7 @@
 package io.rutile.server.node;
 
 import io.rutile.base.file.Directories;
+import io.rutile.base.file.MarkFile;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.EngineDirectory;
 import io.rutile.server.config.TikvConfig;
@@ -40,14 +41,18 @@ final class CorruptFiles {
   static void setAside(TikvConfig config) throws IOException {
     Path engine = config.engineDir();
     move(engine, name -> name.startsWith("MANIFEST-"));
-    move(config.raftLogDir(), SegmentRaftLog::isEncryptable);
+    move(
+        config.raftLogDir(),
+        name -> SegmentRaftLog.isEncryptable(name) || name.equals(MarkFile.NAME));
     move(engine, name -> !name.equals(EngineDirectory.CURRENT) && isEngineFile(name));
     move(engine, EngineDirectory.CURRENT::equals);
   }
 
   /** The info log says what RocksDB made of the corruption. */
   private static boolean isEngineFile(String name) {
-    return EngineDirectory.isEncryptable(name) || name.startsWith("LOG");
+    return EngineDirectory.isEncryptable(name)
+        || name.startsWith("LOG")
+        || name.equals(MarkFile.NAME);
   }
 
   private static void move(Path directory, Predicate<String> names) throws IOException {

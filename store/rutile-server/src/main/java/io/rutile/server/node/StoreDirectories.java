@@ -44,6 +44,10 @@ final class StoreDirectories {
     }
     Files.createDirectories(data);
     if (!EngineDirectory.exists(config.engineDir()) && SegmentRaftLog.exists(config.raftLogDir())) {
+      if (Files.isDirectory(config.engineDir())) {
+        EngineDirectory.requireNoData(
+            config.engineDir()); // with data the disk is there, but corrupt
+      }
       throw incomplete(
           config.engineDir().resolve(EngineDirectory.CURRENT)
               + " is missing, but "

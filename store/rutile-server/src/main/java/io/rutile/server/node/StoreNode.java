@@ -15,7 +15,6 @@ import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;
 import io.rutile.coprocessor.request.Coprocessor;
-import io.rutile.proto.accesspb.Policy;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.rpc.access.AccessControl;
@@ -27,14 +26,10 @@ import io.rutile.rpc.http.Router;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.tls.TlsIdentity;
-import io.rutile.server.access.PolicyWatch;
 import io.rutile.server.access.StoreRequestFilter;
 import io.rutile.server.access.StoreTransactions;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.TikvConfig;
-import io.rutile.server.join.JoinCheck;
-import io.rutile.server.join.PdRelease;
-import io.rutile.server.join.SharedSettings;
 import io.rutile.server.metrics.DiskMetrics;
 import io.rutile.server.metrics.PdMetrics;
 import io.rutile.server.metrics.StoreReadings;
@@ -52,8 +47,6 @@ import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.StoreIdentity;
 import io.rutile.store.StoreOptions;
-import io.rutile.store.StoreRefusedException;
-import io.rutile.store.pd.PdAnswers;
 import io.rutile.store.transport.ClusterIdHeader;
 import io.rutile.store.transport.GrpcRaftTransport;
 import io.rutile.txn.pool.TaskPools;
@@ -193,14 +186,11 @@ public final class StoreNode implements AutoCloseable {
     ClientPdGateway gateway = opened(new ClientPdGateway(pd, new PdMetrics(metrics, clock)));
     StoreAddresses addresses = new StoreAddresses(gateway);
     StoreData data = recovery.await();
+    ClusterMembership membership =
+        opened(new ClusterMembership(pd, gateway, pdMemory, directory, clock, fatal));
     storeId = StoreIdentity.storedId(data.engine(), clusterId);
-    opened(pdMemory).start(pd);
-    if (wire.tls() != null) {
-      Consumer<Policy> enforce = policy -> access.update(pdMemory.kept().onPolicy(policy));
-      opened(PolicyWatch.start(pd, enforce, clock, wire.timers()));
-    }
-    IdentityChecks identity = opened(new IdentityChecks(pd, directory, clock, fatal));
-    meetCluster(wire, gateway, identity);
+    membership.followPd(wire.tls() == null ? null : access, wire.timers());
+    version = membership.check(config, storeId, address, wire.tls());
     live.onChange(changed -> metrics.setBrief(changed.server().simplifyMetrics()));
     metrics.setBrief(config.server().simplifyMetrics());
     StoreReadings.register(metrics, live, new DiskMetrics(data.engine(), data.log(), data.space()));
@@ -212,14 +202,14 @@ public final class StoreNode implements AutoCloseable {
     List<RegionObserver> observers =
         List.of(leadership, movement.feeds(), movement.log(), resolvedTs);
     Store store =
-        openStore(data, gateway, transport(wire, gateway), hooks, observers, identity.fatal());
+        openStore(data, gateway, transport(wire, gateway), hooks, observers, membership.fatal());
     if (storeId == 0) {
       storeId = store.storeId();
-      identity.claim(storeId, address, false);
+      membership.onFirstStart(storeId, address);
     }
     live.onChange(changed -> store.configure(changed.raftstore()));
     TxnStorage storage = startTransactions(wire, data, store, pd, addresses, pdMemory.time());
-    pdMemory.bind(store, storage, () -> registerAgain(gateway));
+    membership.bind(store, storage, this::meta);
     if (config.resourceControl()) {
       opened(
               new ResourceGroupWatch(
@@ -285,40 +275,6 @@ public final class StoreNode implements AutoCloseable {
   private PdClient connectToPd(Wire wire) {
     return PdSearch.untilFound(
         wire.channels(), config.pd().endpoints(), clock, PD_PATIENCE, LOG::warn);
-  }
-
-  /** Looks who is in the cluster, and stays out of one whose regions cannot live here. */
-  private void meetCluster(Wire wire, ClientPdGateway pd, IdentityChecks identity)
-      throws IOException {
-    boolean isMember = storeId != 0;
-    PdAnswers answers = new PdAnswers(clock);
-    List<io.rutile.proto.metapb.Store> stores =
-        answers.await(pd::isBootstrapped) ? answers.await(pd::allStores) : List.of();
-    JoinCheck cluster = new JoinCheck(stores, wire.tls());
-    if (!isMember) {
-      List<String> obstacles =
-          cluster.obstacles(SharedSettings.of(config.storage().api(), config.raftstore()));
-      if (!obstacles.isEmpty()) {
-        throw new StoreRefusedException(
-            "this store cannot join the cluster: " + String.join("; ", obstacles));
-      }
-    }
-    identity.checkApiVersion(config.storage().api(), isMember, cluster::apiVersion);
-    if (isMember) {
-      identity.claim(storeId, address, cluster.hasOnly(storeId));
-    }
-    version = cluster.versionToReport(PdRelease.oldest(answers.await(pd::members), wire.tls()));
-  }
-
-  private void registerAgain(ClientPdGateway pd) {
-    pd.putStore(meta().toBuilder().setId(storeId).build())
-        .whenComplete((_, failure) -> {
-          if (failure != null) {
-            LOG.atWarn()
-                .addKeyValue("error", failure.getMessage())
-                .log("failed to register with the restored PD, restart this store");
-          }
-        });
   }
 
   private Wire openWire() throws IOException {
@@ -602,6 +558,11 @@ public final class StoreNode implements AutoCloseable {
   /** Completes when a repair can only finish by closing this store and starting another. */
   public CompletionStage<Void> restartNeeded() {
     return Objects.requireNonNull(serving.get()).quarantine().reopenNeeded();
+  }
+
+  /** Corruption that a restart would not repair, but a {@link StoreRebuild} does. */
+  Optional<String> corruptMetadata() {
+    return Objects.requireNonNull(serving.get()).quarantine().corruptMetadata();
   }
 
   public LiveConfig config() {

@@ -1,7 +1,9 @@
 package io.rutile.server.node;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.thread.Fatal;
 import io.rutile.client.pd.PdClient;
@@ -56,16 +58,32 @@ public final class StoreRebuild {
     try {
       return StoreNode.start(live, fatal);
     } catch (RutileException e) {
-      if (e.category() != ErrorCategory.CORRUPTION
-          || !live.current().raftstore().scrub().rebuildCorruptStore()) {
+      if (e.category() != ErrorCategory.CORRUPTION) {
         throw e;
       }
-      LOG.error("corruption keeps the store from starting; trying to rebuild it", e);
-      try {
-        new StoreRebuild(live.current(), e).run();
-      } catch (IOException failure) {
-        throw StoreStartException.unusable(live.current().storage().dataDir(), failure);
-      }
+      return rebuild(live, fatal, e);
+    }
+  }
+
+  /** Starts a store again that was closed because it {@linkplain StoreNode#restartNeeded asked}. */
+  public static StoreNode restart(StoreNode closed, Fatal fatal) {
+    LiveConfig live = closed.config().withoutListeners();
+    return closed
+        .corruptMetadata()
+        .map(cause ->
+            rebuild(live, fatal, new CorruptionException(ErrorCodes.ENGINE_DATA_LOSS, cause)))
+        .orElseGet(() -> startOrRebuild(live, fatal));
+  }
+
+  private static StoreNode rebuild(LiveConfig live, Fatal fatal, RutileException corruption) {
+    if (!live.current().raftstore().scrub().rebuildCorruptStore()) {
+      throw corruption;
+    }
+    LOG.error("corruption keeps the store from starting; trying to rebuild it", corruption);
+    try {
+      new StoreRebuild(live.current(), corruption).run();
+    } catch (IOException failure) {
+      throw StoreStartException.unusable(live.current().storage().dataDir(), failure);
     }
     return StoreNode.start(live.withoutListeners(), fatal);
   }

@@ -14,6 +14,9 @@ sealed interface Corruption {
   /** What was found, for the operator. */
   String cause();
 
+  /** The region keys in which every replica has to be replaced. */
+  KeyRange range();
+
   /** The label of the metrics. */
   String type();
 
@@ -29,13 +32,8 @@ sealed interface Corruption {
     return new OfFile(file, new KeyRange(from, to));
   }
 
-  /** Corruption that is repaired by replacing every replica in a range of region keys. */
-  sealed interface OfData extends Corruption {
-    KeyRange range();
-  }
-
   /** An SST file of region data. */
-  record OfFile(CorruptFile file, KeyRange range) implements OfData {
+  record OfFile(CorruptFile file, KeyRange range) implements Corruption {
     @Override
     public String cause() {
       return file.reason();
@@ -48,7 +46,7 @@ sealed interface Corruption {
   }
 
   /** A replica that cannot be read although its SST files are sound: a value in a blob file. */
-  record Unreadable(KeyRange range, String cause) implements OfData {
+  record Unreadable(KeyRange range, String cause) implements Corruption {
     @Override
     public String type() {
       return "blob";
@@ -56,15 +54,20 @@ sealed interface Corruption {
   }
 
   /** A replica whose data differs from that of the majority. */
-  record Outvoted(KeyRange range, String cause) implements OfData {
+  record Outvoted(KeyRange range, String cause) implements Corruption {
     @Override
     public String type() {
       return "replica";
     }
   }
 
-  /** An SST file of the store's own records, which no other store has. */
+  /** An SST file of the store's own records. All replicas leave, and the store is rebuilt. */
   record OfMetadata(CorruptFile file) implements Corruption {
+    @Override
+    public KeyRange range() {
+      return new KeyRange(Bytes.EMPTY, Bytes.EMPTY);
+    }
+
     @Override
     public String cause() {
       return file.reason() + " (the store's own metadata)";

@@ -18,6 +18,7 @@ import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
+import io.rutile.store.region.RegionImage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -39,6 +40,7 @@ import org.slf4j.LoggerFactory;
  *   <li>It asks the replicas in that range to transfer their leadership, again and again.
  *   <li>PD hears of them in the store heartbeat, and removes those that a sound majority can spare.
  *   <li>Once no replica is left in the range, the corrupt file is dropped and the range released.
+ *       If the file holds the store's own records, the whole store is rebuilt instead.
  *   <li>PD adds new peers, with new IDs, here or elsewhere.
  * </ol>
  *
@@ -227,7 +229,12 @@ public final class Healer implements Agent {
           release(replica);
         }
       }
-      case Corruption.OfMetadata _ -> {}
+      case Corruption.OfMetadata _ -> {
+        // The stored states may be unreadable; the rebuild asks PD before it sets anything aside.
+        if (parts.directory().images().stream().noneMatch(RegionImage::initialized)) {
+          quarantine.needReopen();
+        }
+      }
     }
   }
 

@@ -5,9 +5,9 @@ import io.rutile.engine.api.EngineException;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionImage;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -113,6 +113,14 @@ public final class Quarantine {
     return reopen.minimalCompletionStage();
   }
 
+  /** What is corrupt in the store's own records. Only a rebuild of the store repairs that. */
+  public Optional<String> corruptMetadata() {
+    return known.stream()
+        .filter(Corruption.OfMetadata.class::isInstance)
+        .map(Corruption::cause)
+        .findFirst();
+  }
+
   void needReopen() {
     reopen.complete(null);
   }
@@ -146,12 +154,6 @@ public final class Quarantine {
   }
 
   private static List<KeyRange> ranges(List<Corruption> corruptions) {
-    List<KeyRange> ranges = new ArrayList<>();
-    for (Corruption corruption : corruptions) {
-      if (corruption instanceof Corruption.OfData data) {
-        ranges.add(data.range());
-      }
-    }
-    return ranges;
+    return corruptions.stream().map(Corruption::range).toList();
   }
 }

@@ -175,7 +175,9 @@ public final class ClusterSim {
         directory -> new ClusterSim(seed, directory, steps, false).live(seed, troubleSeconds));
   }
 
-  /** Lives a life in which clocks jump and disks are put back to old images. */
+  /**
+   * Lives a life in which clocks jump, files are corrupted and disks are put back to old images.
+   */
   public static Outcome runWithAccidents(long seed, int troubleSeconds) {
     return inDirectory(
         seed, directory -> new ClusterSim(seed, directory, null, true).live(seed, troubleSeconds));

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Operators' accidents, between stretches of {@link ClusterTrouble}: the wall clock of a store or
- * of PD jumps, and a store's disks are put back to an earlier image.
+ * of PD jumps, a store's disks are put back to an earlier image, and {@linkplain SimCorruption
+ * files are corrupted}.
  *
  * <p>Each store checks and counts its {@link DiskGeneration} as a real one does, against the keys
  * of the simulated PD, whose answers get lost. An old image must never start, and a store's own
@@ -31,14 +32,18 @@ final class SimAccidents {
   private static final long STRETCH_NANOS = 10 * SimWorld.SECOND;
   private static final List<Duration> JUMPS =
       List.of(Duration.ofSeconds(2), Duration.ofMinutes(2), Duration.ofDays(365));
+  private static final long REPAIR_NANOS = 600 * SimWorld.SECOND;
+  private static final int CORRUPTION_ONE_IN = 3;
   private static final int LOST_ANSWER_ONE_IN = 10;
 
   private final SplittableRandom random;
   private final Probes probes;
+  private final SimCorruption corruption;
   private final List<Disk> disks = new ArrayList<>();
 
   SimAccidents(int stores, SplittableRandom random, Probes probes) {
     this.random = random;
+    this.corruption = new SimCorruption(stores, random.split(), probes);
     this.probes =
         probes.declare(
             List.of(
@@ -59,12 +64,16 @@ final class SimAccidents {
       SimCluster.Image image = cluster.image(store);
       long generation = disks.get(store).generation;
       jumpClock(world);
+      if (random.nextInt(CORRUPTION_ONE_IN) == 0) {
+        corruption.corruptFile(cluster);
+      }
       trouble.run(Math.min(untilNanos, world.now() + random.nextLong(2 * STRETCH_NANOS)));
       // The disk may be one count ahead of PD, and a fresher image is not promised to be noticed.
       if (disks.get(store).generation > generation + 1) {
         rollBack(cluster, store, image, generation);
       }
     }
+    corruption.awaitRepair(world, world.now() + REPAIR_NANOS);
   }
 
   private void jumpClock(SimWorld world) {

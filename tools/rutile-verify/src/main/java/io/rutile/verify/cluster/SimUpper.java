@@ -4,6 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.observe.ImportedFiles;
@@ -182,11 +183,18 @@ final class SimUpper implements SimCluster.Upper {
         () -> {
           int salt = random.nextInt();
           int files = 1 + random.nextInt(4);
-          garbage.dropped(
-              engine.compact(
-                  Bytes.EMPTY,
-                  Bytes.EMPTY,
-                  key -> Math.floorMod(31 * Arrays.hashCode(key) + salt, files) == 0));
+          try {
+            garbage.dropped(
+                engine.compact(
+                    Bytes.EMPTY,
+                    Bytes.EMPTY,
+                    key -> Math.floorMod(31 * Arrays.hashCode(key) + salt, files) == 0));
+          } catch (EngineException e) {
+            if (!EngineException.isCorruption(
+                e)) { // which only fails the compaction, as in RocksDB
+              throw e;
+            }
+          }
           compactLater(engine);
         });
   }

@@ -185,29 +185,31 @@ public final class ClusterProcesses implements AutoCloseable {
     return "client";
   }
 
-  private RutileProcess launchPd(Server server) {
+  private RutileProcess launchPd(Server server, String... flags) {
     List<String> founders = new ArrayList<>();
     for (Server member : pds) {
       founders.add(member.name + "=http://127.0.0.1:" + member.statusPort);
     }
-    return launch(
-        server,
-        List.of(
-            "pd-server",
-            "--name",
-            server.name,
-            "--data-dir",
-            directory.resolve(server.name).toString(),
-            "--client-urls",
-            "http://127.0.0.1:" + server.port,
-            "--advertise-client-urls",
-            "http://127.0.0.1:" + server.proxyPort,
-            "--peer-urls",
-            "http://127.0.0.1:" + server.statusPort,
-            "--initial-cluster",
-            String.join(",", founders),
-            "--log-file",
-            directory.resolve(server.name + ".log").toString()));
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "pd-server",
+                "--name",
+                server.name,
+                "--data-dir",
+                directory.resolve(server.name).toString(),
+                "--client-urls",
+                "http://127.0.0.1:" + server.port,
+                "--advertise-client-urls",
+                "http://127.0.0.1:" + server.proxyPort,
+                "--peer-urls",
+                "http://127.0.0.1:" + server.statusPort,
+                "--initial-cluster",
+                String.join(",", founders),
+                "--log-file",
+                directory.resolve(server.name + ".log").toString()));
+    arguments.addAll(List.of(flags));
+    return launch(server, arguments);
   }
 
   private RutileProcess launchStore(Server server) {
@@ -275,9 +277,12 @@ public final class ClusterProcesses implements AutoCloseable {
     pds.get(member).process().kill();
   }
 
-  public void restartPd(int member) {
+  /**
+   * @param flags besides the usual ones
+   */
+  public void restartPd(int member, String... flags) {
     Server server = pds.get(member);
-    server.launched(launchPd(server));
+    server.launched(launchPd(server, flags));
   }
 
   public void link(int from, int to, Links.State state) {
@@ -320,6 +325,20 @@ public final class ClusterProcesses implements AutoCloseable {
     return stores.get(store).process().alive();
   }
 
+  public boolean pdAlive(int member) {
+    return pds.get(member).process().alive();
+  }
+
+  /** A store's data directory. Its log and its output lie beside it, as .log and .out. */
+  public Path directory(int store) {
+    return directory.resolve(stores.get(store).name);
+  }
+
+  /** The same for a PD member. */
+  public Path pdDirectory(int member) {
+    return directory.resolve(pds.get(member).name);
+  }
+
   /** Of the first member. */
   public String pdEndpoint() {
     return pdEndpoints().getFirst();
@@ -358,6 +377,10 @@ public final class ClusterProcesses implements AutoCloseable {
   /** The address under which others know a store. */
   public String address(int store) {
     return "127.0.0.1:" + stores.get(store).proxyPort;
+  }
+
+  public String statusAddress(int store) {
+    return "127.0.0.1:" + stores.get(store).statusPort;
   }
 
   public Path log(int store) {

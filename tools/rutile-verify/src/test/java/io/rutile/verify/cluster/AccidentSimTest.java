@@ -12,7 +12,7 @@ class AccidentSimTest {
   private static final int TROUBLE_SECONDS = 120;
 
   @Test
-  void promisesHoldThroughClockJumpsAndOldImages() {
+  void promisesHoldThroughCorruptionClockJumpsAndOldImages() {
     run(SeedRange.of(1));
   }
 
@@ -22,6 +22,7 @@ class AccidentSimTest {
     Probes probes = run(SeedRange.nightly(10, Duration.ofMinutes(5)));
     if (!SeedRange.isReplay()) {
       assertThat(probes.count("old image refused")).isPositive();
+      assertThat(probes.count("corrupt replica reported")).isPositive();
       assertThat(probes.count("clock of PD jumped")).isPositive();
       assertThat(probes.count("clock of a store jumped")).isPositive();
     }
@@ -33,8 +34,8 @@ class AccidentSimTest {
         range.forEach(
             seed -> probes.add(ClusterSim.runWithAccidents(seed, TROUBLE_SECONDS).probes()));
     System.out.printf(
-        "RESULT AccidentSim seeds=%d violations=0 refused=%d%n",
-        seeds, probes.count("old image refused"));
+        "RESULT AccidentSim seeds=%d violations=0 refused=%d corrupted=%d%n",
+        seeds, probes.count("old image refused"), probes.count("file corrupted"));
     return probes;
   }
 }

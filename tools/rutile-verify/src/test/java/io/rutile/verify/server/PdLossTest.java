@@ -10,6 +10,7 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.file.Directories;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
+import io.rutile.pd.PdImport;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.restore.StoreCopies;
@@ -126,13 +127,13 @@ class PdLossTest {
   void pdIsRebuiltFromTheStoresOnceTheOldOneIsGone() throws Exception {
     List<String> seeds = List.of(store.statusAddress());
     PdServerConfig second = cluster.member("second", pd.clientUrl(), pd.peerUrl(), List.of());
-    assertThatThrownBy(() -> PdServer.rebuild(second, seeds)).hasMessageContaining("still hears");
+    assertThatThrownBy(() -> PdImport.rebuild(second, seeds)).hasMessageContaining("still hears");
 
     long clusterId = pd.clusterId();
     long storeId = store.storeId();
     pd.close();
     Directories.delete(config.dataDir());
-    PdServer.rebuild(config, seeds);
+    PdImport.rebuild(config, seeds);
     pd = PdServer.start(config);
 
     assertThat(pd.clusterId()).isEqualTo(clusterId);

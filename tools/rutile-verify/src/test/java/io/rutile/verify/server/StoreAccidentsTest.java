@@ -2,12 +2,21 @@ package io.rutile.verify.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.client.Bytes;
+import io.rutile.client.RawKv;
+import io.rutile.client.Rutile;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
+import io.rutile.proto.debugpb.BottommostLevelCompaction;
+import io.rutile.proto.debugpb.CompactRequest;
+import io.rutile.proto.debugpb.DB;
+import io.rutile.proto.debugpb.DebugGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.server.identity.ClusterApiVersion;
@@ -96,6 +105,43 @@ class StoreAccidentsTest {
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContainingAll("old copy", "empty data directory");
     assertThat(fatal).isEmpty();
+  }
+
+  @Test
+  void aStoreWhoseClockIsAheadOfPdsNeitherHidesNorCompactsAwayKeysWithATtl() {
+    Clock behind =
+        new Clock() {
+          @Override
+          public long wallMillis() {
+            return Clock.system().wallMillis() - Duration.ofDays(2).toMillis();
+          }
+
+          @Override
+          public long monotonicNanos() {
+            return Clock.system().monotonicNanos();
+          }
+        };
+    var config = PdServerConfig.single("behind", directory.resolve("behind"), "127.0.0.1", 0);
+    pd =
+        opened(
+            PdServer.start(config, behind, new MetricRegistry(), (_, cause) -> fatal.add(cause)));
+    StoreNode store = start("a", Map.of("storage.enable-ttl", "true"));
+    RawKv raw = opened(Rutile.connect(pd.clientUrl())).raw();
+    Bytes key = Bytes.of("key");
+    raw.put(key, key, Duration.ofSeconds(1));
+    long expiredMillis = Clock.system().wallMillis() + 2_000;
+    await().atMost(PATIENCE).until(() -> Clock.system().wallMillis() > expiredMillis);
+
+    DebugGrpc.newBlockingStub(
+            opened(new ChannelPool(ChannelOptions.DEFAULT)).channel(store.address()))
+        .compact(
+            CompactRequest.newBuilder()
+                .setDb(DB.KV)
+                .setCf("default")
+                .setBottommostLevelCompaction(BottommostLevelCompaction.Force)
+                .build());
+
+    assertThat(raw.get(key)).contains(key);
   }
 
   private StoreNode start(String name, Map<String, String> items) {

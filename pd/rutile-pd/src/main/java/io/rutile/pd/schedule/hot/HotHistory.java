@@ -2,6 +2,7 @@ package io.rutile.pd.schedule.hot;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -116,7 +117,10 @@ public final class HotHistory {
   }
 
   private static void read(Path file, Consumer<HotRecord> consumer) {
-    try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
+    // Unlike Files.newBufferedReader, this reader does not fail at corrupt UTF-8.
+    try (BufferedReader lines =
+        new BufferedReader(
+            new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         parse(file, line).ifPresent(consumer);
       }

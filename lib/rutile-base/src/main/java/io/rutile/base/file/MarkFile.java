@@ -1,0 +1,118 @@
+package io.rutile.base.file;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A few numbers and their CRC32C that record how much of another file is durable. They tell lost
+ * data at the end of that file from a write that a crash interrupted.
+ *
+ * <p>The mark is overwritten in place after each sync of the other file, and is never synced
+ * itself. So it is exact after a process crash, and may be behind after a power failure, but is
+ * never ahead. A mark that is missing, corrupt or cannot be written only weakens the check.
+ *
+ * <p>Used by one thread at a time.
+ */
+public final class MarkFile implements AutoCloseable {
+  /** The name of the mark in the directory that it describes. */
+  public static final String NAME = "SYNCED";
+
+  private static final Logger LOG = LoggerFactory.getLogger(MarkFile.class);
+
+  private final Path path;
+  private final ByteBuffer buffer;
+  private @Nullable RandomAccessFile file;
+  private boolean failureLogged;
+
+  /**
+   * @param count how many numbers the mark holds
+   */
+  public MarkFile(Path directory, int count) {
+    this.path = directory.resolve(NAME);
+    this.buffer = ByteBuffer.allocate(count * Long.BYTES + Integer.BYTES);
+  }
+
+  /** Empty if the mark is missing or corrupt. */
+  public Optional<long[]> read() throws IOException {
+    ByteBuffer stored;
+    try {
+      stored = ByteBuffer.wrap(Files.readAllBytes(path));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+    int body = buffer.capacity() - Integer.BYTES;
+    if (stored.capacity() < buffer.capacity() || stored.getInt(body) != checksum(stored, body)) {
+      return Optional.empty();
+    }
+    long[] numbers = new long[body / Long.BYTES];
+    stored.asLongBuffer().get(numbers);
+    return Optional.of(numbers);
+  }
+
+  public void write(long... numbers) {
+    buffer.clear();
+    for (long number : numbers) {
+      buffer.putLong(number);
+    }
+    buffer.putInt(checksum(buffer, buffer.position()));
+    try {
+      if (file == null) {
+        file = new RandomAccessFile(path.toFile(), "rw");
+      }
+      file.seek(0);
+      file.write(buffer.array());
+    } catch (IOException e) {
+      logOnce(e);
+    }
+  }
+
+  /** Durably, for a mark that could be mistaken for that of a file yet to be created. */
+  public void delete() throws IOException {
+    close();
+    if (Files.deleteIfExists(path)) {
+      Directories.force(path.toAbsolutePath().resolveSibling("."));
+    }
+  }
+
+  /** Tells the operator how to start although the mark shows a loss. */
+  public String overrideHint() {
+    return "If no other copy is left, delete " + path + " to start without the lost writes";
+  }
+
+  private static int checksum(ByteBuffer bytes, int length) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.array(), 0, length);
+    return (int) crc.getValue();
+  }
+
+  private void logOnce(IOException failure) {
+    if (!failureLogged) {
+      failureLogged = true;
+      LOG.atWarn()
+          .addKeyValue("path", path)
+          .addKeyValue("error", failure.getMessage())
+          .log("failed to record the synced position");
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      if (file != null) {
+        file.close();
+      }
+    } catch (IOException e) {
+      logOnce(e);
+    }
+    file = null;
+  }
+}

@@ -1,0 +1,172 @@
+package io.rutile.pd;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Randoms;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.base.metric.Histogram;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.thread.Fatal;
+import io.rutile.engine.raftlog.RaftLogConfig;
+import io.rutile.engine.raftlog.SegmentRaftLog;
+import io.rutile.meta.MemberIds;
+import io.rutile.meta.MetaStoreException;
+import io.rutile.meta.MetaStoreOptions;
+import io.rutile.meta.PeerTransport;
+import io.rutile.meta.RaftMetaStore;
+import io.rutile.meta.peer.GrpcPeerTransport;
+import io.rutile.meta.peer.JoinClient;
+import io.rutile.meta.peer.MemberCalls;
+import io.rutile.meta.peer.PeerProbes;
+import io.rutile.pd.member.EtcdLayout;
+import io.rutile.pd.member.ForcedStart;
+import io.rutile.pd.member.KnownMembers;
+import io.rutile.pd.member.MemberFiles;
+import io.rutile.pd.member.MemberRebuild;
+import io.rutile.pd.member.MemberSetup;
+import io.rutile.pd.takeover.Inheritance;
+import io.rutile.rpc.channel.ChannelOptions;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A member's running replica of PD's store.
+ *
+ * @param transport closed with the store
+ */
+record MemberStore(MemberSetup setup, GrpcPeerTransport transport, RaftMetaStore store) {
+  private static final long TICK_MILLIS = 100;
+  private static final int ELECTION_TICKS = 20;
+  private static final long SNAPSHOT_ENTRIES = 10_000;
+  private static final RaftLogConfig LOG_CONFIG = new RaftLogConfig(4 << 20, 64 << 20, true, 0);
+
+  /**
+   * Founds, joins or reopens the replica, and {@linkplain MemberRebuild rebuilds} a corrupt one.
+   *
+   * @param peerUrl where the other members reach this one
+   */
+  record Opener(
+      PdServerConfig config,
+      String peerUrl,
+      ChannelOptions channels,
+      Clock clock,
+      MetricRegistry metrics,
+      Fatal fatal) {
+    MemberStore open() {
+      try {
+        return openFiles();
+      } catch (CorruptionException e) {
+        if (config.forceNewCluster()) {
+          throw e; // there is no other copy
+        }
+        List<String> seeds = Stream.concat(config.join().stream(), otherFounders()).toList();
+        var self = new MemberRebuild.Self(directory(), config.name(), peerUrl, seeds);
+        new MemberRebuild(self, e, channels, clock).run();
+        return openFiles();
+      }
+    }
+
+    private Path directory() {
+      return MemberFiles.in(config.dataDir());
+    }
+
+    private Stream<String> otherFounders() {
+      return config.initialCluster().size() < 2
+          ? Stream.empty()
+          : MemberIds.parse(config.initialCluster()).stream()
+              .filter(founder -> !founder.getName().equals(config.name()))
+              .flatMap(founder -> founder.getPeerUrlsList().stream());
+    }
+
+    private MemberStore openFiles() {
+      MemberFiles.requireComplete(directory());
+      if (config.join().isEmpty() && MemberFiles.isNew(directory())) {
+        requireFirstStart();
+      }
+      ForcedStart forced = new ForcedStart(directory(), config.forceNewCluster());
+      forced.check();
+      MemberSetup setup =
+          MemberSetup.establish(
+              directory(),
+              config.name(),
+              peerUrl,
+              config.initialCluster(),
+              !config.join().isEmpty(),
+              config.founds(),
+              () ->
+                  JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
+      SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
+      GrpcPeerTransport transport =
+          new GrpcPeerTransport(setup.memberId(), setup.groupId(), channels, probes());
+      try {
+        forced.run(options(setup, log, transport));
+        RaftMetaStore store =
+            new RaftMetaStore(
+                options(setup, log, new KnownMembers(directory(), transport)), setup.founding());
+        transport.attach(store);
+        return new MemberStore(setup, transport, store);
+      } catch (RuntimeException e) {
+        transport.close();
+        log.close();
+        throw e;
+      }
+    }
+
+    /** A founder's ID is the same at every start, so one without its data would vote twice. */
+    private void requireFirstStart() {
+      if (!new Inheritance(directory()).exists()) {
+        EtcdLayout.requireNoLog(config.dataDir());
+      }
+      if (config.initialCluster().size() < 2) {
+        return;
+      }
+      try (MemberCalls calls = new MemberCalls(channels)) {
+        if (otherFounders()
+            .flatMap(url -> calls.probe(url).stream())
+            .flatMap(list -> list.getMembersList().stream())
+            .anyMatch(member ->
+                member.getName().equals(config.name()) && member.getClientURLsCount() > 0)) {
+          throw new MetaStoreException(
+              MetaStoreException.Kind.MEMBER,
+              "the PD member in "
+                  + directory()
+                  + " is missing all its files, but has run before: mount or restore them. If they are"
+                  + " lost, delete the member and start it with --join");
+        }
+      }
+    }
+
+    private MetaStoreOptions options(
+        MemberSetup setup, SegmentRaftLog log, PeerTransport transport) {
+      Histogram syncs =
+          metrics.histogram(
+              "etcd_disk_wal_fsync_duration_seconds",
+              "The latency distributions of fsync called by WAL.",
+              Histogram.exponentialBuckets(0.001, 2, 14));
+      return new MetaStoreOptions(
+          setup.memberId(),
+          directory(),
+          log,
+          transport,
+          clock,
+          TICK_MILLIS,
+          ELECTION_TICKS,
+          SNAPSHOT_ENTRIES,
+          Randoms.system().create("pd-election"),
+          syncs.labels()::observeNanos,
+          failure -> fatal.stop("PD member " + config.name() + " has stopped serving", failure));
+    }
+
+    /** How far the other members are, as etcd tells it. */
+    private PeerProbes probes() {
+      Histogram times =
+          metrics.histogram(
+              "etcd_network_peer_round_trip_time_seconds",
+              "Round-Trip-Time histogram between peers",
+              Histogram.exponentialBuckets(0.0001, 2, 16),
+              "To");
+      return new PeerProbes(
+          clock, (member, nanos) -> times.labels(Long.toHexString(member)).observeNanos(nanos));
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.rutile.pd.member;
+
+import io.rutile.meta.MessageFile;
+import io.rutile.meta.PeerTransport;
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.pdmetapb.MemberIdentity;
+import io.rutile.proto.pdmetapb.MemberRecord;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies the group's members into the identity file whenever the transport hears of a change. With
+ * that second copy, a {@link MemberRebuild} finds the others even if the snapshot is lost.
+ *
+ * <p>Owned by: the store's thread.
+ */
+public final class KnownMembers implements PeerTransport {
+  private static final Logger LOG = LoggerFactory.getLogger(KnownMembers.class);
+
+  private final PeerTransport transport;
+  private final MessageFile<MemberIdentity> file;
+  private MemberIdentity saved;
+
+  /**
+   * @param directory of a member that has its identity
+   */
+  public KnownMembers(Path directory, PeerTransport transport) {
+    this.transport = transport;
+    this.file = MemberSetup.identityFile(directory);
+    this.saved = Objects.requireNonNull(file.load());
+  }
+
+  /** Whether the member has taken part in its group, which alone gives it client URLs. */
+  static boolean hasRun(MemberIdentity identity) {
+    return identity.getContactsList().stream()
+        .anyMatch(
+            member -> member.getId() == identity.getMemberId() && member.getClientUrlsCount() > 0);
+  }
+
+  @Override
+  public void members(List<MemberRecord> members) {
+    transport.members(members);
+    MemberIdentity next = saved.toBuilder().clearContacts().addAllContacts(members).build();
+    if (hasRun(next) && !next.equals(saved)) {
+      try {
+        file.save(next);
+        saved = next;
+      } catch (UncheckedIOException e) {
+        LOG.warn("failed to record the PD members in the identity file", e);
+      }
+    }
+  }
+
+  @Override
+  public void send(List<Message> messages) {
+    transport.send(messages);
+  }
+
+  @Override
+  public void close() {
+    transport.close();
+  }
+}

@@ -1,0 +1,236 @@
+package io.rutile.pd.member;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.StatusRuntimeException;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.base.file.Directories;
+import io.rutile.meta.MessageFile;
+import io.rutile.meta.MetaStoreException;
+import io.rutile.meta.peer.JoinClient;
+import io.rutile.meta.peer.MemberCalls;
+import io.rutile.proto.etcdserverpb.Member;
+import io.rutile.proto.etcdserverpb.MemberListResponse;
+import io.rutile.proto.pdmetapb.MemberIdentity;
+import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.proto.pdmetapb.MetaSnapshot;
+import io.rutile.rpc.channel.CallFailures;
+import io.rutile.rpc.channel.ChannelOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces a member whose files are corrupt by a new one with the same name and URLs.
+ *
+ * <ol>
+ *   <li>The others remove the member. It takes no part in that, so the commit proves that they have
+ *       a majority and every entry, and makes its lost votes irrelevant. Until then no file
+ *       changes.
+ *   <li>Its identity becomes {@link #RETIRED}, so that a start after a crash resumes here instead
+ *       of founding a cluster. The old files move to {@code corrupt}, replacing any earlier ones.
+ *   <li>It joins under a new ID, as a learner that gets its vote once it has caught up.
+ * </ol>
+ *
+ * <p>Used once, by the thread that starts the member. It blocks while the others have no majority.
+ */
+public final class MemberRebuild {
+  /** The member ID in the identity file between the removal and the join. */
+  static final long RETIRED = 0;
+
+  private static final Logger LOG = LoggerFactory.getLogger(MemberRebuild.class);
+  private static final Duration RETRY = Duration.ofMillis(300);
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
+
+  /** With fewer, the others are no majority. */
+  private static final int MEMBERS_MIN = 3;
+
+  /**
+   * The member as it is configured.
+   *
+   * @param seeds URLs of members, for when the files name none
+   */
+  public record Self(Path directory, String name, String peerUrl, List<String> seeds) {}
+
+  private final Self self;
+  private final CorruptionException corruption;
+  private final ChannelOptions options;
+  private final Clock clock;
+  private final MessageFile<MemberIdentity> identityFile;
+
+  /** Null if it cannot be read. */
+  private final @Nullable MemberIdentity identity;
+
+  /** The members that the files name. */
+  private final List<MemberRecord> known;
+
+  /** What is being removed; the answer to the removal may get lost. */
+  private @Nullable MemberIdentity removing;
+
+  public MemberRebuild(
+      Self self, CorruptionException corruption, ChannelOptions options, Clock clock) {
+    this.self = self;
+    this.corruption = corruption;
+    this.options = options;
+    this.clock = clock;
+    this.identityFile = MemberSetup.identityFile(self.directory());
+    this.identity = readable(identityFile).orElse(null);
+    var snapshot =
+        new MessageFile<>(
+            MemberFiles.snapshot(self.directory()), MessageFile.SNAPSHOT, MetaSnapshot.parser());
+    this.known =
+        identity != null && identity.getContactsCount() > 0
+            ? identity.getContactsList()
+            : readable(snapshot).map(MetaSnapshot::getMembersList).orElse(List.of());
+  }
+
+  private static <M extends MessageLite> Optional<M> readable(MessageFile<M> file) {
+    try {
+      return Optional.ofNullable(file.load());
+    } catch (CorruptionException e) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Leaves a directory from which the new member starts.
+   *
+   * @throws MetaStoreException MEMBER if a rebuild is impossible or unsafe
+   */
+  public void run() {
+    LOG.error("corruption keeps the PD member from starting; trying to rebuild it", corruption);
+    Path aside = self.directory().resolve("corrupt");
+    try {
+      MemberIdentity retired = identity;
+      if (retired == null || retired.getMemberId() != RETIRED) {
+        retired = awaitRemoval().toBuilder().setMemberId(RETIRED).build();
+        retire(retired, aside);
+      }
+      setAside(aside);
+      List<String> others = otherUrls(retired.getContactsList()).toList();
+      MemberIdentity joined =
+          JoinClient.join(clock, options, others, self.name(), List.of(self.peerUrl()));
+      identityFile.save(joined);
+      LOG.atWarn()
+          .addKeyValue("member_id", Long.toUnsignedString(joined.getMemberId()))
+          .addKeyValue("old_files", aside)
+          .log("rebuilding the PD member from the others under a new ID");
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to move corrupt files to " + aside, e);
+    }
+  }
+
+  private Stream<String> otherUrls(List<MemberRecord> members) {
+    return members.stream()
+        .filter(member -> !member.getName().equals(self.name()))
+        .flatMap(member -> member.getPeerUrlsList().stream());
+  }
+
+  private MemberIdentity awaitRemoval() {
+    List<String> urls =
+        Stream.concat(otherUrls(known), self.seeds().stream())
+            .filter(url -> !url.equals(self.peerUrl()))
+            .distinct()
+            .toList();
+    if (urls.isEmpty() || (!known.isEmpty() && known.size() < MEMBERS_MIN)) {
+      throw refusal("the cluster has no majority without it");
+    }
+    try (MemberCalls calls = new MemberCalls(options)) {
+      long nextLogNanos = clock.monotonicNanos();
+      do {
+        List<String> failures = new ArrayList<>();
+        for (String url : urls) {
+          try {
+            return remove(calls, url);
+          } catch (StatusRuntimeException e) {
+            failures.add(url + ": " + CallFailures.describe(e));
+          }
+        }
+        if (clock.monotonicNanos() - nextLogNanos >= 0) {
+          nextLogNanos = clock.monotonicNanos() + LOG_INTERVAL.toNanos();
+          LOG.atWarn()
+              .addKeyValue("errors", failures)
+              .log("waiting for a majority of the other PD members to remove this one");
+        }
+      } while (clock.awaitMonotonic(clock.monotonicNanos() + RETRY.toNanos()));
+    }
+    throw refusal("it was interrupted");
+  }
+
+  private MemberIdentity remove(MemberCalls calls, String url) {
+    MemberListResponse list = calls.list(url);
+    long groupId = list.getHeader().getClusterId();
+    if (identity != null && identity.getGroupId() != groupId) {
+      throw refusal(url + " belongs to another cluster");
+    }
+    Member listed = list.getMembersList().stream().filter(this::isSelf).findFirst().orElse(null);
+    if (listed == null) {
+      if (removing == null) {
+        throw refusal("the cluster at " + url + " has no such member");
+      }
+      return removing;
+    }
+    if (listed.getPeerURLsList().stream().anyMatch(own -> answersAs(calls, own, listed))) {
+      throw refusal("another process is running as " + self.name());
+    }
+    removing = JoinClient.identity(groupId, listed, list.getMembersList());
+    calls.remove(url, listed.getID());
+    return removing;
+  }
+
+  private boolean isSelf(Member member) {
+    return identity != null
+        ? member.getID() == identity.getMemberId()
+        : member.getName().equals(self.name()) && member.getPeerURLsList().contains(self.peerUrl());
+  }
+
+  private static boolean answersAs(MemberCalls calls, String url, Member member) {
+    return calls
+        .probe(url)
+        .filter(list -> list.getHeader().getMemberId() == member.getID())
+        .isPresent();
+  }
+
+  private void retire(MemberIdentity retired, Path aside) throws IOException {
+    if (Files.exists(aside)) {
+      Directories.delete(aside);
+    }
+    Files.createDirectories(aside);
+    Path old = self.directory().resolve(MemberSetup.IDENTITY_FILE);
+    if (Files.exists(old)) {
+      Files.copy(old, aside.resolve(MemberSetup.IDENTITY_FILE));
+    }
+    identityFile.save(retired);
+  }
+
+  private void setAside(Path aside) throws IOException {
+    Files.createDirectories(aside);
+    for (Path file :
+        List.of(MemberFiles.snapshot(self.directory()), MemberFiles.raftLog(self.directory()))) {
+      if (Files.exists(file)) {
+        Files.move(file, aside.resolve(file.getFileName()));
+      }
+    }
+    Directories.force(aside);
+    Directories.force(self.directory());
+  }
+
+  private MetaStoreException refusal(String reason) {
+    return new MetaStoreException(
+        MetaStoreException.Kind.MEMBER,
+        corruption.getMessage()
+            + "; the member was not rebuilt from the others because "
+            + reason
+            + ". Restore its files, or start with an empty directory and --join, or --rebuild-from if"
+            + " no member is left");
+  }
+}

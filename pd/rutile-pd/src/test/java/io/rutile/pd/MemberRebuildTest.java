@@ -1,0 +1,162 @@
+package io.rutile.pd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.base.file.Directories;
+import io.rutile.meta.MessageFile;
+import io.rutile.meta.MetaStoreException;
+import io.rutile.proto.etcdserverpb.ClusterGrpc;
+import io.rutile.proto.etcdserverpb.Member;
+import io.rutile.proto.etcdserverpb.MemberListRequest;
+import io.rutile.proto.etcdserverpb.MemberRemoveRequest;
+import io.rutile.proto.pdmetapb.MemberIdentity;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A PD member with corrupt files is replaced by the others, if they can do without it. */
+class MemberRebuildTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final String SEGMENT = "raft/00000000000000000001.raftlog";
+
+  @TempDir Path directory;
+
+  private interface Fault {
+    void apply(Path member) throws IOException;
+  }
+
+  @Test
+  void theOnlyCopyIsLeftAlone() throws IOException {
+    try (PdGroup group = PdGroup.start(directory, 1)) {
+      long clusterId = group.leader().clusterId();
+      group.stop("pd1");
+      for (String name : List.of("identity", "snapshot", SEGMENT)) {
+        Path file = files("pd1").resolve(name);
+        byte[] whole = Files.readAllBytes(file);
+        for (Fault fault : List.<Fault>of(_ -> truncate(file), _ -> Files.delete(file))) {
+          fault.apply(files("pd1"));
+          assertThatThrownBy(() -> group.start("pd1"))
+              .as(name)
+              .isInstanceOf(MetaStoreException.class)
+              .hasMessageContaining("no majority without it");
+        }
+        Files.write(file, whole);
+      }
+      assertThat(group.start("pd1").clusterId()).isEqualTo(clusterId);
+    }
+  }
+
+  /** The first member founded the cluster alone, so only its files say where the others are. */
+  @Test
+  @Tag("night")
+  void aMemberIsRebuiltWhicheverFileIsCorrupt() throws IOException {
+    try (PdGroup group = PdGroup.start(directory, 1)) {
+      group.join("pd2");
+      group.join("pd3");
+      awaitVoters(group);
+      long clusterId = group.leader().clusterId();
+      List<Fault> faults =
+          List.of(
+              member -> truncate(member.resolve("snapshot")),
+              member -> Files.delete(member.resolve("identity")),
+              member -> truncate(member.resolve(SEGMENT)));
+      for (Fault fault : faults) {
+        long timestamp = group.timestamp();
+        long oldId = group.member("pd1").memberId();
+        group.stop("pd1");
+        fault.apply(files("pd1"));
+
+        group.start("pd1");
+        awaitVoters(group);
+
+        assertThat(members(group)).extracting(Member::getID).doesNotContain(oldId);
+        assertThat(files("pd1").resolve("corrupt/raft")).isNotEmptyDirectory();
+        await().atMost(PATIENCE).until(() -> group.member("pd1").clusterId() == clusterId);
+        assertThat(group.timestamp()).isGreaterThan(timestamp);
+      }
+    }
+  }
+
+  @Test
+  @Tag("night")
+  void aRebuildWaitsForAMajorityOfTheOthers() throws IOException {
+    try (PdGroup group = PdGroup.start(directory, 3)) {
+      group.stop("pd1");
+      group.stop("pd2");
+      Path snapshot = files("pd1").resolve("snapshot");
+      truncate(snapshot);
+
+      CompletableFuture<PdServer> start =
+          CompletableFuture.supplyAsync(() -> group.start("pd1"), Thread::startVirtualThread);
+      await().during(Duration.ofSeconds(3)).until(() -> !start.isDone() && Files.exists(snapshot));
+      assertThat(files("pd1").resolve("corrupt")).doesNotExist();
+      group.start("pd2");
+
+      assertThat(start).succeedsWithin(PATIENCE);
+      awaitVoters(group);
+    }
+  }
+
+  @Test
+  @Tag("night")
+  void aFounderWithoutFilesIsRefusedUnlessItsRebuildWasInterrupted() throws IOException {
+    try (PdGroup group = PdGroup.start(directory, 3)) {
+      PdServer follower = group.follower();
+      String name = follower.name();
+      await()
+          .atMost(PATIENCE)
+          .until(() -> members(group).stream().allMatch(m -> m.getClientURLsCount() > 0));
+      group.stop(name);
+      var file =
+          new MessageFile<>(
+              files(name).resolve("identity"), MessageFile.IDENTITY, MemberIdentity.parser());
+      MemberIdentity retired = file.load().toBuilder().clearMemberId().build();
+      Directories.delete(files(name));
+
+      assertThatThrownBy(() -> group.start(name)).hasMessageContaining("has run before");
+
+      var removal = MemberRemoveRequest.newBuilder().setID(follower.memberId()).build();
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptions()
+          .until(() -> cluster(group).memberRemove(removal).getMembersCount() == 2);
+      file.save(retired);
+      assertThat(group.start(name).memberId()).isNotEqualTo(follower.memberId());
+      awaitVoters(group);
+    }
+  }
+
+  private Path files(String name) {
+    return directory.resolve(name).resolve("pd");
+  }
+
+  /** Keeps a segment's header, so that the rest looks like a torn write. */
+  private static void truncate(Path file) throws IOException {
+    byte[] contents = Files.readAllBytes(file);
+    Files.write(file, Arrays.copyOf(contents, Math.min(70, contents.length / 2)));
+  }
+
+  private static ClusterGrpc.ClusterBlockingStub cluster(PdGroup group) {
+    return ClusterGrpc.newBlockingStub(group.channel(group.leader()));
+  }
+
+  private static List<Member> members(PdGroup group) {
+    return cluster(group).memberList(MemberListRequest.getDefaultInstance()).getMembersList();
+  }
+
+  private static void awaitVoters(PdGroup group) {
+    group.awaitComplete();
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(members(group)).hasSize(3).noneMatch(Member::getIsLearner));
+  }
+}

@@ -1,0 +1,135 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.ThreadTimers;
+import io.rutile.base.thread.Fatal;
+import io.rutile.client.pd.PdClient;
+import io.rutile.proto.accesspb.Policy;
+import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.tls.TlsIdentity;
+import io.rutile.server.access.PolicyWatch;
+import io.rutile.server.config.TikvConfig;
+import io.rutile.server.join.JoinCheck;
+import io.rutile.server.join.PdRelease;
+import io.rutile.server.join.SharedSettings;
+import io.rutile.store.Store;
+import io.rutile.store.StoreRefusedException;
+import io.rutile.store.pd.PdAnswers;
+import io.rutile.txn.storage.TxnStorage;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A store's place in its cluster: whether it may take part, and what it copies from PD and gives
+ * back. Used by the thread that starts and stops the store, in the order of the methods.
+ */
+final class ClusterMembership implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
+
+  private final PdClient pd;
+  private final ClientPdGateway gateway;
+  private final PdMemory memory;
+  private final Clock clock;
+  private final IdentityChecks identity;
+  private final Deque<AutoCloseable> started = new ArrayDeque<>();
+
+  ClusterMembership(
+      PdClient pd,
+      ClientPdGateway gateway,
+      PdMemory memory,
+      Path directory,
+      Clock clock,
+      Fatal fatal) {
+    this.pd = pd;
+    this.gateway = gateway;
+    this.memory = memory;
+    this.clock = clock;
+    this.identity = new IdentityChecks(pd, directory, clock, fatal);
+  }
+
+  /**
+   * Starts copying PD's metadata. The data must be known to belong to PD's cluster.
+   *
+   * @param access enforces PD's access rules; null without TLS
+   */
+  void followPd(@Nullable AccessControl access, ThreadTimers timers) {
+    started.push(memory);
+    memory.start(pd);
+    if (access != null) {
+      Consumer<Policy> enforce = policy -> access.update(memory.kept().onPolicy(policy));
+      started.push(PolicyWatch.start(pd, enforce, clock, timers));
+    }
+  }
+
+  /**
+   * Refuses a store that does not fit the cluster, or whose data is a copy.
+   *
+   * @param storeId 0 for a new store
+   * @return the version to report to PD
+   */
+  String check(TikvConfig config, long storeId, String address, @Nullable TlsIdentity tls)
+      throws IOException {
+    started.push(identity);
+    boolean isMember = storeId != 0;
+    PdAnswers answers = new PdAnswers(clock);
+    List<io.rutile.proto.metapb.Store> stores =
+        answers.await(gateway::isBootstrapped) ? answers.await(gateway::allStores) : List.of();
+    JoinCheck cluster = new JoinCheck(stores, tls);
+    if (!isMember) {
+      List<String> obstacles =
+          cluster.obstacles(SharedSettings.of(config.storage().api(), config.raftstore()));
+      if (!obstacles.isEmpty()) {
+        throw new StoreRefusedException(
+            "this store cannot join the cluster: " + String.join("; ", obstacles));
+      }
+    }
+    identity.checkApiVersion(config.storage().api(), isMember, cluster::apiVersion);
+    if (isMember) {
+      identity.claim(storeId, address, cluster.hasOnly(storeId));
+    }
+    return cluster.versionToReport(PdRelease.oldest(answers.await(gateway::members), tls));
+  }
+
+  /** See {@link IdentityChecks#fatal}. */
+  Fatal fatal() {
+    return identity.fatal();
+  }
+
+  /** A new store has been given its ID. */
+  void onFirstStart(long storeId, String address) throws IOException {
+    identity.claim(storeId, address, false);
+  }
+
+  /**
+   * @param meta what the store registers, should a restored PD have forgotten it
+   */
+  void bind(Store store, TxnStorage storage, Supplier<io.rutile.proto.metapb.Store> meta) {
+    memory.bind(
+        store, storage, () -> registerAgain(meta.get().toBuilder().setId(store.storeId()).build()));
+  }
+
+  private void registerAgain(io.rutile.proto.metapb.Store meta) {
+    gateway
+        .putStore(meta)
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            LOG.atWarn()
+                .addKeyValue("error", failure.getMessage())
+                .log("failed to register with the restored PD, restart this store");
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    Opening.closeAll(started);
+  }
+}
