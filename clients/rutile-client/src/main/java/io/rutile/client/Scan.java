@@ -4,7 +4,6 @@ import io.rutile.client.internal.route.Cursor;
 import io.rutile.client.internal.route.Entry;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.ScanSpec;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -125,6 +124,7 @@ public final class Scan implements Iterable<KeyValue> {
                 cursor.nextPage(),
                 page -> {
                   for (int i = 0; i < page.size() && !result.isDone(); i++) {
+                    cursor.onSeen(page.get(i));
                     action.accept(toKeyValue(page.get(i)));
                   }
                   return page.isEmpty() || result.isDone();
@@ -139,7 +139,8 @@ public final class Scan implements Iterable<KeyValue> {
 
   private static final class PageIterator implements Iterator<KeyValue> {
     private final Cursor cursor;
-    private Iterator<Entry> page = Collections.emptyIterator();
+    private List<Entry> page = List.of();
+    private int position;
     private boolean ended;
 
     /** Outlives a wait that was interrupted, so that its page is not skipped. */
@@ -151,15 +152,19 @@ public final class Scan implements Iterable<KeyValue> {
 
     @Override
     public boolean hasNext() {
-      if (!page.hasNext() && !ended) {
+      if (position == page.size() && !ended) {
         if (fetch == null || fetch.isCompletedExceptionally()) {
           fetch = cursor.nextPage();
         }
-        page = Calls.await(fetch).iterator();
+        page = Calls.await(fetch);
+        position = 0;
         fetch = null;
-        ended = !page.hasNext();
+        ended = page.isEmpty();
       }
-      return page.hasNext();
+      if (!ended) {
+        cursor.onSeen(page.get(position)); // That there is an entry is already a result.
+      }
+      return !ended;
     }
 
     @Override
@@ -167,7 +172,7 @@ public final class Scan implements Iterable<KeyValue> {
       if (!hasNext()) {
         throw new NoSuchElementException();
       }
-      return toKeyValue(page.next());
+      return toKeyValue(page.get(position++));
     }
   }
 }

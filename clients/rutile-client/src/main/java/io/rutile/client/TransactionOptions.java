@@ -5,8 +5,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a {@link Transaction} locks and commits. Immutable: start from {@link #OPTIMISTIC} or {@link
- * #PESSIMISTIC}, and each {@code with} method returns a changed copy.
+ * How a {@link Transaction} locks and commits. Immutable: start from {@link #OPTIMISTIC}, {@link
+ * #PESSIMISTIC} or {@link #SERIALIZABLE}, and each {@code with} method returns a changed copy.
  */
 public final class TransactionOptions {
   /**
@@ -22,12 +22,26 @@ public final class TransactionOptions {
    */
   public static final TransactionOptions PESSIMISTIC = defaults(true);
 
+  /**
+   * Like {@link #OPTIMISTIC}, but the commit also fails with {@link ConflictException} if another
+   * transaction has written anything that this one has read: a key, whether or not it existed, or
+   * the part of a range that a scan has passed. This prevents write skew and phantoms.
+   *
+   * <p>The transaction acts as if it ran entirely at its commit timestamp, or at its start if it is
+   * read-only, whatever options other transactions use. One that uses snapshot isolation can still
+   * act on a stale read, so every transaction that maintains an invariant must be serializable.
+   */
+  public static final TransactionOptions SERIALIZABLE = OPTIMISTIC.withSerializable(true);
+
+  private record Isolation(boolean serializable, long readSetBytes) {}
+
   private final boolean pessimistic;
   private final boolean asyncCommit;
   private final boolean onePhaseCommit;
   private final Duration lockTtl;
   private final @Nullable Duration timeout;
   final Duration retryTimeout;
+  private final Isolation isolation;
 
   private TransactionOptions(
       boolean pessimistic,
@@ -35,18 +49,20 @@ public final class TransactionOptions {
       boolean onePhaseCommit,
       Duration lockTtl,
       @Nullable Duration timeout,
-      Duration retryTimeout) {
+      Duration retryTimeout,
+ Isolation isolation) {
     this.pessimistic = pessimistic;
     this.asyncCommit = asyncCommit;
     this.onePhaseCommit = onePhaseCommit;
     this.lockTtl = lockTtl;
     this.timeout = timeout;
     this.retryTimeout = retryTimeout;
+    this.isolation = isolation;
   }
 
   private static TransactionOptions defaults(boolean pessimistic) {
     return new TransactionOptions(
-        pessimistic, true, true, Duration.ofSeconds(3), null, Duration.ofMinutes(1));
+        pessimistic, true, true, Duration.ofSeconds(3), null, Duration.ofMinutes(1), new Isolation(false, 16L << 20));
   }
 
   /**
@@ -55,7 +71,7 @@ public final class TransactionOptions {
    */
   public TransactionOptions withAsyncCommit(boolean enabled) {
     return new TransactionOptions(
-        pessimistic, enabled, onePhaseCommit, lockTtl, timeout, retryTimeout);
+        pessimistic, enabled, onePhaseCommit, lockTtl, timeout, retryTimeout, isolation);
   }
 
   /**
@@ -64,7 +80,7 @@ public final class TransactionOptions {
    */
   public TransactionOptions withOnePhaseCommit(boolean enabled) {
     return new TransactionOptions(
-        pessimistic, asyncCommit, enabled, lockTtl, timeout, retryTimeout);
+        pessimistic, asyncCommit, enabled, lockTtl, timeout, retryTimeout, isolation);
   }
 
   /**
@@ -75,14 +91,14 @@ public final class TransactionOptions {
   public TransactionOptions withLockTtl(Duration ttl) {
     Duration checked = Calls.positive("lock TTL", ttl);
     return new TransactionOptions(
-        pessimistic, asyncCommit, onePhaseCommit, checked, timeout, retryTimeout);
+        pessimistic, asyncCommit, onePhaseCommit, checked, timeout, retryTimeout, isolation);
   }
 
   /** Overrides {@link ClientOptions#withTimeout} for this transaction's requests and lock waits. */
   public TransactionOptions withTimeout(Duration limit) {
     Duration checked = Calls.positive("timeout", limit);
     return new TransactionOptions(
-        pessimistic, asyncCommit, onePhaseCommit, lockTtl, checked, retryTimeout);
+        pessimistic, asyncCommit, onePhaseCommit, lockTtl, checked, retryTimeout, isolation);
   }
 
   /**
@@ -91,7 +107,33 @@ public final class TransactionOptions {
   public TransactionOptions withRetryTimeout(Duration limit) {
     Duration checked = Calls.positive("retry timeout", limit);
     return new TransactionOptions(
-        pessimistic, asyncCommit, onePhaseCommit, lockTtl, timeout, checked);
+        pessimistic, asyncCommit, onePhaseCommit, lockTtl, timeout, checked, isolation);
+  }
+
+  /**
+   * Sets whether the transaction is {@linkplain #SERIALIZABLE serializable}, which a pessimistic one
+   * can be too. If it has scanned, or has read a key that it neither writes nor reads with a lock,
+   * it commits in two phases and validates those reads in between.
+   */
+  public TransactionOptions withSerializable(boolean enabled) {
+    return with(new Isolation(enabled, isolation.readSetBytes()));
+  }
+
+  /**
+   * Sets how much memory a serializable transaction may use to remember its reads; 16 MiB by
+   * default. A key counts as its length plus 64 bytes, and a scan of any length as two keys. Beyond
+   * the limit, the commit fails with {@link RejectedException} unless the transaction is read-only.
+   */
+  public TransactionOptions withReadSetLimit(long bytes) {
+    if (bytes <= 0) {
+      throw new IllegalArgumentException("read set limit must be positive: " + bytes);
+    }
+    return with(new Isolation(isolation.serializable(), bytes));
+  }
+
+  private TransactionOptions with(Isolation changed) {
+    return new TransactionOptions(
+        pessimistic, asyncCommit, onePhaseCommit, lockTtl, timeout, retryTimeout, changed);
   }
 
   TxnSettings toSettings(Duration clientTimeout) {
@@ -101,6 +143,7 @@ public final class TransactionOptions {
         onePhaseCommit,
         lockTtl,
         true,
-        timeout != null ? timeout : clientTimeout);
+        timeout != null ? timeout : clientTimeout,
+ isolation.serializable(), isolation.readSetBytes());
   }
 }

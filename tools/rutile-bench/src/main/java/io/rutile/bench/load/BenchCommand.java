@@ -29,6 +29,7 @@ import picocli.CommandLine.Spec;
     subcommands = {
       OltpBench.class,
       TsoBench.class,
+      SerializableBench.class,
       RaftBench.class,
       CoprBench.class,
       TidbCalls.class

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -51,6 +52,26 @@ class SpecificationTest {
   @Test
   void resolvedTs() {
     holds("ResolvedTs", "ResolvedTs.cfg");
+  }
+
+  @Test
+  void serializable() {
+    holds("Serializable", "Serializable.cfg");
+  }
+
+  @Test
+  void everyRuleOfSerializabilityIsNeeded() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("Serializable.tla"));
+    Map<String, String> promises =
+        Map.of(
+            "a validator waits for an older one", "OneWins",
+            "a validator gives way to a younger one", "NoDeadlock");
+    assertThat(RULE.matcher(text).results().map(rule -> rule.group(1)))
+        .contains("reads are validated")
+        .allSatisfy(rule ->
+            assertThat(withoutRule("Serializable", rule))
+                .as("without \"%s\"", rule)
+                .contains(promises.getOrDefault(rule, "ReadsHoldUntilCommit")));
   }
 
   @Test

@@ -11,10 +11,18 @@ public interface Cursor {
   /** The next entries; empty only at the end. */
   CompletableFuture<List<Entry>> nextPage();
 
+  /** Must be called before the application learns of an entry, or of those before it. */
+  default void onSeen(Entry entry) {}
+
   /** All remaining entries. */
   default CompletableFuture<List<Entry>> readAll() {
     List<Entry> all = new ArrayList<>();
     return Futures.repeat(() -> nextPage().thenApply(page -> !all.addAll(page)))
-        .thenApply(done -> all);
+        .thenApply(done -> {
+          if (!all.isEmpty()) {
+            onSeen(all.get(all.size() - 1));
+          }
+          return all;
+        });
   }
 }

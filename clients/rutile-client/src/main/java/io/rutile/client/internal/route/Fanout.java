@@ -143,7 +143,8 @@ public record Fanout<T>(
     return to;
   }
 
-  private static <B> CompletableFuture<Void> runAll(
+  /** Sends at most {@code workers} batches at a time, and starts none after a failure. */
+  public static <B> CompletableFuture<Void> runAll(
       List<B> batches, int workers, Function<B, CompletableFuture<Void>> send) {
     Queue<B> waiting = new ConcurrentLinkedQueue<>(batches);
     Supplier<CompletableFuture<Boolean>> sendNext =

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +49,7 @@ final class Committer {
 
   private final TxnContext txn;
   private final Prewriter prewriter;
+  private final LongFunction<CompletableFuture<?>> validation;
   private final Consumer<CompletableFuture<?>> background;
 
   /** The commit of the primary key went unanswered. */
@@ -56,9 +58,13 @@ final class Committer {
   /** The least commit ts that the locks are known to accept. */
   private long minCommitTs;
 
-  Committer(TxnContext txn, Prewriter prewriter, Consumer<CompletableFuture<?>> background) {
+  /**
+   * @param validation fails if the transaction must not commit at a timestamp; 2PC only
+   */
+  Committer(TxnContext txn, Prewriter prewriter, LongFunction<CompletableFuture<?>> validation, Consumer<CompletableFuture<?>> background) {
     this.txn = txn;
     this.prewriter = prewriter;
+    this.validation = validation;
     this.background = background;
   }
 
@@ -125,11 +131,18 @@ final class Committer {
 
   /** Yields nothing if a reader has pushed the transaction past the commit ts that was tried. */
   private CompletableFuture<Optional<Long>> commitPrimary(Backoff backoff) {
-    ByteString primary = prewriter.primary();
     return txn.cluster()
         .timestampFrom(minCommitTs, backoff)
         .thenCompose(commitTs ->
-            txn.router()
+            validation
+                .apply(commitTs)
+                // A long validation must not use up the time for the request that decides.
+                .thenCompose(valid -> commitPrimary(commitTs, prewriter.validates() ? backoff.fork() : backoff)));
+  }
+
+  private CompletableFuture<Optional<Long>> commitPrimary(long commitTs, Backoff backoff) {
+    ByteString primary = prewriter.primary();
+    return txn.router()
                 .send(
                     primary.toByteArray(),
                     Rpc.COMMIT,
@@ -144,7 +157,7 @@ final class Committer {
                   KeyErrors.check(response.getError(), txn.router().keyspace());
                   return Optional.of(
                       response.getCommitVersion() == 0 ? commitTs : response.getCommitVersion());
-                }));
+                });
   }
 
   private CommitRequest commitRequest(

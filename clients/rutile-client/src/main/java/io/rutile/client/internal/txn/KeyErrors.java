@@ -6,6 +6,7 @@ import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.proto.kvrpcpb.Deadlock;
 import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 import java.util.ArrayList;
@@ -24,6 +25,20 @@ final class KeyErrors {
     if (isSet(error)) {
       throw toException(error, keyspace);
     }
+  }
+
+  /** The errors in the response to a batch get or a scan. */
+  static List<KeyError> ofRead(KeyError ofResponse, List<KvPair> pairs) {
+    List<KeyError> errors = new ArrayList<>();
+    if (isSet(ofResponse)) {
+      errors.add(ofResponse);
+    }
+    for (KvPair pair : pairs) {
+      if (pair.hasError()) {
+        errors.add(pair.getError());
+      }
+    }
+    return errors;
   }
 
   /** The locks that the errors report; throws if any error is about something else. */

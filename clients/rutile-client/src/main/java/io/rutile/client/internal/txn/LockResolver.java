@@ -88,7 +88,8 @@ public final class LockResolver {
     secondaries.whenComplete((done, failure) -> committing.remove(startTs));
   }
 
-  private CompletableFuture<List<LockInfo>> resolve(
+  /** Resolves or pushes what it can, and yields the locks that are still in the way. */
+  CompletableFuture<List<LockInfo>> resolve(
       List<LockInfo> locks, LockBypass bypass, Backoff backoff) {
     Map<Owner, List<LockInfo>> byOwner = new LinkedHashMap<>();
     for (LockInfo lock : locks) {

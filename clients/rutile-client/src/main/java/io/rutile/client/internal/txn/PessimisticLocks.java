@@ -124,7 +124,8 @@ final class PessimisticLocks {
             // Half of what is left, so that a timeout can name the lock's owner.
             .setWaitTimeout(Math.max(1, Math.min(WAIT_MILLIS, backoff.remainingMillis() / 2)))
             .setReturnValues(true)
-            .setMinCommitTs(forUpdateTs + 1);
+            // The prewrite inherits this, and a validator's locks must not be pushed.
+            .setMinCommitTs(txn.settings().serializable() ? 0 : forUpdateTs + 1);
     keys.forEach(
         key -> request.addMutations(Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(key)));
     return request.build();

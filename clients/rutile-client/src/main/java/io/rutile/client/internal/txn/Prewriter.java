@@ -30,6 +30,10 @@ import java.util.concurrent.TimeUnit;
  * <p>With both, the store chooses a commit ts above all its reads, and one of those may have been
  * ahead of the TSO. Each request therefore caps the commit ts at {@link #COMMIT_WINDOW} from now.
  *
+ * <p>A transaction that validates its reads uses neither, because they decide before it could. Its
+ * locks also have no min_commit_ts, so readers wait for them. Each push would force another
+ * validation, and a steady stream of readers would starve it.
+ *
  * <p>Used once. Responses arrive on any thread, so the mutable state is guarded by {@code this}.
  */
 final class Prewriter {
@@ -48,6 +52,8 @@ final class Prewriter {
   private final ByteString primary;
   private final PessimisticLocks locks;
   private final Set<ByteString> protectedByLocks;
+  private final boolean validates;
+  private final boolean mayUseOnePc;
   private boolean async;
   private boolean onePcInDoubt;
   private boolean inDoubt;
@@ -65,26 +71,34 @@ final class Prewriter {
 
   /**
    * @param protectedByLocks the keys that need no check for versions after the start ts
+   * @param validates whether reads are validated between the prewrite and the commit
    */
   Prewriter(
       TxnContext txn,
       List<Mutation> mutations,
       ByteString primary,
       PessimisticLocks locks,
-      Set<ByteString> protectedByLocks) {
+      Set<ByteString> protectedByLocks,
+      boolean validates) {
     this.txn = txn;
     this.mutations = mutations;
     this.primary = primary;
     this.locks = locks;
     this.protectedByLocks = protectedByLocks;
+    this.validates = validates;
+    this.mayUseOnePc = !validates && txn.settings().onePc();
     this.async =
-        txn.settings().asyncCommit()
+        !validates && txn.settings().asyncCommit()
             && mutations.size() <= ASYNC_KEYS_MAX
             && mutations.stream().mapToInt(m -> m.getKey().size()).sum() <= ASYNC_KEY_BYTES_MAX;
   }
 
   ByteString primary() {
     return primary;
+  }
+
+  boolean validates() {
+    return validates;
   }
 
   List<ByteString> keys() {
@@ -125,7 +139,7 @@ final class Prewriter {
     Backoff backoff = txn.backoff();
     // A fresh timestamp orders this commit after all that were acknowledged before it began.
     CompletableFuture<Long> floor =
-        async || txn.settings().onePc()
+        async || mayUseOnePc
             ? txn.cluster().timestamp(backoff)
             : completedFuture(txn.startTs() + 1);
     return floor.thenCompose(timestamp -> {
@@ -147,7 +161,7 @@ final class Prewriter {
   }
 
   private CompletableFuture<Boolean> prewrite(Route route, List<Mutation> batch, Backoff backoff) {
-    boolean onePc = txn.settings().onePc() && batch.size() == mutations.size();
+    boolean onePc = mayUseOnePc && batch.size() == mutations.size();
     PrewriteRequest.Builder request = request(batch).setTryOnePc(onePc);
     if (onePc || request.getUseAsyncCommit()) {
       request.setMaxCommitTs(maxCommitTs());
@@ -188,7 +202,7 @@ final class Prewriter {
             .setLockTtl(txn.lockTtlMillis())
             .setTxnSize(mutations.size())
             .setForUpdateTs(locks.forUpdateTs())
-            .setMinCommitTs(minCommitTs)
+            .setMinCommitTs(validates ? 0 : minCommitTs)
             .setUseAsyncCommit(async);
     for (Mutation mutation : batch) {
       if (async && mutation.getKey().equals(primary)) {

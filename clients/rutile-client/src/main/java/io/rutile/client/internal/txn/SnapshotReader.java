@@ -149,15 +149,7 @@ public final class SnapshotReader {
   /** The pairs of a response that met no lock; otherwise nothing, once a retry is due. */
   private CompletableFuture<Optional<List<KvPair>>> unlocked(
       KeyError ofResponse, List<KvPair> pairs, Backoff backoff) {
-    List<KeyError> errors = new ArrayList<>();
-    if (KeyErrors.isSet(ofResponse)) {
-      errors.add(ofResponse);
-    }
-    for (KvPair pair : pairs) {
-      if (pair.hasError()) {
-        errors.add(pair.getError());
-      }
-    }
+    List<KeyError> errors = KeyErrors.ofRead(ofResponse, pairs);
     return errors.isEmpty()
         ? Futures.finish(pairs)
         : Futures.retryAfter(resolver.clearForRead(errors, bypass, backoff));

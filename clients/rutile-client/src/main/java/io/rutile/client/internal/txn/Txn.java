@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.internal.route.Cursor;
 import io.rutile.client.internal.route.Entry;
 import io.rutile.client.internal.route.Futures;
@@ -22,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction under snapshot isolation. It reads a snapshot overlaid with its own writes, buffers
+ * A transaction. It reads a snapshot overlaid with its own writes, buffers
  * those writes, and commits all of them or none.
  *
  * <p>A written key is protected in one of two ways: by a pessimistic lock since it was read, or by
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * from the snapshot, and for one that was written before it was locked. Adding a lock therefore
  * never hides a conflict. A pessimistic transaction that has not scanned has seen nothing of its
  * snapshot: it locks its blind writes just before it commits, and needs no check.
+ *
+ * <p>A serializable transaction also validates the snapshot reads of keys that it does not write,
+ * so that all its reads hold at its commit ts.
  *
  * <p>Safe for use by any thread. The state, the buffer and the reads are guarded by {@code this};
  * the last two do not change once the transaction has left {@code ACTIVE}.
@@ -56,6 +60,9 @@ public final class Txn {
   private final PessimisticLocks locks;
   private final SnapshotReads reads = new SnapshotReads();
 
+  /** Null under snapshot isolation. */
+  private final @Nullable ReadSet readSet;
+
   /** Request keys that were written before they were locked. Used by enqueued operations only. */
   private final Set<ByteString> lockedLate = new HashSet<>();
 
@@ -69,6 +76,7 @@ public final class Txn {
     this.snapshot = snapshot;
     this.heartbeat = new Heartbeat(txn);
     this.locks = new PessimisticLocks(txn, heartbeat);
+    this.readSet = txn.settings().serializable() ? new ReadSet(txn.settings().readSetBytes()) : null;
     this.buffer = new WriteBuffer(txn.router().keyspace());
   }
 
@@ -94,9 +102,22 @@ public final class Txn {
       return getForUpdate(key);
     }
     if (isActive()) {
-      reads.add(key);
+      onRead(key);
     }
     return snapshot.get(key);
+  }
+
+  private void onRead(byte[] key) {
+    reads.add(key);
+    if (readSet != null) {
+      readSet.add(key);
+    }
+  }
+
+  private synchronized void onScanned(KeyRange range) {
+    if (readSet != null && isActive()) {
+      readSet.add(range);
+    }
   }
 
   /** The keys that exist, in no particular order. */
@@ -112,7 +133,7 @@ public final class Txn {
       }
     }
     if (isActive() && !txn.settings().pessimistic()) {
-      unwritten.forEach(reads::add);
+      unwritten.forEach(this::onRead);
     }
     return (txn.settings().pessimistic() ? lock(unwritten, false) : snapshot.getAll(unwritten))
         .thenApply(stored -> {
@@ -154,7 +175,8 @@ public final class Txn {
     if (isActive()) {
       reads.add(spec);
     }
-    return OverlayCursor.of(snapshot, buffer.writes(), spec);
+    Cursor cursor = OverlayCursor.of(snapshot, buffer.writes(), spec);
+    return readSet == null ? cursor : new TrackedCursor(cursor, spec, this::onScanned);
   }
 
   public synchronized void put(byte[] key, byte[] value) {
@@ -191,11 +213,12 @@ public final class Txn {
     boolean lockBlindWrites = txn.settings().pessimistic() && reads.isEmpty();
     return locks
         .enqueue(() ->
-            prepare(writes, lockBlindWrites).thenCompose(ready -> commit(writes, lockBlindWrites)))
+            prepare(writes, lockBlindWrites).thenCompose(unprotected -> commit(writes, lockBlindWrites, unprotected)))
         .whenComplete((commitTs, failure) -> onCommitted(failure));
   }
 
-  private CompletableFuture<Void> prepare(WriteBuffer writes, boolean lockBlindWrites) {
+  /** Yields the reads that the commit has to validate. */
+  private CompletableFuture<ReadSet.Unprotected> prepare(WriteBuffer writes, boolean lockBlindWrites) {
     CompletableFuture<Void> locked =
         lockBlindWrites
             ? locks.acquire(writes.writes().keySet().stream().map(writes::requestKey).toList())
@@ -204,11 +227,19 @@ public final class Txn {
         .thenCompose(done -> checkInserts(writes))
         .thenCompose(done -> checkSafePoint(writes))
         .thenCompose(done -> locks.releaseUnconfirmed())
-        .whenComplete((done, failure) -> {
+        .thenApply(done -> unprotectedReads(writes))
+        .whenComplete((unprotected, failure) -> {
           if (failure != null) {
             cleanUp(locks.releaseAll(Committer.cleanupBackoff(txn)));
           }
         });
+  }
+
+  /** A transaction that neither writes nor locks is serialized at its start ts. */
+  private ReadSet.Unprotected unprotectedReads(WriteBuffer writes) {
+    return readSet == null || (writes.writes().isEmpty() && locks.held().isEmpty())
+        ? ReadSet.Unprotected.NONE
+        : readSet.without(writes.writes().keySet());
   }
 
   private CompletableFuture<Void> checkInserts(WriteBuffer writes) {
@@ -243,7 +274,7 @@ public final class Txn {
     return keys;
   }
 
-  private CompletableFuture<Long> commit(WriteBuffer writes, boolean lockBlindWrites) {
+  private CompletableFuture<Long> commit(WriteBuffer writes, boolean lockBlindWrites, ReadSet.Unprotected unprotected) {
     List<Mutation> mutations = writes.mutations(locks.held().keySet());
     if (mutations.isEmpty()) {
       return completedFuture(0L);
@@ -251,8 +282,15 @@ public final class Txn {
     ByteString primary = Objects.requireNonNullElse(locks.primary(), mutations.get(0).getKey());
     heartbeat.start(primary, txn.nowNanos());
     Prewriter prewriter =
-        new Prewriter(txn, mutations, primary, locks, protectedByLocks(writes, lockBlindWrites));
-    return new Committer(txn, prewriter, this::cleanUp).commit();
+        new Prewriter(txn, mutations, primary, locks, protectedByLocks(writes, lockBlindWrites), !unprotected.isEmpty());
+    return new Committer(txn, prewriter, commitTs -> validate(unprotected, commitTs), this::cleanUp).commit();
+  }
+
+  /** The safe point comes last, because GC can remove the versions that validation looks for. */
+  private CompletableFuture<?> validate(ReadSet.Unprotected unprotected, long commitTs) {
+    return unprotected.isEmpty()
+        ? completedFuture(null)
+        : new ReadValidator(txn, commitTs).validate(unprotected).thenCompose(valid -> snapshot.checkSafePoint());
   }
 
   private synchronized void onCommitted(@Nullable Throwable failure) {

@@ -8,6 +8,8 @@ import java.time.Duration;
  * @param pessimistic whether point reads and blind writes take locks
  * @param heartbeats whether {@code lockTtl} counts from the latest heartbeat or from the start
  * @param timeout of each request, with its retries
+ * @param serializable whether a commit validates the reads from the snapshot
+ * @param readSetBytes how much memory may be used to remember those reads
  */
 public record TxnSettings(
     boolean pessimistic,
@@ -15,4 +17,17 @@ public record TxnSettings(
     boolean onePc,
     Duration lockTtl,
     boolean heartbeats,
-    Duration timeout) {}
+    Duration timeout,
+    boolean serializable,
+    long readSetBytes) {
+  /** Settings for snapshot isolation. */
+  public TxnSettings(
+      boolean pessimistic,
+      boolean asyncCommit,
+      boolean onePc,
+      Duration lockTtl,
+      boolean heartbeats,
+      Duration timeout) {
+    this(pessimistic, asyncCommit, onePc, lockTtl, heartbeats, timeout, false, 0);
+  }
+}

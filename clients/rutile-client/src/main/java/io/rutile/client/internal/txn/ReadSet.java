@@ -1,0 +1,116 @@
+package io.rutile.client.internal.txn;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The keys and ranges that a serializable transaction has seen of its snapshot, by the user's key.
+ * Beyond its limit it forgets everything. Only a commit that needs validation then fails, so a
+ * read-only transaction can read any amount. Guarded by its transaction.
+ */
+final class ReadSet {
+  /** A tree node and an array header. */
+  private static final int KEY_OVERHEAD_BYTES = 64;
+
+  /** What a commit has to validate, in key order. The ranges are disjoint. */
+  record Unprotected(List<byte[]> keys, List<KeyRange> ranges) {
+    static final Unprotected NONE = new Unprotected(List.of(), List.of());
+
+    boolean isEmpty() {
+      return keys.isEmpty() && ranges.isEmpty();
+    }
+  }
+
+  private final long limitBytes;
+  private final Set<byte[]> keys = new TreeSet<>(Bytes.ORDER);
+
+  /** End by start, an empty end being no bound. Ranges that touch are merged. */
+  private final NavigableMap<byte[], byte[]> ranges = new TreeMap<>(Bytes.ORDER);
+
+  private long bytes;
+
+  ReadSet(long limitBytes) {
+    this.limitBytes = limitBytes;
+  }
+
+  void add(byte[] key) {
+    if (!hasOverflowed() && !isInRange(key) && keys.add(key)) {
+      charge(sizeOf(key));
+    }
+  }
+
+  void add(KeyRange range) {
+    if (hasOverflowed() || range.isEmpty()) {
+      return;
+    }
+    Map.Entry<byte[], byte[]> before = ranges.floorEntry(range.start());
+    byte[] start =
+        before != null && reaches(before.getValue(), range.start())
+            ? before.getKey()
+            : range.start();
+    byte[] end = range.end();
+    for (Map.Entry<byte[], byte[]> next = ranges.ceilingEntry(start);
+        next != null && reaches(end, next.getKey());
+        next = ranges.ceilingEntry(start)) {
+      if (next.getValue().length == 0 || !reaches(end, next.getValue())) {
+        end = next.getValue();
+      }
+      ranges.remove(next.getKey());
+      bytes -= sizeOf(next.getKey()) + sizeOf(next.getValue());
+    }
+    ranges.put(start, end);
+    charge(sizeOf(start) + sizeOf(end));
+  }
+
+  /**
+   * The reads that the prewrite does not check.
+   *
+   * @throws RequestException REJECTED if the limit was exceeded
+   */
+  Unprotected without(Set<byte[]> written) {
+    if (hasOverflowed()) {
+      throw new RequestException(
+          Kind.REJECTED,
+          "the read set of a serializable transaction exceeds "
+              + limitBytes
+              + " bytes; read fewer keys, scan them as a range, or raise"
+              + " TransactionOptions.withReadSetLimit");
+    }
+    return new Unprotected(
+        keys.stream().filter(key -> !written.contains(key) && !isInRange(key)).toList(),
+        ranges.entrySet().stream().map(e -> new KeyRange(e.getKey(), e.getValue())).toList());
+  }
+
+  private boolean isInRange(byte[] key) {
+    Map.Entry<byte[], byte[]> range = ranges.floorEntry(key);
+    return range != null && Bytes.inRange(key, range.getKey(), range.getValue());
+  }
+
+  private static boolean reaches(byte[] end, byte[] key) {
+    return end.length == 0 || Bytes.compare(end, key) >= 0;
+  }
+
+  private static long sizeOf(byte[] key) {
+    return KEY_OVERHEAD_BYTES + (long) key.length;
+  }
+
+  private void charge(long added) {
+    bytes += added;
+    if (hasOverflowed()) {
+      keys.clear();
+      ranges.clear();
+    }
+  }
+
+  private boolean hasOverflowed() {
+    return bytes > limitBytes;
+  }
+}

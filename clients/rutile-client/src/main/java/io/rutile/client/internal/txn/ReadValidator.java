@@ -1,0 +1,221 @@
+package io.rutile.client.internal.txn;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Cursor;
+import io.rutile.client.internal.route.Fanout;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RegionCursor;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.route.Route;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.route.ScanSpec;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.BatchGetRequest;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.kvrpcpb.IsolationLevel;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.KvPair;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.ScanRequest;
+import io.rutile.proto.kvrpcpb.WriteConflict;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Proves that nothing a prewritten transaction has read changes between its start ts and one commit
+ * ts, as {@code specs/Serializable.tla} specifies. In each region that it has read:
+ *
+ * <ol>
+ *   <li>A read at the commit ts raises {@code max_ts}, so that a later 1PC or async commit lands
+ *       above it. A later 2PC does so anyway, and a new leader takes {@code max_ts} from the TSO.
+ *   <li>An {@code RCCheckTS} read at the start ts fails on any lock and any newer record. Unlike a
+ *       comparison of values, it notices a key that was restored, or inserted and deleted. It also
+ *       fails on lock and rollback records and on versions above the commit ts, which costs a retry.
+ * </ol>
+ *
+ * <p>A lock is ignored if it can only commit above the commit ts. Otherwise, like a prewrite, the
+ * validator waits for an older transaction and gives way to a younger one. The rollback record of
+ * the older one lies below the start ts of the younger, which therefore commits.
+ *
+ * <p>Used once. Safe for use by any thread.
+ */
+final class ReadValidator {
+  /** A prewrite whose response was lost waits even for younger locks, and so can close a cycle. */
+  private static final long LOCK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final int PARALLEL_RANGES = 16;
+
+  private final TxnContext txn;
+  private final Router router;
+  private final long commitTs;
+  private final LockBypass bypass;
+  private final long waitUntilNanos;
+
+  /** The leaders, with their region epochs, whose max_ts has reached the commit ts. */
+  private final Set<Context> raised = ConcurrentHashMap.newKeySet();
+
+  ReadValidator(TxnContext txn, long commitTs) {
+    this.txn = txn;
+    this.router = txn.router();
+    this.commitTs = commitTs;
+    this.bypass = new LockBypass(commitTs);
+    this.waitUntilNanos = txn.nowNanos() + LOCK_WAIT_NANOS;
+  }
+
+  /** Fails with CONFLICT unless the reads still hold. The caller checks the safe point afterwards. */
+  CompletableFuture<Void> validate(ReadSet.Unprotected reads) {
+    return CompletableFuture.allOf(
+        Fanout.ofKeys(router)
+            .run(router.keyspace().toSortedRequests(reads.keys()), txn.backoff(), this::checkKeys),
+        Fanout.runAll(reads.ranges(), PARALLEL_RANGES, this::checkRange));
+  }
+
+  private CompletableFuture<Boolean> checkKeys(
+      Route route, List<ByteString> keys, Backoff backoff) {
+    BatchGetRequest.Builder request =
+        BatchGetRequest.newBuilder().addAllKeys(keys).setVersion(txn.startTs());
+    return afterRaisingMaxTs(
+            route,
+            keys.get(0),
+            backoff,
+            () ->
+                router.attempt(
+                    route, Rpc.BATCH_GET, c -> request.setContext(checking(c)).build(), backoff))
+        .thenCompose(response ->
+            Futures.ifPresent(
+                response, r -> unchanged(route, r.getError(), r.getPairsList(), backoff)))
+        .thenApply(Optional::isPresent);
+  }
+
+  private CompletableFuture<Void> checkRange(KeyRange range) {
+    ScanSpec spec = new ScanSpec(range.start(), range.end(), false, true, Long.MAX_VALUE);
+    Cursor cursor = new RegionCursor(router, spec, txn.settings().timeout(), this::checkPage);
+    return Futures.repeat(() -> cursor.nextPage().thenApply(List::isEmpty));
+  }
+
+  private CompletableFuture<Optional<List<KvPair>>> checkPage(
+      Route route, RegionCursor.Page page, Backoff backoff) {
+    ScanRequest.Builder request =
+        ScanRequest.newBuilder()
+            .setStartKey(page.from())
+            .setEndKey(page.to())
+            .setLimit(page.limit())
+            .setKeyOnly(true)
+            .setVersion(txn.startTs());
+    return afterRaisingMaxTs(
+            route,
+            page.from(),
+            backoff,
+            () ->
+                router.attempt(
+                    route, Rpc.SCAN, c -> request.setContext(checking(c)).build(), backoff))
+        .thenCompose(response ->
+            Futures.ifPresent(
+                response, r -> unchanged(route, r.getError(), r.getPairsList(), backoff)));
+  }
+
+  private <A> CompletableFuture<Optional<A>> afterRaisingMaxTs(
+      Route route, ByteString key, Backoff backoff, Supplier<CompletableFuture<Optional<A>>> check) {
+    if (raised.contains(route.context())) {
+      return check.get();
+    }
+    GetRequest.Builder request = GetRequest.newBuilder().setKey(key).setVersion(commitTs);
+    return router
+        .attempt(
+            route,
+            Rpc.GET,
+            c -> request.setContext(c.toBuilder().setIsolationLevel(IsolationLevel.RC)).build(),
+            backoff)
+        .thenCompose(response ->
+            Futures.ifPresent(
+                response,
+                r -> {
+                  KeyErrors.check(r.getError(), router.keyspace());
+                  raised.add(route.context());
+                  return check.get();
+                }));
+  }
+
+  private Context checking(Context context) {
+    return context.toBuilder()
+        .setIsolationLevel(IsolationLevel.RCCheckTS)
+        .addResolvedLocks(txn.startTs())
+        .addAllResolvedLocks(bypass.ignorable())
+        .build();
+  }
+
+  /** The pairs of a check that has passed; nothing, once a retry is due, if it met locks. */
+  private CompletableFuture<Optional<List<KvPair>>> unchanged(
+      Route route, KeyError ofResponse, List<KvPair> pairs, Backoff backoff) {
+    List<WriteConflict> locks =
+        KeyErrors.ofRead(ofResponse, pairs).stream().map(this::requireLock).toList();
+    return locks.isEmpty()
+        ? Futures.finish(pairs)
+        : Futures.retryAfter(clearLocks(route, locks, backoff));
+  }
+
+  private WriteConflict requireLock(KeyError error) {
+    if (!error.hasConflict()) {
+      throw KeyErrors.toException(error, router.keyspace());
+    }
+    WriteConflict conflict = error.getConflict();
+    if (conflict.getConflictCommitTs() != 0) {
+      throw conflict(
+          "key "
+              + router.keyspace().describe(conflict.getKey())
+              + " was written or locked at "
+              + conflict.getConflictCommitTs());
+    }
+    return conflict;
+  }
+
+  /**
+   * The check reports a lock without its TTL or min_commit_ts, so its key is read at the commit ts.
+   * A lock that does not stop that read commits later, or is gone; if it has left a version, the
+   * next check of its key fails.
+   */
+  private CompletableFuture<?> clearLocks(Route route, List<WriteConflict> met, Backoff backoff) {
+    BatchGetRequest.Builder request = BatchGetRequest.newBuilder().setVersion(commitTs);
+    met.stream().map(WriteConflict::getKey).distinct().forEach(request::addKeys);
+    return router
+        .attempt(route, Rpc.BATCH_GET, c -> request.setContext(c).build(), backoff)
+        .thenCompose(response -> {
+          if (response.isEmpty()) {
+            return completedFuture(null);
+          }
+          List<KeyError> errors =
+              KeyErrors.ofRead(response.get().getError(), response.get().getPairsList());
+          if (errors.isEmpty()) {
+            met.forEach(lock -> bypass.onPushed(lock.getConflictTs()));
+          }
+          return txn.resolver()
+              .resolve(KeyErrors.locksOf(errors, router.keyspace()), bypass, backoff)
+              .thenCompose(alive -> waitOrGiveWay(alive, backoff));
+        });
+  }
+
+  private CompletableFuture<Void> waitOrGiveWay(List<LockInfo> alive, Backoff backoff) {
+    for (LockInfo lock : alive) {
+      if (lock.getLockVersion() > txn.startTs() || txn.nowNanos() - waitUntilNanos > 0) {
+        throw conflict(KeyErrors.describe(lock, router.keyspace()));
+      }
+    }
+    return txn.resolver().waitFor(alive, backoff);
+  }
+
+  private RequestException conflict(String cause) {
+    return new RequestException(
+        Kind.CONFLICT, "read conflict in transaction " + txn.startTs() + ": " + cause);
+  }
+}

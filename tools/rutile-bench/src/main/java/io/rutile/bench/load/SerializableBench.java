@@ -1,0 +1,228 @@
+package io.rutile.bench.load;
+
+import static java.util.Objects.requireNonNull;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.bench.error.BenchException;
+import io.rutile.client.Bytes;
+import io.rutile.client.Range;
+import io.rutile.client.Rutile;
+import io.rutile.client.RutileClientException;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code rutile bench serializable}: the cost of validating reads. Each load runs under snapshot
+ * isolation with two-phase commit and as serializable, in short interleaved rounds, so that changes
+ * in the machine's speed affect both alike.
+ */
+@Command(
+    name = "serializable",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description =
+        "Compares the Java client's serializable transactions with two-phase commit under snapshot"
+            + " isolation. Overwrites keys that start with bench/serializable/.")
+final class SerializableBench implements Callable<Integer> {
+  private static final String PREFIX = "bench/serializable/";
+  private static final int KEYS_PER_CALLER = 100;
+  private static final int SCANNED_KEYS = 10;
+  private static final Bytes VALUE = Bytes.of(new byte[100]);
+  private static final TransactionOptions TWO_PHASE =
+      TransactionOptions.OPTIMISTIC.withAsyncCommit(false).withOnePhaseCommit(false);
+
+  enum Load {
+    /** Reads two of the caller's own keys and writes two others. */
+    GET,
+    /** Scans ten of the caller's own keys and writes two others. */
+    SCAN,
+    /** Scans a range in which every caller writes one key, so all transactions conflict. */
+    CONTENDED
+  }
+
+  @Spec @Nullable CommandSpec spec;
+
+  @Option(
+      names = "--pd",
+      defaultValue = "127.0.0.1:2379",
+      description = "PD endpoints (default: ${DEFAULT-VALUE}).")
+  String pd = "";
+
+  @Option(
+      names = "--loads",
+      split = ",",
+      defaultValue = "get,scan,contended",
+      description = "Loads to run (default: ${DEFAULT-VALUE}).")
+  List<Load> loads = List.of();
+
+  @Option(
+      names = "--callers",
+      defaultValue = "16",
+      description = "Number of concurrent closed-loop callers (default: ${DEFAULT-VALUE}).")
+  int callers;
+
+  @Option(
+      names = "--warmup",
+      defaultValue = "5",
+      description = "Number of unmeasured rounds before each load (default: ${DEFAULT-VALUE}).")
+  int warmupRounds;
+
+  @Option(
+      names = "--rounds",
+      defaultValue = "15",
+      description = "Number of measured rounds of each load (default: ${DEFAULT-VALUE}).")
+  int rounds;
+
+  @Option(
+      names = "--round-millis",
+      defaultValue = "500",
+      description =
+          "Time for each isolation level in a round, in milliseconds (default: ${DEFAULT-VALUE}).")
+  int roundMillis;
+
+  /** One isolation level's results, and the commits of each caller. */
+  private record Side(TransactionOptions options, Measurement measurement, long[] commits) {}
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (callers < 1 || rounds < 1 || roundMillis < 1 || warmupRounds < 0) {
+      throw new ParameterException(
+          requireNonNull(spec).commandLine(),
+          "--callers, --rounds and --round-millis must be positive, and --warmup not negative");
+    }
+    PrintWriter out = requireNonNull(spec).commandLine().getOut();
+    try (Rutile db = connect()) {
+      IntStream.range(0, callers)
+          .forEach(caller ->
+              db.update(txn ->
+                  IntStream.range(0, KEYS_PER_CALLER).forEach(i -> txn.put(key(caller, i), VALUE))));
+      out.println(Measurement.tableHead());
+      for (Load load : loads) {
+        compare(db, load, out);
+      }
+    } catch (RutileClientException e) {
+      throw new BenchException(ErrorCategory.RETRY_LATER, String.valueOf(e.getMessage()), e);
+    }
+    return 0;
+  }
+
+  private Rutile connect() {
+    try {
+      return Rutile.connect(pd);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(requireNonNull(spec).commandLine(), e.getMessage(), e);
+    }
+  }
+
+  private void compare(Rutile db, Load load, PrintWriter out) throws InterruptedException {
+    String name = load.name().toLowerCase(Locale.ROOT);
+    for (int round = 0; round < warmupRounds; round++) {
+      run(db, load, side(name, TWO_PHASE));
+      run(db, load, side(name, TransactionOptions.SERIALIZABLE));
+    }
+    Side baseline = side(name + " 2PC", TWO_PHASE);
+    Side serializable = side(name + " serializable", TransactionOptions.SERIALIZABLE);
+    List<Side> sides = List.of(baseline, serializable);
+    for (int round = 0; round < rounds; round++) {
+      for (Side side : round % 2 == 0 ? sides : sides.reversed()) {
+        run(db, load, side);
+      }
+    }
+    for (Side side : sides) {
+      side.measurement().requireOperations();
+      out.println(side.measurement().toRow());
+    }
+    out.printf(
+        Locale.ROOT,
+        "%s: %.0f%% of 2PC; each caller committed %d to %d serializable transactions%n",
+        name,
+        100 * serializable.measurement().perSecond() / baseline.measurement().perSecond(),
+        Arrays.stream(serializable.commits()).min().orElseThrow(),
+        Arrays.stream(serializable.commits()).max().orElseThrow());
+    out.flush();
+  }
+
+  private Side side(String name, TransactionOptions options) {
+    return new Side(options, new Measurement(name), new long[callers]);
+  }
+
+  /** The measurement includes the transactions in flight at the end, which are the slowest. */
+  private void run(Rutile db, Load load, Side side) throws InterruptedException {
+    AtomicBoolean stop = new AtomicBoolean();
+    List<Thread> threads = new ArrayList<>();
+    side.measurement().start();
+    for (int i = 0; i < callers; i++) {
+      int caller = i;
+      threads.add(Thread.startVirtualThread(() -> loop(db, load, side, caller, stop)));
+    }
+    Thread.sleep(Duration.ofMillis(roundMillis));
+    stop.set(true);
+    for (Thread thread : threads) {
+      thread.join();
+    }
+    side.measurement().stop();
+  }
+
+  private static void loop(Rutile db, Load load, Side side, int caller, AtomicBoolean stop) {
+    RandomGenerator random = new SplittableRandom(caller + side.commits()[caller]);
+    do {
+      long start = System.nanoTime();
+      AtomicInteger attempts = new AtomicInteger();
+      try {
+        db.update(
+            side.options(),
+            txn -> {
+              if (attempts.getAndIncrement() > 0) {
+                side.measurement().retried();
+              }
+              transact(txn, load, caller, random);
+            });
+        side.measurement().done(System.nanoTime() - start);
+        side.commits()[caller]++;
+      } catch (RutileClientException e) {
+        side.measurement().failed(e);
+      }
+    } while (!stop.get());
+  }
+
+  private static void transact(Transaction txn, Load load, int caller, RandomGenerator random) {
+    int first = random.nextInt(KEYS_PER_CALLER - SCANNED_KEYS - 1);
+    switch (load) {
+      case GET -> {
+        txn.get(key(caller, first));
+        txn.get(key(caller, first + 1));
+      }
+      case SCAN -> txn.scan(Range.from(key(caller, first))).limit(SCANNED_KEYS).toList();
+      case CONTENDED -> {
+        txn.scan(Range.prefix(Bytes.of(PREFIX + "shared/"))).toList();
+        txn.put(Bytes.of(PREFIX + "shared/" + caller), VALUE);
+        return;
+      }
+    }
+    txn.put(key(caller, first + SCANNED_KEYS), VALUE);
+    txn.put(key(caller, first + SCANNED_KEYS + 1), VALUE);
+  }
+
+  /** The offset gives all numbers the same length, and so keeps them in order. */
+  private static Bytes key(int caller, int number) {
+    return Bytes.of(PREFIX + caller + "/" + (KEYS_PER_CALLER + number));
+  }
+}
