@@ -243,6 +243,11 @@
         <artifactId>google-api-client</artifactId>
         <version>${google.api.version}</version>
         <exclusions>
+          <!-- Declared, but never called. -->
+          <exclusion>
+            <groupId>commons-codec</groupId>
+            <artifactId>commons-codec</artifactId>
+          </exclusion>
           <!-- Requests use the JDK's connections. -->
           <exclusion>
             <groupId>com.google.http-client</groupId>

@@ -120,6 +120,12 @@
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
+      <artifactId>rutile-base</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
       <artifactId>rutile-engine</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
@@ -128,6 +134,11 @@
       <groupId>io.rutile</groupId>
       <artifactId>rutile-txn</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

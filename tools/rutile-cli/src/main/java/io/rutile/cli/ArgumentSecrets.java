@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 final class ArgumentSecrets {
   private static final String MASK = "xxxxxx";
   private static final Set<String> COMMANDS = Set.of("backup", "restore", "log-backup");
+  private static final Pattern STORAGE_URL = Pattern.compile("(?i)(s3|oss|gc?s|azure|azblob)://");
 
   /** The options of a URL, its user info, the value of a key flag, and an AES key by itself. */
   private static final List<Pattern> SECRETS =
@@ -32,7 +33,7 @@ final class ArgumentSecrets {
     boolean applies =
         arguments.stream()
             .anyMatch(word ->
-                COMMANDS.contains(word) || word.contains("crypter.") || word.contains("s3://"));
+                COMMANDS.contains(word) || word.contains("crypter.") || STORAGE_URL.matcher(word).find());
     String redacted = message;
     for (Pattern pattern : applies ? SECRETS : List.<Pattern>of()) {
       for (String argument : arguments) {

@@ -35,6 +35,10 @@ public final class Logging {
   /** Libraries that write far more at debug level than anybody can read beside Rutile's events. */
   private static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
 
+  /** Cloud libraries, whose events may quote credentials. Their callers report the failures. */
+  private static final List<String> SILENCED =
+      List.of("com.azure", "com.microsoft.aad", "reactor", "software.amazon");
+
   private Logging() {}
 
   /**
@@ -132,6 +136,7 @@ public final class Logging {
     context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(level);
     Level ofLibraries = level.isGreaterOrEqual(Level.INFO) ? level : Level.INFO;
     LIBRARIES.forEach(library -> context.getLogger(library).setLevel(ofLibraries));
+    SILENCED.forEach(library -> context.getLogger(library).setLevel(Level.OFF));
   }
 
   /** Where events go at present; empty when that is no file. */

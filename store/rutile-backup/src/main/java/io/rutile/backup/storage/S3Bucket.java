@@ -47,8 +47,7 @@ final class S3Bucket implements ObjectStorage {
   S3Bucket(S3 s3, long partBytes, S3Connection connection) {
     this.s3 = s3;
     this.partBytes = partBytes;
-    String prefix = StorageUrl.trimSlashes(s3.getPrefix());
-    this.folder = prefix.isEmpty() ? "" : prefix + "/";
+    this.folder = StorageUrl.folder(s3.getPrefix());
     this.connection = connection;
   }
 

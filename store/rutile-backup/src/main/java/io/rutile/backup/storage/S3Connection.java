@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -32,10 +31,6 @@ import software.amazon.awssdk.services.sts.StsClientBuilder;
  * leave this class, not even as a cause.
  */
 final class S3Connection implements AutoCloseable {
-  private static final int NOT_FOUND = 404;
-  private static final int FORBIDDEN = 403;
-  private static final int SERVER_ERROR = 500;
-  private static final int TOO_MANY_REQUESTS = 429;
   private static final Set<Integer> MAYBE_WRONG_REGION = Set.of(301, 307, 400);
   private static final int ATTEMPTS = 5;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -47,8 +42,6 @@ final class S3Connection implements AutoCloseable {
 
   /** The last one is current; an earlier one may still have requests in flight. */
   private final List<S3Client> clients = new CopyOnWriteArrayList<>();
-
-  private final AtomicInteger users = new AtomicInteger(1);
 
   S3Connection(S3 s3) {
     this.s3 = s3;
@@ -149,33 +142,25 @@ final class S3Connection implements AutoCloseable {
 
   private StorageException translate(String what, RuntimeException failure) {
     String text = what + ": " + credentials.redact(String.valueOf(failure.getMessage()));
-    IOException cause = new IOException(failure.getClass().getName());
-    cause.setStackTrace(failure.getStackTrace());
+    IOException cause = Secrets.withoutMessage(failure);
     if (failure instanceof AwsServiceException answer) {
-      return switch (answer.statusCode()) {
-        case NOT_FOUND -> StorageException.notFound(text, cause);
-        case FORBIDDEN -> StorageException.denied(text, cause);
-        default ->
-            answer.statusCode() >= SERVER_ERROR || answer.statusCode() == TOO_MANY_REQUESTS
-                ? StorageException.disturbed(text, cause)
-                : StorageException.failed(text, cause);
-      };
+      return isExpired(answer)
+          ? StorageException.denied(text, cause)
+          : StorageException.ofStatus(answer.statusCode(), text, cause);
     }
     return failure instanceof SdkException
         ? StorageException.disturbed(text, cause)
         : StorageException.failed(text, cause);
   }
 
-  /** Adds a user, who has to close it too. */
-  S3Connection retain() {
-    users.incrementAndGet();
-    return this;
+  /** S3 rejects an expired session token with status 400, not 403. */
+  private static boolean isExpired(AwsServiceException answer) {
+    return answer.awsErrorDetails() != null
+        && "ExpiredToken".equals(answer.awsErrorDetails().errorCode());
   }
 
   @Override
   public void close() {
-    if (users.decrementAndGet() == 0) {
-      clients.forEach(S3Client::close); // closes the credentials too
-    }
+    clients.forEach(S3Client::close); // closes the credentials too
   }
 }

@@ -80,28 +80,18 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
       return redacted;
     }
     String token = used instanceof AwsSessionCredentials session ? session.sessionToken() : "";
-    return mask(redacted, token, used.secretAccessKey(), used.accessKeyId());
+    return Secrets.mask(redacted, token, used.secretAccessKey(), used.accessKeyId());
   }
 
   /** Masks the configured credentials. */
   static String redact(String message, S3 place) {
-    return mask(
+    return Secrets.mask(
         message,
         place.getSessionToken(),
         place.getSecretAccessKey(),
         place.getAccessKey(),
         place.getExternalId(),
         place.getSseKmsKeyId());
-  }
-
-  private static String mask(String message, String... secrets) {
-    String masked = message;
-    for (String secret : secrets) {
-      if (!secret.isBlank()) {
-        masked = masked.replace(secret.strip(), "xxxxxx");
-      }
-    }
-    return masked;
   }
 
   @Override

@@ -1,19 +1,12 @@
 package io.rutile.backup.storage;
 
-import io.rutile.base.config.Nearest;
 import io.rutile.proto.backup.S3;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * The query of an S3 URL, read by BR's rules: names ignore case and may use underscores, the first
- * value of a name counts, and unknown names and unparsable booleans are ignored. The exception is a
- * name that is a typo of a known one, which is rejected: ignoring {@code endpont} would send the
- * backup to Amazon. Immutable.
- */
+/** The options of an S3 URL. Immutable. */
 final class S3Options {
   /** The providers that BR puts into requests for {@code oss://} and {@code ks3://}. */
   static final String OSS_PROVIDER = "oss-sdk";
@@ -39,25 +32,12 @@ final class S3Options {
           "storage-class",
           "use-accelerate-endpoint");
 
-  /** Any shorter word is within two edits of {@code acl} or {@code sse}. */
-  private static final int TYPO_LENGTH_MIN = 5;
-
   private static final Set<String> VIRTUAL_HOST_PROVIDERS = Set.of("alibaba", "netease", "tencent");
 
-  private final Map<String, String> given = new HashMap<>();
+  private final UrlOptions options;
 
   S3Options(String query) {
-    for (String pair : query.split("&", -1)) {
-      String[] parts = pair.split("=", 2);
-      String name =
-          StorageUrl.unescape(parts[0], "an option").toLowerCase(Locale.ROOT).replace('_', '-');
-      if (NAMES.contains(name)) {
-        given.putIfAbsent(name, parts.length < 2 ? "" : StorageUrl.unescape(parts[1], name));
-      } else if (name.length() >= TYPO_LENGTH_MIN
-          && Nearest.to(name, NAMES) instanceof String meant) {
-        throw StorageUrl.invalid("unknown option " + name + "; did you mean " + meant + "?");
-      }
-    }
+    options = new UrlOptions(query, NAMES);
   }
 
   /** Everything but bucket and prefix. */
@@ -112,7 +92,7 @@ final class S3Options {
         || flag("use-accelerate-endpoint", false)) {
       return false;
     }
-    if (given.containsKey("force-path-style")) {
+    if (options.has("force-path-style")) {
       return flag("force-path-style", true);
     }
     boolean amazon =
@@ -123,7 +103,7 @@ final class S3Options {
   }
 
   private String text(String name) {
-    return given.getOrDefault(name, "");
+    return options.text(name);
   }
 
   /** The spellings of Go's {@code strconv.ParseBool}. */

@@ -1,39 +1,103 @@
 package io.rutile.backup.storage;
 
-import io.rutile.proto.backup.S3;
 import io.rutile.proto.backup.StorageBackend;
+import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.SequencedMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Shares S3 connections between requests. A restore sends one request per file, and a new
- * connection for each would repeat the region lookup and the call to STS. Safe for use by any
+ * Shares object store clients between requests. A restore sends one request per file, and a new
+ * client for each would fetch a new access token, or repeat S3's region lookup. Safe for use by any
  * thread.
  */
 public final class StorageCache implements StorageOpener {
-  private static final int CONNECTIONS_MAX = 16;
+  private static final int CLIENTS_MAX = 16;
 
   /** Oldest first. */
-  private final SequencedMap<S3, S3Connection> connections = new LinkedHashMap<>();
+  private final SequencedMap<StorageBackend, Shared> clients = new LinkedHashMap<>();
 
   @Override
   public ObjectStorage open(StorageBackend backend) {
-    return backend.hasS3()
-        ? new S3Bucket(backend.getS3(), Storages.PART_BYTES, retain(backend.getS3()))
-        : Storages.open(backend);
+    return backend.hasLocal() ? Storages.open(backend) : retain(backend);
   }
 
-  private synchronized S3Connection retain(S3 s3) {
-    S3Connection connection = connections.computeIfAbsent(s3, S3Connection::new).retain();
-    if (connections.size() > CONNECTIONS_MAX) {
-      connections.pollFirstEntry().getValue().close();
+  private synchronized ObjectStorage retain(StorageBackend backend) {
+    Shared client = clients.computeIfAbsent(backend, key -> new Shared(Storages.open(key)));
+    client.users.incrementAndGet();
+    if (clients.size() > CLIENTS_MAX) {
+      clients.pollFirstEntry().getValue().close();
     }
-    return connection;
+    return client;
   }
 
-  /** Drops the connections and their credentials. One that is in use closes with its last user. */
+  /** Drops the clients and their credentials. One that is in use closes with its last user. */
   public synchronized void clear() {
-    connections.values().forEach(S3Connection::close);
-    connections.clear();
+    clients.values().forEach(Shared::close);
+    clients.clear();
+  }
+
+  /** A storage that each of its users closes once. The cache is the first. */
+  private static final class Shared implements ObjectStorage {
+    private final ObjectStorage storage;
+    private final AtomicInteger users = new AtomicInteger(1);
+
+    Shared(ObjectStorage storage) {
+      this.storage = storage;
+    }
+
+    @Override
+    public void write(String name, Path file) {
+      storage.write(name, file);
+    }
+
+    @Override
+    public void write(String name, byte[] content) {
+      storage.write(name, content);
+    }
+
+    @Override
+    public InputStream read(String name, long offset) {
+      return storage.read(name, offset);
+    }
+
+    @Override
+    public InputStream read(String name, long offset, long length) {
+      return storage.read(name, offset, length);
+    }
+
+    @Override
+    public byte[] read(String name) {
+      return storage.read(name);
+    }
+
+    @Override
+    public long size(String name) {
+      return storage.size(name);
+    }
+
+    @Override
+    public boolean exists(String name) {
+      return storage.exists(name);
+    }
+
+    @Override
+    public List<String> list(String prefix) {
+      return storage.list(prefix);
+    }
+
+    @Override
+    public void delete(String name) {
+      storage.delete(name);
+    }
+
+    @Override
+    public void close() {
+      if (users.decrementAndGet() == 0) {
+        storage.close();
+      }
+    }
   }
 }

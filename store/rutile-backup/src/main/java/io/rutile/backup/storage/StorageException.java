@@ -1,5 +1,11 @@
 package io.rutile.backup.storage;
 
+import static java.net.HttpURLConnection.HTTP_CLIENT_TIMEOUT;
+import static java.net.HttpURLConnection.HTTP_FORBIDDEN;
+import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+import static java.net.HttpURLConnection.HTTP_UNAUTHORIZED;
+
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import java.util.Locale;
@@ -11,6 +17,7 @@ import java.util.Locale;
 public final class StorageException extends RutileException {
   private static final long serialVersionUID = 1;
 
+  private static final int HTTP_TOO_MANY_REQUESTS = 429;
   private static final String NOT_FOUND = "Io(Custom { kind: NotFound, error: \"%s\" })";
 
   private final String what;
@@ -59,6 +66,22 @@ public final class StorageException extends RutileException {
   public static StorageException disturbed(String what, Throwable cause) {
     return new StorageException(
         ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", what, cause);
+  }
+
+  /** A request that an object store answered with this HTTP status. */
+  static StorageException ofStatus(int status, String what, Throwable cause) {
+    return switch (status) {
+      case HTTP_NOT_FOUND -> notFound(what, cause);
+      case HTTP_UNAUTHORIZED, HTTP_FORBIDDEN -> denied(what, cause);
+      default -> isTransient(status) ? disturbed(what, cause) : failed(what, cause);
+    };
+  }
+
+  /** Whether a request that got this HTTP status is worth repeating. */
+  static boolean isTransient(int status) {
+    return status == HTTP_CLIENT_TIMEOUT
+        || status == HTTP_TOO_MANY_REQUESTS
+        || status >= HTTP_INTERNAL_ERROR;
   }
 
   static StorageException unsupported(String what) {

@@ -5,7 +5,7 @@ import io.rutile.proto.backup.StorageBackend;
 /** Opens the external storage that a request or task names. Simulations supply their own. */
 @FunctionalInterface
 public interface StorageOpener {
-  /** Local folders and S3 buckets. */
+  /** Local folders and the object stores of the clouds. */
   StorageOpener REAL =
       new StorageOpener() {
         @Override

@@ -1,7 +1,10 @@
 package io.rutile.backup.storage;
 
+import io.rutile.proto.backup.AzureBlobStorage;
+import io.rutile.proto.backup.GCS;
 import io.rutile.proto.backup.Local;
 import io.rutile.proto.backup.Noop;
+import io.rutile.proto.backup.S3;
 import io.rutile.proto.backup.StorageBackend;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +19,8 @@ import java.util.regex.Pattern;
 
 /**
  * Storage URLs in BR's syntax: a path, {@code local:///path}, {@code s3://bucket/prefix?options}
- * (also {@code ks3} and {@code oss}) or {@code noop://}. Stateless.
+ * (also {@code ks3} and {@code oss}), {@code gcs://} (also {@code gs}), {@code azure://} (also
+ * {@code azblob}) or {@code noop://}. Stateless.
  *
  * <p>BR parses them with Go's {@code url.Parse}, which accepts much that {@link java.net.URI}
  * rejects, such as spaces in the path and underscores in the host. A URL may hold credentials
@@ -31,9 +35,9 @@ public final class StorageUrl {
           Pattern.DOTALL);
 
   private static final Pattern CREDENTIALS =
-      Pattern.compile("(?i)(access.key|session.token)=|//[^/]*:[^/]*@");
+      Pattern.compile("(?i)((access|account|encryption).key|(session|sas).token)=|//[^/]*:[^/]*@");
   private static final Pattern BUCKET = Pattern.compile("[^\\s%:\\\\^`{|}]+(:\\d*)?");
-  private static final Set<String> SCHEMES = Set.of("local", "file", "noop", "s3", "ks3", "oss");
+  private static final Set<String> SCHEMES = Set.of("local", "file", "noop", "s3", "ks3", "oss", "gcs", "gs", "azure", "azblob");
 
   private StorageUrl() {}
 
@@ -52,21 +56,35 @@ public final class StorageUrl {
       return plainPath(text);
     }
     String path = unescape(url.group("path"), "the path");
+    String authority = Objects.requireNonNullElse(url.group("authority"), "");
+    String query = Objects.requireNonNullElse(url.group("query"), "");
     return switch (scheme) {
       case "local", "file" -> local(path);
       case "noop" -> StorageBackend.newBuilder().setNoop(Noop.getDefaultInstance()).build();
       case "s3", "ks3", "oss" -> {
-        String bucket = bucket(Objects.requireNonNullElse(url.group("authority"), ""));
-        S3Options options = new S3Options(Objects.requireNonNullElse(url.group("query"), ""));
+        String bucket = bucket(scheme, authority);
+        S3.Builder s3 = new S3Options(query).toS3(scheme, environment);
         yield StorageBackend.newBuilder()
-            .setS3(options.toS3(scheme, environment).setBucket(bucket).setPrefix(trimSlashes(path)))
+            .setS3(s3.setBucket(bucket).setPrefix(trimSlashes(path)))
+            .build();
+      }
+      case "gcs", "gs" -> {
+        String bucket = bucket(scheme, authority);
+        GCS.Builder gcs = GcsOptions.parse(query, environment);
+        yield StorageBackend.newBuilder()
+            .setGcs(gcs.setBucket(bucket).setPrefix(trimSlashes(path)))
+            .build();
+      }
+      case "azure", "azblob" -> {
+        String container = bucket(scheme, authority);
+        AzureBlobStorage.Builder azure = AzureOptions.parse(query, environment);
+        yield StorageBackend.newBuilder()
+            .setAzureBlobStorage(azure.setBucket(container).setPrefix(trimSlashes(path)))
             .build();
       }
       default ->
           throw StorageException.refused(
-              "storage "
-                  + scheme
-                  + ":// is not supported; use a directory or S3-compatible storage");
+              "storage " + scheme + ":// is not supported; use a directory, s3://, gcs:// or azure://");
     };
   }
 
@@ -75,7 +93,12 @@ public final class StorageUrl {
     return switch (backend.getBackendCase()) {
       case LOCAL -> backend.getLocal().getPath();
       case S3 -> "s3://" + backend.getS3().getBucket() + "/" + backend.getS3().getPrefix();
-      case NOOP, GCS, AZURE_BLOB_STORAGE, HDFS, CLOUD_DYNAMIC, BACKEND_NOT_SET ->
+      case GCS -> "gcs://" + backend.getGcs().getBucket() + "/" + backend.getGcs().getPrefix();
+      case AZURE_BLOB_STORAGE -> {
+        AzureBlobStorage azure = backend.getAzureBlobStorage();
+        yield "azure://" + azure.getBucket() + "/" + azure.getPrefix();
+      }
+      case NOOP, HDFS, CLOUD_DYNAMIC, BACKEND_NOT_SET ->
           backend.getBackendCase().name().toLowerCase(Locale.ROOT) + "://";
     };
   }
@@ -83,7 +106,7 @@ public final class StorageUrl {
   /** A mistyped URL must not become a directory that has the credentials in its name. */
   private static StorageBackend plainPath(String text) {
     if (CREDENTIALS.matcher(text).find()) {
-      throw invalid("it has credentials but no scheme; expected s3://BUCKET/PREFIX?OPTIONS");
+      throw invalid("it has credentials but no scheme; expected SCHEME://BUCKET/PREFIX?OPTIONS");
     }
     return local(text);
   }
@@ -102,10 +125,10 @@ public final class StorageUrl {
   }
 
   /** User info is dropped, as BR drops it. */
-  private static String bucket(String authority) {
+  private static String bucket(String scheme, String authority) {
     String host = authority.substring(authority.lastIndexOf('@') + 1);
     if (host.isEmpty()) {
-      throw invalid("please specify the bucket, as in s3://BUCKET/PREFIX");
+      throw invalid("please specify the bucket, as in " + scheme + "://BUCKET/PREFIX");
     }
     if (!BUCKET.matcher(host).matches()) {
       throw invalid("the bucket name contains an invalid character");
@@ -113,7 +136,13 @@ public final class StorageUrl {
     return host;
   }
 
-  static String trimSlashes(String path) {
+  /** What the names of all objects under this prefix begin with. */
+  static String folder(String prefix) {
+    String trimmed = trimSlashes(prefix);
+    return trimmed.isEmpty() ? "" : trimmed + "/";
+  }
+
+  private static String trimSlashes(String path) {
     return path.replaceAll("^/+|/+$", "");
   }
 

@@ -3,7 +3,7 @@ package io.rutile.backup.storage;
 import io.rutile.proto.backup.StorageBackend;
 import java.nio.file.Path;
 
-/** Opens what a request names. Stateless. */
+/** Opens what a request names. A cloud's library is loaded when it is first needed. Stateless. */
 public final class Storages {
   /** The least that S3 takes for a part. */
   public static final long PART_BYTES = 5 << 20;
@@ -33,10 +33,8 @@ public final class Storages {
       case LOCAL -> new LocalFolder(Path.of(backend.getLocal().getPath()));
       case S3 -> new S3Bucket(backend.getS3(), partBytes, new S3Connection(backend.getS3()));
       case NOOP -> new NoopStorage();
-      case GCS ->
-          throw StorageException.unsupported("GCS is not supported; use its S3-compatible API");
-      case AZURE_BLOB_STORAGE ->
-          throw StorageException.unsupported("Azure Blob Storage is not supported");
+      case GCS -> new GcsBucket(backend.getGcs());
+      case AZURE_BLOB_STORAGE -> new AzureContainer(backend.getAzureBlobStorage());
       case HDFS ->
           throw StorageException.unsupported("HDFS is not supported; use a mounted directory");
       case CLOUD_DYNAMIC -> throw StorageException.unsupported("cloud_dynamic is not supported");

@@ -3,11 +3,18 @@ package io.rutile.backup.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.proto.backup.AzureBlobStorage;
+import io.rutile.proto.backup.GCS;
 import io.rutile.proto.backup.S3;
+import io.rutile.proto.backup.StorageBackend;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -97,6 +104,60 @@ class StorageUrlTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"gcs", "gs"})
+  void aGcsUrlCarriesTheContentOfItsCredentialsFile(String scheme, @TempDir Path directory)
+      throws IOException {
+    Path named = Files.writeString(directory.resolve("named"), "from the URL");
+    Path ambient = Files.writeString(directory.resolve("ambient"), "from the environment");
+    Map<String, String> environment = Map.of("GOOGLE_APPLICATION_CREDENTIALS", ambient.toString());
+    String url = scheme + "://b/p/q/?storage_class=COLDLINE&predefined-acl=private&endpoint=http://h";
+    StorageBackend backend = StorageUrl.parse(url + "&credentials-file=" + named, environment);
+    assertThat(backend.getGcs())
+        .isEqualTo(
+            GCS.newBuilder()
+                .setBucket("b")
+                .setPrefix("p/q")
+                .setEndpoint("http://h")
+                .setStorageClass("COLDLINE")
+                .setPredefinedAcl("private")
+                .setCredentialsBlob("from the URL")
+                .build());
+    assertThat(StorageUrl.describe(backend)).isEqualTo("gcs://b/p/q");
+    assertThat(StorageUrl.parse(url, environment).getGcs().getCredentialsBlob())
+        .isEqualTo("from the environment");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"azure", "azblob"})
+  void readsAzureOptions(String scheme) {
+    String url = scheme + "://c/p/?account-name=a&sas-token=sv%3D1%26sig%3Dx%252B&access-tier=Cool";
+    StorageBackend backend = StorageUrl.parse(url, Map.of("AZURE_STORAGE_KEY", "a2V5"));
+    assertThat(backend.getAzureBlobStorage())
+        .isEqualTo(
+            AzureBlobStorage.newBuilder()
+                .setBucket("c")
+                .setPrefix("p")
+                .setAccountName("a")
+                .setAccessSig("sv=1&sig=x%2B")
+                .setStorageClass("Cool")
+                .build());
+    assertThat(StorageUrl.describe(backend)).isEqualTo("azure://c/p");
+  }
+
+  @Test
+  void anAzureKeyFromTheEnvironmentIsSentUnlessThereIsAServicePrincipal() {
+    Map<String, String> environment =
+        new HashMap<>(Map.of("AZURE_STORAGE_ACCOUNT", "a", "AZURE_STORAGE_KEY", "a2V5"));
+    AzureBlobStorage azure = StorageUrl.parse("azure://c", environment).getAzureBlobStorage();
+    assertThat(azure.getAccountName()).isEqualTo("a");
+    assertThat(azure.getSharedKey()).isEqualTo("a2V5");
+    environment.putAll(
+        Map.of("AZURE_TENANT_ID", "t", "AZURE_CLIENT_ID", "c", "AZURE_CLIENT_SECRET", "s"));
+    assertThat(StorageUrl.parse("azure://c", environment).getAzureBlobStorage())
+        .isEqualTo(azure.toBuilder().clearSharedKey().build());
+  }
+
+  @ParameterizedTest
   @ValueSource(
       strings = {
         "",
@@ -115,7 +176,18 @@ class StorageUrlTest {
         "s3://b?endpoint=a:TOPSECRET@h",
         "s3://a:TOPSECRET/x@b/p",
         "oss://b?access-key=a&secret-access-key=TOPSECRET",
+        "hdfs://b?account-key=TOPSECRET",
         "azure://b?account-key=TOPSECRET",
+        "azure//b?account-name=a&account-key=TOPSECRET",
+        "azure://?account-name=a&account-key=TOPSECRET",
+        "azure://b?account-name=a&account-key=TOP.SECRET",
+        "azure://b?account-name=h/TOPSECRET",
+        "azure://b?account-name=a&acount-key=TOPSECRET",
+        "azure://b?account-name=a&sas-token=sv=1&sig=TOPSECRET",
+        "azure://b?account-name=a&encryption-key=TOPSECRET",
+        "azure://b?account-name=a&encryption-scope=TOPSECRET&access-tier=Cool",
+        "gcs://b?credentials-file={\"private_key\":\"TOPSECRET\"}",
+        "gcs://b?endpoint=a:TOPSECRET@h",
       })
   void rejectsWithoutQuotingSecrets(String url) {
     assertThatThrownBy(() -> StorageUrl.parse(url, Map.of()))

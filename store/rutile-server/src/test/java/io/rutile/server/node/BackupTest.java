@@ -13,7 +13,7 @@ import io.rutile.proto.backup.BackupResponse;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.File;
-import io.rutile.proto.backup.GCS;
+import io.rutile.proto.backup.HDFS;
 import io.rutile.proto.backup.Local;
 import io.rutile.proto.backup.StorageBackend;
 import io.rutile.proto.encryptionpb.EncryptionMethod;
@@ -402,12 +402,12 @@ class BackupTest {
     BackupRequest request = request("a", "b", 1, "full").setStorageBackend(none).build();
     long store = stores.leaderStore(bytes("a"));
     assertThat(ask(store, request).getFirst().getError().getMsg()).contains("Io", "NotFound");
-    StorageBackend other = StorageBackend.newBuilder().setGcs(GCS.getDefaultInstance()).build();
+    StorageBackend other = StorageBackend.newBuilder().setHdfs(HDFS.getDefaultInstance()).build();
     assertThat(
             ask(store, request.toBuilder().setStorageBackend(other).build())
                 .getFirst()
                 .getError()
                 .getMsg())
-        .contains("GCS");
+        .contains("HDFS");
   }
 }

@@ -40,7 +40,9 @@ public final class BackupCommand implements Runnable {
       paramLabel = "STORAGE",
       description =
           "A directory that all stores and this machine share at the same path, or"
-              + " s3://BUCKET/PREFIX?endpoint=URL&access-key=KEY&secret-access-key=KEY")
+              + " s3://BUCKET/PREFIX?endpoint=URL&access-key=KEY&secret-access-key=KEY,"
+              + " gcs://BUCKET/PREFIX?credentials-file=FILE or"
+              + " azure://CONTAINER/PREFIX?account-name=NAME&account-key=KEY")
   String storage = "";
 
   @Mixin Cluster.Flags flags = new Cluster.Flags();

@@ -57,7 +57,7 @@ public final class LogBackupCommand implements Runnable {
       @Parameters(
               paramLabel = "STORAGE",
               description =
-                  "An empty directory or S3 prefix, in the same format as for rutile backup")
+                  "An empty directory or bucket prefix, in the same format as for rutile backup")
           String location,
       @Mixin Cluster.Flags flags,
       @Mixin StorageFlags.OfLog crypter) {

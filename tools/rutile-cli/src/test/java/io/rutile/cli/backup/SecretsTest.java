@@ -28,6 +28,8 @@ class SecretsTest {
         "backup verify one s3://id:KEY@b/p",
         "backup verify KEY",
         "bakup URL",
+        "bakup azure://c/p?account-name=a&account-key=KEY",
+        "backup verify one azblob://c/p?sas-token=sig%3DKEY",
         "restore one --log two --to URL",
         "log-backup start one URL",
         "log-backup strat URL",

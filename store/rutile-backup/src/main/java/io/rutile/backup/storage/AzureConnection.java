@@ -1,0 +1,186 @@
+package io.rutile.backup.storage;
+
+import com.azure.core.http.HttpClient;
+import com.azure.core.http.jdk.httpclient.JdkHttpClientBuilder;
+import com.azure.storage.blob.BlobContainerClient;
+import com.azure.storage.blob.BlobServiceClientBuilder;
+import com.azure.storage.blob.BlobServiceVersion;
+import com.azure.storage.blob.models.BlobStorageException;
+import com.azure.storage.blob.models.CustomerProvidedKey;
+import com.azure.storage.common.StorageSharedKeyCredential;
+import com.azure.storage.common.policy.RequestRetryOptions;
+import com.azure.storage.common.policy.RetryPolicyType;
+import io.rutile.base.text.Causes;
+import io.rutile.proto.backup.AzureBlobStorage;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The SDK client of one container. It signs with the request's SAS, or else with an account key, or
+ * else with this machine's {@link AzureIdentity}. SDK exceptions may quote credentials, so they
+ * never leave this class, not even as a cause. Safe for use by any thread.
+ */
+final class AzureConnection {
+  /** Has every feature used here. The SDK's default is too new for some regions and emulators. */
+  private static final BlobServiceVersion VERSION = BlobServiceVersion.V2023_11_03;
+
+  private static final int ATTEMPTS = 5;
+  private static final Duration FIRST_BACKOFF = Duration.ofMillis(100);
+  private static final Duration BACKOFF_MAX = Duration.ofSeconds(5);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private static final Pattern SIGNATURE = Pattern.compile("\\bsig=([^&]+)");
+  private static final Pattern MESSAGE = Pattern.compile("<Message>([^<\\n]*)");
+
+  /** A request, whose HTTP calls the SDK repeats if they fail for a transient reason. */
+  @FunctionalInterface
+  interface Request<T> {
+    T send(BlobContainerClient container) throws IOException;
+  }
+
+  /** One for the process, since the SDK offers no way to close a client and its thread. */
+  static final class SharedHttp {
+    static final HttpClient CLIENT =
+        new JdkHttpClientBuilder()
+            .connectionTimeout(CONNECT_TIMEOUT)
+            .writeTimeout(TIMEOUT)
+            .responseTimeout(TIMEOUT)
+            .readTimeout(TIMEOUT)
+            .build();
+
+    private SharedHttp() {}
+  }
+
+  private final AzureBlobStorage azure;
+  private final @Nullable AzureIdentity identity;
+  private final BlobContainerClient container;
+
+  AzureConnection(AzureBlobStorage given, Map<String, String> environment, HttpClient http) {
+    azure = AzureOptions.complete(given.toBuilder(), environment).build();
+    String endpoint =
+        Endpoints.resolve(azure.getEndpoint())
+            .map(URI::toString)
+            .map(text -> text.replaceFirst("^(https://[^/]+):443(?!\\d)", "$1").replaceFirst("/+$", ""))
+            .orElse("https://" + azure.getAccountName() + ".blob.core.windows.net");
+    boolean keyless = azure.getAccessSig().isEmpty() && azure.getSharedKey().isEmpty();
+    if (!endpoint.startsWith("https:") && (keyless || azure.hasEncryptionKey())) {
+      throw StorageUrl.invalid(
+          keyless
+              ? "an http endpoint needs account-key or sas-token"
+              : "encryption-key needs an https endpoint");
+    }
+    try {
+      identity = keyless ? new AzureIdentity(environment, http) : null;
+      container = client(endpoint, http, identity);
+    } catch (RuntimeException e) {
+      throw StorageException.refused(
+          "invalid Azure options: " + redact(String.valueOf(e.getMessage()), azure));
+    }
+    // The SDK drops the parts of an endpoint that it does not expect.
+    if (!container.getAccountUrl().equalsIgnoreCase(endpoint)) {
+      throw StorageUrl.invalid(
+          "the endpoint must have the form https://HOST or http[s]://HOST:PORT/ACCOUNT");
+    }
+  }
+
+  private BlobContainerClient client(
+      String endpoint, HttpClient http, @Nullable AzureIdentity identity) {
+    BlobServiceClientBuilder builder =
+        new BlobServiceClientBuilder()
+            .endpoint(endpoint)
+            .httpClient(http)
+            .serviceVersion(VERSION)
+            .retryOptions(
+                new RequestRetryOptions(
+                    RetryPolicyType.EXPONENTIAL, ATTEMPTS, null, FIRST_BACKOFF, BACKOFF_MAX, null));
+    if (identity != null) {
+      builder.credential(identity);
+    } else if (!azure.getAccessSig().isEmpty()) {
+      builder.sasToken(azure.getAccessSig());
+    } else {
+      builder.credential(
+          new StorageSharedKeyCredential(azure.getAccountName(), azure.getSharedKey()));
+    }
+    if (azure.hasEncryptionKey()) {
+      builder.customerProvidedKey(
+          new CustomerProvidedKey(azure.getEncryptionKey().getEncryptionKey()));
+    }
+    if (!azure.getEncryptionScope().isEmpty()) {
+      builder.encryptionScope(azure.getEncryptionScope());
+    }
+    return builder.buildClient().getBlobContainerClient(azure.getBucket());
+  }
+
+  /**
+   * @param what begins the message of a failure
+   */
+  <T> T call(String what, Request<T> request) {
+    try {
+      return request.send(container);
+    } catch (IOException | RuntimeException e) {
+      throw translate(what, e);
+    }
+  }
+
+  /** The SDK wraps a failure in several layers, which differ between its code paths. */
+  private StorageException translate(String what, Exception failure) {
+    IOException cause = Secrets.withoutMessage(failure);
+    boolean network = false;
+    for (Throwable layer = failure; layer != null; layer = layer.getCause()) {
+      if (layer instanceof AzureIdentity.Failure unauthenticated) {
+        return unauthenticated.error;
+      }
+      if (layer instanceof BlobStorageException answer) {
+        return StorageException.ofStatus(
+            answer.getStatusCode(), what + ": " + redact(describe(answer)), cause);
+      }
+      if (layer instanceof InterruptedException) {
+        Thread.currentThread().interrupt();
+      }
+      network |= layer instanceof IOException || layer instanceof TimeoutException;
+    }
+    String text = what + ": " + redact(Causes.describe(failure));
+    return network ? StorageException.disturbed(text, cause) : StorageException.failed(text, cause);
+  }
+
+  /** Leaves out the details of the body, which repeat the signed parts of the request. */
+  private static String describe(BlobStorageException answer) {
+    Matcher message = MESSAGE.matcher(String.valueOf(answer.getMessage()));
+    return "status "
+        + answer.getStatusCode()
+        + (answer.getErrorCode() == null ? "" : " " + answer.getErrorCode())
+        + (message.find() ? ": " + message.group(1) : "");
+  }
+
+  private String redact(String message) {
+    return redact(identity == null ? message : identity.redact(message), azure);
+  }
+
+  private static String redact(String message, AzureBlobStorage azure) {
+    Matcher found = SIGNATURE.matcher(azure.getAccessSig());
+    String signature = found.find() ? found.group(1) : "";
+    return Secrets.mask(
+        message,
+        signature,
+        decoded(signature),
+        azure.getSharedKey(),
+        azure.getEncryptionKey().getEncryptionKey());
+  }
+
+  private static String decoded(String signature) {
+    try {
+      return URLDecoder.decode(signature.replace("+", "%2B"), StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      return signature;
+    }
+  }
+}

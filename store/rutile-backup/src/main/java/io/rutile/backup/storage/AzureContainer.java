@@ -1,0 +1,257 @@
+package io.rutile.backup.storage;
+
+import com.azure.core.http.HttpClient;
+import com.azure.core.util.BinaryData;
+import com.azure.core.util.Context;
+import com.azure.storage.blob.BlobContainerClient;
+import com.azure.storage.blob.models.AccessTier;
+import com.azure.storage.blob.models.BlobErrorCode;
+import com.azure.storage.blob.models.BlobItem;
+import com.azure.storage.blob.models.BlobListDetails;
+import com.azure.storage.blob.models.BlobRange;
+import com.azure.storage.blob.models.BlobStorageException;
+import com.azure.storage.blob.models.ListBlobsOptions;
+import com.azure.storage.blob.options.BlobInputStreamOptions;
+import com.azure.storage.blob.options.BlockBlobCommitBlockListOptions;
+import com.azure.storage.blob.options.BlockBlobSimpleUploadOptions;
+import com.azure.storage.blob.options.BlockBlobStageBlockOptions;
+import com.azure.storage.blob.specialized.BlockBlobClient;
+import io.rutile.base.clock.Randoms;
+import io.rutile.proto.backup.AzureBlobStorage;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A container of Azure Blob Storage. An upload or a download holds one block in memory. A larger
+ * object is staged block by block and appears when its block list is committed; Azure discards the
+ * blocks of an interrupted upload after a week. The server checks the MD5 of every block.
+ */
+final class AzureContainer implements ObjectStorage {
+  private static final int BLOCK_BYTES = 4 << 20;
+  private static final int BLOCKS_MAX = 50_000;
+
+  /** All block IDs of a blob must be equally long. This is the length of a UUID, which BR uses. */
+  private static final int BLOCK_ID_BYTES = 36;
+
+  private final String folder;
+  private final @Nullable AccessTier tier;
+  private final AzureConnection connection;
+
+  AzureContainer(AzureBlobStorage azure) {
+    this(azure, System.getenv(), AzureConnection.SharedHttp.CLIENT);
+  }
+
+  AzureContainer(AzureBlobStorage azure, Map<String, String> environment, HttpClient http) {
+    if (azure.getBucket().isEmpty()) {
+      throw StorageException.unsupported("the request names no Azure container");
+    }
+    this.folder = StorageUrl.folder(azure.getPrefix());
+    this.tier = tier(azure.getStorageClass());
+    this.connection = new AzureConnection(azure, environment, http);
+  }
+
+  /** Null for the account's default. */
+  private static @Nullable AccessTier tier(String name) {
+    if (name.isEmpty()) {
+      return null;
+    }
+    return AccessTier.values().stream()
+        .filter(tier -> tier.toString().equalsIgnoreCase(name))
+        .findFirst()
+        .orElseThrow(() -> StorageUrl.invalid("access-tier must be Hot, Cool, Cold or Archive"));
+  }
+
+  private BlockBlobClient blob(BlobContainerClient container, String name) {
+    return container.getBlobClient(folder + name).getBlockBlobClient();
+  }
+
+  @Override
+  public void write(String name, Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      put(name, in, Files.size(file));
+    } catch (IOException e) {
+      throw StorageException.failed("failed to read " + file, e);
+    }
+  }
+
+  @Override
+  public void write(String name, byte[] content) {
+    try {
+      put(name, new ByteArrayInputStream(content), content.length);
+    } catch (IOException e) {
+      throw new IllegalStateException("failed to read an array", e);
+    }
+  }
+
+  private void put(String name, InputStream content, long size) throws IOException {
+    String what = "failed to put object " + name;
+    if (size <= BLOCK_BYTES) {
+      byte[] bytes = next(content, size);
+      BlockBlobSimpleUploadOptions upload =
+          new BlockBlobSimpleUploadOptions(BinaryData.fromBytes(bytes))
+              .setContentMd5(md5(bytes))
+              .setTier(tier);
+      connection.call(
+          what, container -> blob(container, name).uploadWithResponse(upload, null, Context.NONE));
+      return;
+    }
+    long step = Math.max(BLOCK_BYTES, Math.ceilDiv(size, BLOCKS_MAX));
+    List<String> blocks = new ArrayList<>();
+    for (long offset = 0; offset < size; offset += step) {
+      blocks.add(stage(name, next(content, Math.min(step, size - offset))));
+    }
+    BlockBlobCommitBlockListOptions commit =
+        new BlockBlobCommitBlockListOptions(blocks).setTier(tier);
+    connection.call(
+        what,
+        container -> blob(container, name).commitBlockListWithResponse(commit, null, Context.NONE));
+  }
+
+  /** Returns the block's ID, which is random so that concurrent uploads cannot mix their blocks. */
+  private String stage(String name, byte[] bytes) {
+    byte[] random = new byte[BLOCK_ID_BYTES];
+    Randoms.secure().nextBytes(random);
+    String id = Base64.getEncoder().encodeToString(random);
+    BlockBlobStageBlockOptions block =
+        new BlockBlobStageBlockOptions(id, BinaryData.fromBytes(bytes)).setContentMd5(md5(bytes));
+    connection.call(
+        "failed to put a block of object " + name,
+        container -> blob(container, name).stageBlockWithResponse(block, null, Context.NONE));
+    return id;
+  }
+
+  private static byte[] next(InputStream content, long length) throws IOException {
+    byte[] bytes = new byte[Math.toIntExact(length)];
+    if (content.readNBytes(bytes, 0, bytes.length) < length) {
+      throw new EOFException("the file shrank during its upload");
+    }
+    return bytes;
+  }
+
+  private static byte[] md5(byte[] bytes) {
+    try {
+      return MessageDigest.getInstance("MD5").digest(bytes);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("the JDK does not provide MD5", e);
+    }
+  }
+
+  @Override
+  public InputStream read(String name, long offset) {
+    return stream(name, new BlobRange(offset));
+  }
+
+  @Override
+  public InputStream read(String name, long offset, long length) {
+    return length == 0 ? InputStream.nullInputStream() : stream(name, new BlobRange(offset, length));
+  }
+
+  @Override
+  public byte[] read(String name) {
+    return connection.call(
+        "failed to get object " + name,
+        container -> {
+          try (InputStream in = open(container, name, new BlobRange(0))) {
+            return in.readAllBytes();
+          }
+        });
+  }
+
+  /** The stream fails if the blob is replaced between two of its blocks. */
+  private InputStream open(BlobContainerClient container, String name, BlobRange range) {
+    return blob(container, name)
+        .openInputStream(new BlobInputStreamOptions().setRange(range).setBlockSize(BLOCK_BYTES));
+  }
+
+  /** Reading sends further requests, whose failures need the same translation as the first. */
+  private InputStream stream(String name, BlobRange range) {
+    String what = "failed to get object " + name;
+    return new FilterInputStream(connection.call(what, container -> open(container, name, range))) {
+      @Override
+      public int read() throws IOException {
+        byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+      }
+
+      @Override
+      public int read(byte[] buffer, int offset, int length) throws IOException {
+        try {
+          return length == 0 ? 0 : connection.call(what, _ -> in.read(buffer, offset, length));
+        } catch (StorageException e) {
+          throw new IOException(e.what(), e);
+        }
+      }
+    };
+  }
+
+  @Override
+  public long size(String name) {
+    return connection.call(
+        "failed to head object " + name,
+        container -> blob(container, name).getProperties().getBlobSize());
+  }
+
+  @Override
+  public boolean exists(String name) {
+    return connection.call(
+        "failed to head object " + name,
+        container -> ifPresent(() -> blob(container, name).getProperties()));
+  }
+
+  @Override
+  public void delete(String name) {
+    boolean unused =
+        connection.call(
+            "failed to delete object " + name,
+            container -> ifPresent(() -> blob(container, name).delete()));
+  }
+
+  /** Whether the blob existed. A missing container is a failure, and not an empty storage. */
+  private static boolean ifPresent(Runnable request) {
+    try {
+      request.run();
+      return true;
+    } catch (BlobStorageException e) {
+      if (BlobErrorCode.BLOB_NOT_FOUND.equals(e.getErrorCode())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public List<String> list(String prefix) {
+    ListBlobsOptions options =
+        new ListBlobsOptions()
+            .setPrefix(folder + prefix)
+            .setDetails(new BlobListDetails().setRetrieveMetadata(true));
+    return connection.call(
+        "failed to list objects",
+        container ->
+            container.listBlobs(options, null).stream()
+                .filter(item -> !isDirectory(item))
+                .map(item -> item.getName().substring(folder.length()))
+                .sorted()
+                .toList());
+  }
+
+  /** An account with a hierarchical namespace lists its directories as empty blobs. */
+  private static boolean isDirectory(BlobItem item) {
+    return item.getMetadata() != null && "true".equals(item.getMetadata().get("hdi_isfolder"));
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,146 @@
+package io.rutile.backup.storage;
+
+import static java.net.HttpURLConnection.HTTP_UNAUTHORIZED;
+
+import com.google.api.client.googleapis.json.GoogleJsonResponseException;
+import com.google.api.client.http.HttpResponseException;
+import com.google.api.client.http.HttpTransport;
+import com.google.api.client.http.javanet.NetHttpTransport;
+import com.google.api.client.json.gson.GsonFactory;
+import com.google.api.client.util.BackOff;
+import com.google.api.client.util.BackOffUtils;
+import com.google.api.client.util.ExponentialBackOff;
+import com.google.api.client.util.Sleeper;
+import com.google.api.services.storage.Storage;
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.text.Causes;
+import io.rutile.proto.backup.GCS;
+import java.io.IOException;
+import java.net.URI;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends requests to the JSON API of GCS, and repeats those that fail for a transient reason. The
+ * library's exceptions may quote credentials, so they never leave this class, not even as a cause.
+ * Safe for use by any thread.
+ */
+final class GcsConnection {
+  private static final int ATTEMPTS = 5;
+
+  /** The waits add up to over a second, since GCS allows one write per second to the same name. */
+  private static final int FIRST_BACKOFF_MILLIS = 200;
+
+  private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
+  private static final int READ_TIMEOUT_MILLIS = 60_000;
+
+  /** A repeatable request. */
+  @FunctionalInterface
+  interface Request<T extends @Nullable Object> {
+    T send(Storage.Objects objects) throws IOException;
+  }
+
+  private final HttpTransport transport = new NetHttpTransport();
+  private final String root;
+  private final GcsCredentials credentials;
+
+  GcsConnection(GCS gcs) {
+    // BR's endpoint includes the path of the API, which the library adds by itself.
+    root =
+        Endpoints.resolve(gcs.getEndpoint())
+            .map(URI::toString)
+            .map(endpoint -> endpoint.replaceFirst("(/storage/v1)?/*$", "") + "/")
+            .orElse(Storage.DEFAULT_ROOT_URL);
+    credentials = new GcsCredentials(gcs, root.startsWith("https:"), transport);
+  }
+
+  /**
+   * @param what begins the message of a failure
+   */
+  <T extends @Nullable Object> T call(String what, Request<T> request) {
+    BackOff backOff =
+        new ExponentialBackOff.Builder()
+            .setInitialIntervalMillis(FIRST_BACKOFF_MILLIS)
+            .setMultiplier(2)
+            .build();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return sendAuthorized(request);
+      } catch (IOException | RuntimeException e) {
+        StorageException failure = translate(what, e);
+        if (failure.category() != ErrorCategory.RETRY_LATER
+            || attempt == ATTEMPTS
+            || !await(backOff)) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  /** A token can be revoked, or expire early by the server's clock, so a rejected one is renewed. */
+  private <T extends @Nullable Object> T sendAuthorized(Request<T> request) throws IOException {
+    try {
+      return request.send(objects(credentials.authorization(false)));
+    } catch (HttpResponseException e) {
+      if (e.getStatusCode() != HTTP_UNAUTHORIZED) {
+        throw e;
+      }
+      return request.send(objects(credentials.authorization(true)));
+    }
+  }
+
+  private Storage.Objects objects(@Nullable String authorization) {
+    return new Storage.Builder(
+            transport,
+            GsonFactory.getDefaultInstance(),
+            request -> {
+              request.setConnectTimeout(CONNECT_TIMEOUT_MILLIS).setReadTimeout(READ_TIMEOUT_MILLIS);
+              // A redirect would turn an upload into a GET.
+              request.setFollowRedirects(false).setLoggingEnabled(false);
+              request.getHeaders().setAuthorization(authorization);
+            })
+        .setRootUrl(root)
+        .setApplicationName("rutile")
+        .build()
+        .objects();
+  }
+
+  /** False if the thread was interrupted. */
+  private static boolean await(BackOff backOff) {
+    try {
+      return BackOffUtils.next(Sleeper.DEFAULT, backOff);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private StorageException translate(String what, Exception failure) {
+    if (failure instanceof StorageException translated) {
+      return translated;
+    }
+    String text = what + ": " + credentials.redact(describe(failure));
+    IOException cause = Secrets.withoutMessage(failure);
+    return switch (failure) {
+      case HttpResponseException answer ->
+          StorageException.ofStatus(answer.getStatusCode(), text, cause);
+      case IOException _ -> StorageException.disturbed(text, cause);
+      default -> StorageException.failed(text, cause);
+    };
+  }
+
+  private static String describe(Exception failure) {
+    if (!(failure instanceof HttpResponseException answer)) {
+      return Causes.describe(failure);
+    }
+    String reason =
+        answer instanceof GoogleJsonResponseException json && json.getDetails() != null
+            ? json.getDetails().getMessage()
+            : answer.getContent();
+    if (reason == null || reason.isBlank()) {
+      reason = answer.getStatusMessage();
+    }
+    return "status " + answer.getStatusCode() + (reason == null ? "" : ": " + reason.strip());
+  }
+}

@@ -1,0 +1,48 @@
+package io.rutile.backup.storage;
+
+import io.rutile.base.config.Nearest;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The query of a storage URL, read by BR's rules: names ignore case and may use underscores, the
+ * first value of a name counts, and unknown names are ignored. The exception is a name that is a
+ * typo of a known one, which is rejected: ignoring {@code endpont} would send the backup to the
+ * public cloud. Immutable.
+ */
+final class UrlOptions {
+  /** Any shorter word is within two edits of {@code acl} or {@code sse}. */
+  private static final int TYPO_LENGTH_MIN = 5;
+
+  private final Map<String, String> given = new HashMap<>();
+
+  UrlOptions(String query, List<String> names) {
+    for (String pair : query.split("&", -1)) {
+      String[] parts = pair.split("=", 2);
+      String name =
+          StorageUrl.unescape(parts[0], "an option").toLowerCase(Locale.ROOT).replace('_', '-');
+      if (names.contains(name)) {
+        given.putIfAbsent(name, parts.length < 2 ? "" : StorageUrl.unescape(parts[1], name));
+      } else if (name.length() >= TYPO_LENGTH_MIN
+          && Nearest.to(name, names) instanceof String meant) {
+        throw StorageUrl.invalid("unknown option " + name + "; did you mean " + meant + "?");
+      }
+    }
+  }
+
+  boolean has(String name) {
+    return given.containsKey(name);
+  }
+
+  /** Empty if the option is missing. */
+  String text(String name) {
+    return given.getOrDefault(name, "");
+  }
+
+  /** The option, or else a variable of the environment, or else the empty string. */
+  String text(String name, Map<String, String> environment, String variable) {
+    return text(name).isEmpty() ? environment.getOrDefault(variable, "") : text(name);
+  }
+}

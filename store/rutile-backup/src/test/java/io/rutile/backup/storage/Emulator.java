@@ -1,0 +1,98 @@
+package io.rutile.backup.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** A cloud emulator from the PATH, running on loopback. {@code .ci/install-emulators} has them. */
+final class Emulator implements AutoCloseable {
+  private final Process process;
+  private final int port;
+
+  private Emulator(Process process, int port) {
+    this.process = process;
+    this.port = port;
+  }
+
+  /**
+   * @param command words between spaces, in which {@code PORT} stands for a free port
+   */
+  static Emulator start(Path directory, String command, Map<String, String> environment)
+      throws IOException {
+    int port;
+    try (ServerSocket free = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+      port = free.getLocalPort();
+    }
+    String[] words = command.replace("PORT", String.valueOf(port)).split(" ");
+    assumeTrue(
+        Stream.of(System.getenv("PATH").split(File.pathSeparator))
+            .anyMatch(entry -> Files.isExecutable(Path.of(entry, words[0]))),
+        words[0] + " is not on the PATH; see .ci/install-emulators");
+    Path log = directory.resolve("emulator.log");
+    ProcessBuilder builder =
+        new ProcessBuilder(words)
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
+    builder.environment().putAll(environment);
+    Emulator emulator = new Emulator(builder.start(), port);
+    try {
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .until(() -> !emulator.process.isAlive() || emulator.isListening());
+      assertThat(emulator.process.isAlive()).as(Files.readString(log)).isTrue();
+      return emulator;
+    } catch (RuntimeException e) {
+      emulator.close();
+      throw e;
+    }
+  }
+
+  private boolean isListening() {
+    try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  int port() {
+    return port;
+  }
+
+  /** Sends a request that must succeed, and returns the body of its response. */
+  String send(String method, String target, String json) throws IOException, InterruptedException {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + target))
+            .version(HttpClient.Version.HTTP_1_1)
+            .header("Content-Type", "application/json")
+            .method(method, HttpRequest.BodyPublishers.ofString(json))
+            .build();
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+      assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+      return response.body();
+    }
+  }
+
+  @Override
+  public void close() {
+    process.descendants().forEach(ProcessHandle::destroyForcibly);
+    process.destroyForcibly().onExit().join();
+  }
+}
