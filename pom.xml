@@ -65,6 +65,7 @@
     <google.api.version>2.9.4</google.api.version>
     <google.auth.version>1.61.0</google.auth.version>
     <google.http.version>2.2.1</google.http.version>
+    <google.kms.version>v1-rev20260319-2.0.0</google.kms.version>
     <google.storage.version>v1-rev20261107-2.9.2</google.storage.version>
     <grpc.version>1.85.1</grpc.version>
     <guava.version>33.6.0-jre</guava.version>
@@ -258,6 +259,11 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.google.apis</groupId>
+        <artifactId>google-api-services-cloudkms</artifactId>
+        <version>${google.kms.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.apis</groupId>
@@ -566,6 +572,11 @@
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>
         <version>${uplot.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>kms</artifactId>
+        <version>${awssdk.version}</version>
       </dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId>

@@ -4,6 +4,7 @@ import io.rutile.backup.limit.ConcurrencyLimit;
 import io.rutile.backup.limit.MemoryReservation;
 import io.rutile.backup.log.LogApply;
 import io.rutile.backup.log.LogGap;
+import io.rutile.backup.log.SealedKeys;
 import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
@@ -76,6 +77,7 @@ public final class Importer {
   private final SpeedLimits speedLimits;
   private final ConcurrencyLimit downloads;
   private final ConcurrencyLimit applies;
+  private final SealedKeys logKeys = new SealedKeys();
   private volatile ImportSettings settings;
 
   /**
@@ -186,7 +188,7 @@ public final class Importer {
       memory.replace(applyBytes(request));
       Region region =
           region(request.getContext().getRegionId()).orElse(Region.getDefaultInstance());
-      LogApply apply = new LogApply(parts.store(), parts.storages(), parts.clock(), request);
+      LogApply apply = new LogApply(parts.store(), parts.storages(), logKeys, parts.clock(), request);
       parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keysOf(region), apply::run);
     } finally {
       applies.release();
@@ -407,6 +409,7 @@ public final class Importer {
 
   /** Removes files that no region will take in any more. */
   public void tidy() {
+    logKeys.clear();
     parts.files().tidy(this::region);
   }
 }

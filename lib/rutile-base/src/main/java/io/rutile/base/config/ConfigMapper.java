@@ -251,9 +251,18 @@ public final class ConfigMapper<T extends Record> {
         : value;
   }
 
-  /** The values of all items by key, null where they are derived and not yet known. */
+  /**
+   * The values of all items by key, null where they are derived and not yet known. Secrets that are
+   * set are masked.
+   */
   public Map<String, @Nullable Object> values(T config) {
-    return values(config, false);
+    Map<String, @Nullable Object> values = values(config, false);
+    for (Item item : items.values()) {
+      if (item.declared().secret() && !"".equals(values.get(item.key()))) {
+        values.put(item.key(), TomlReader.MASK);
+      }
+    }
+    return values;
   }
 
   private Map<String, @Nullable Object> values(T config, boolean internal) {
@@ -267,8 +276,8 @@ public final class ConfigMapper<T extends Record> {
 
   /** Keys whose values differ. */
   public Set<String> differences(T one, T other) {
-    Map<String, @Nullable Object> differing = values(one);
-    Map<String, @Nullable Object> others = values(other);
+    Map<String, @Nullable Object> differing = values(one, false);
+    Map<String, @Nullable Object> others = values(other, false);
     differing.entrySet().removeIf(e -> Objects.equals(e.getValue(), others.get(e.getKey())));
     return differing.keySet();
   }
@@ -316,7 +325,7 @@ public final class ConfigMapper<T extends Record> {
 
   /** An item's value as it stands in a file, for {@link ConfigFile}. */
   public String toml(T config, String key) {
-    Object value = values(config).get(key);
+    Object value = values(config, false).get(key);
     if (value == null) {
       throw new IllegalArgumentException("not set: " + key);
     }

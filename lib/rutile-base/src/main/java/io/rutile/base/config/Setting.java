@@ -53,6 +53,9 @@ public @interface Setting {
   /** Whether it may change while the process runs: then somebody has to follow the change. */
   boolean online() default false;
 
+  /** Whether it is a credential, which is masked wherever the configuration is shown. */
+  boolean secret() default false;
+
   /** Whether only code can set it, as tests do. */
   boolean internal() default false;
 }

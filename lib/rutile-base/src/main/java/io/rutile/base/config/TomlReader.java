@@ -17,6 +17,8 @@ import org.tomlj.TomlTable;
 
 /** Reads one file; collects all that is wrong instead of stopping at the first. */
 final class TomlReader {
+  static final String MASK = "xxxxxx";
+
   /** Keys whose values no complaint quotes, such as the KMS credentials in a file for TiKV. */
   private static final Pattern SECRET_KEY =
       Pattern.compile("secret|password|credential|session.token|access.key|master.key(?!\\.type$)");
@@ -178,7 +180,7 @@ final class TomlReader {
   }
 
   private static String assignment(String key, Object toml) {
-    return key + " = " + (SECRET_KEY.matcher(key).find() ? "xxxxxx" : show(toml));
+    return key + " = " + (SECRET_KEY.matcher(key).find() ? MASK : show(toml));
   }
 
   private static String show(Object toml) {

@@ -26,32 +26,16 @@ public record EncryptionSettings(
             byDefault = "7d",
             min = "1m")
         Duration rotation,
-    @Section("master-key") MasterKeyFile masterKey,
-    @Section("previous-master-key") MasterKeyFile previousMasterKey) {
+    @Section("master-key") MasterKeySettings masterKey,
+    @Section("previous-master-key") MasterKeySettings previousMasterKey) {
   private static final String PLAIN = "plaintext";
 
-  /** Where a master key is. */
-  public record MasterKeyFile(
-      @Setting(
-              about = "Source of the master key.",
-              byDefault = PLAIN,
-              oneOf = {PLAIN, "file"})
-          String type,
-      @Setting(
-              about =
-                  "Path of the master key file: 64 hexadecimal digits, outside the data directory.")
-          String path) {
-    Optional<MasterKey> read() {
-      return type.equals(PLAIN) ? Optional.empty() : Optional.of(MasterKey.read(Path.of(path)));
-    }
-  }
-
   public EncryptionSettings {
-    if (!method.equals(PLAIN) && masterKey.type().equals(PLAIN)) {
+    if (!method.equals(PLAIN) && !masterKey.isSet()) {
       throw new IllegalArgumentException(
           "data-encryption-method = \""
               + method
-              + "\" needs a master key: master-key.type = \"file\" and master-key.path");
+              + "\" needs a master key: set master-key.type to \"file\" or \"kms\"");
     }
   }
 
@@ -64,19 +48,20 @@ public record EncryptionSettings(
    *
    * @param inUse the ids of the keys that its files are encrypted with, each with one such file
    * @throws EngineException if one of those keys cannot be obtained
+   * @throws KmsException if the master key is in a KMS that cannot be asked
    */
-  public @Nullable FileKeys keys(Path directory, Map<Long, Path> inUse, Clock clock) {
+  public @Nullable FileKeys keys(Path directory, Map<Long, Path> inUse, Kms.Connector kms, Clock clock) {
     if (inUse.isEmpty() && !encrypts()) {
       return null;
     }
     if (!inUse.isEmpty() && !FileKeys.exist(directory)) {
       throw unreadable(inUse, FileKeys.fileIn(directory) + " is missing: restore it");
     }
-    MasterKey master =
+    MasterKeySource master =
         masterKey
-            .read()
+            .open(kms)
             .orElseThrow(() -> unreadable(inUse, "security.encryption.master-key is not set"));
-    Optional<MasterKey> previous = previousMasterKey.read();
+    Optional<MasterKeySource> previous = previousMasterKey.open(kms);
     if (inUse.isEmpty()) {
       FileKeys.setAsideIfLocked(directory, master, previous, clock);
     }

@@ -22,6 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Data keys are never deleted, not even when encryption is turned off: no search can prove that
  * no file needs them, since it does not see a disk that is not mounted.
+ *
+ * <p>The master key stays in memory, so a KMS is needed only to open the keys, not to rotate them.
  */
 public final class FileKeys {
   /** Length of what an encrypted file begins with. */
@@ -75,16 +77,23 @@ public final class FileKeys {
    * and is now to be encrypted under a new master key.
    */
   static void setAsideIfLocked(
-      Path directory, MasterKey master, Optional<MasterKey> previous, Clock clock) {
+      Path directory,
+      MasterKeySource master,
+      Optional<? extends MasterKeySource> previous,
+      Clock clock) {
     KeyFile file = new KeyFile(fileIn(directory));
-    Optional<byte[]> sealed = file.sealed();
-    if (sealed.isPresent()
-        && sealed.flatMap(master::open).isEmpty()
-        && previous.flatMap(old -> sealed.flatMap(old::open)).isEmpty()) {
-      LOG.atWarn()
-          .addKeyValue("path", file.setAside(clock.wallMillis()))
-          .log("moved aside unused data keys that are sealed by another master key");
+    KeyFile.Sealed sealed = file.sealed().orElse(null);
+    List<String> refusals = new ArrayList<>();
+    if (sealed == null
+        || unseal(sealed, master, refusals).isPresent()
+        || previous.flatMap(old -> unseal(sealed, old, refusals)).isPresent()) {
+      return;
     }
+    // A KMS that refuses every request has not shown that the file is another key's.
+    MasterKey unused = master.sealingKey();
+    LOG.atWarn()
+        .addKeyValue("path", file.setAside(clock.wallMillis()))
+        .log("moved aside unused data keys that are sealed by another master key");
   }
 
   /**
@@ -93,35 +102,70 @@ public final class FileKeys {
    * @param previous the master key until now, when it is to be replaced by {@code master}
    * @param rotation after what time new files get a new key
    * @throws EngineException of kind INVALID_ARGUMENT when neither master key fits
+   * @throws KmsException when a KMS could not be asked; the key file is unchanged then
    */
   public static FileKeys open(
       Path directory,
-      MasterKey master,
-      Optional<MasterKey> previous,
+      MasterKeySource master,
+      Optional<? extends MasterKeySource> previous,
       DataCipher method,
       Duration rotation,
       Clock clock) {
     KeyFile file = new KeyFile(fileIn(directory));
-    Optional<byte[]> sealed = file.sealed();
-    if (sealed.isEmpty()) {
-      return new FileKeys(file, master, method, rotation, clock, new ArrayList<>());
+    KeyFile.Sealed sealed = file.sealed().orElse(null);
+    if (sealed == null) {
+      return new FileKeys(file, master.sealingKey(), method, rotation, clock, new ArrayList<>());
     }
-    Optional<byte[]> opened = sealed.flatMap(master::open);
-    if (opened.isPresent()) {
+    List<String> refusals = new ArrayList<>();
+    Unsealed current = unseal(sealed, master, refusals).orElse(null);
+    if (current != null) {
       file.sync();
-      return new FileKeys(
-          file, master, method, rotation, clock, KeyFile.decode(opened.orElseThrow()));
+      return new FileKeys(file, current.master(), method, rotation, clock, current.entries());
     }
     List<KeyFile.Entry> entries =
         previous
-            .flatMap(old -> old.open(sealed.orElseThrow()))
-            .map(KeyFile::decode)
-            .orElseThrow(() ->
-                new EngineException(
-                    EngineException.Kind.INVALID_ARGUMENT,
-                    file + ": failed to decrypt with either master-key or previous-master-key"));
-    file.write(master, entries);
-    return new FileKeys(file, master, method, rotation, clock, entries);
+            .flatMap(old -> unseal(sealed, old, refusals))
+            .orElseThrow(() -> wrongMasterKey(file, sealed, refusals))
+            .entries();
+    MasterKey next = master.sealingKey();
+    file.write(next, entries);
+    return new FileKeys(file, next, method, rotation, clock, entries);
+  }
+
+  private record Unsealed(MasterKey master, List<KeyFile.Entry> entries) {}
+
+  /**
+   * Empty if the source does not have the right key.
+   *
+   * @param refusals receives the answer of a KMS that says no
+   */
+  private static Optional<Unsealed> unseal(
+      KeyFile.Sealed sealed, MasterKeySource source, List<String> refusals) {
+    try {
+      return source
+          .openingKey(sealed.wrapped())
+          .flatMap(key ->
+              key.open(sealed.bytes()).map(plain -> new Unsealed(key, KeyFile.decode(plain))));
+    } catch (KmsException e) {
+      if (e.kind() != KmsException.Kind.REFUSED) {
+        throw e;
+      }
+      refusals.add(String.valueOf(e.getMessage()));
+      return Optional.empty();
+    }
+  }
+
+  private static EngineException wrongMasterKey(
+      KeyFile file, KeyFile.Sealed sealed, List<String> refusals) {
+    StringBuilder message =
+        new StringBuilder(
+            file + ": failed to decrypt with either master-key or previous-master-key");
+    WrappedKey wrapped = sealed.wrapped();
+    if (wrapped != null) {
+      message.append("; it needs a KMS key of vendor ").append(wrapped.vendor());
+    }
+    refusals.forEach(refusal -> message.append("; ").append(refusal));
+    return new EngineException(EngineException.Kind.INVALID_ARGUMENT, message.toString());
   }
 
   /**

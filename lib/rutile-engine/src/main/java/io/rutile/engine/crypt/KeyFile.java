@@ -18,13 +18,19 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of a store's data in one file, sealed by the master key. It is replaced as a whole, so
  * that a crash leaves the old one or the new one. Owned by {@link FileKeys}.
+ *
+ * <p>Format 1 is for a master key from a file. Format 2 is for one from a KMS, and has the wrapped
+ * master key before the sealed bytes, so that the two are always replaced together.
  */
 final class KeyFile {
-  private static final byte[] FORMAT = "rutile-keys 1\n".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] FORMAT_1 = "rutile-keys 1\n".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] FORMAT_2 = "rutile-keys 2\n".getBytes(StandardCharsets.US_ASCII);
+  private static final int CIPHERTEXT_BYTES_MAX = 0xFFFF;
 
   private final Path file;
 
@@ -35,23 +41,58 @@ final class KeyFile {
   /** One key, and when it was made. */
   record Entry(long id, long createdMillis, byte[] secret) {}
 
+  /** The contents of the file; {@code wrapped} is null in format 1. */
+  record Sealed(@Nullable WrappedKey wrapped, byte[] bytes) {}
+
   /** Empty when there is no such file. */
-  Optional<byte[]> sealed() {
+  Optional<Sealed> sealed() {
     try {
-      if (!Files.exists(file)) {
-        return Optional.empty();
-      }
-      byte[] bytes = Files.readAllBytes(file);
-      if (bytes.length < FORMAT.length
-          || !Arrays.equals(FORMAT, Arrays.copyOf(bytes, FORMAT.length))) {
-        throw new EngineException(
-            EngineException.Kind.CORRUPTION,
-            file + ": the key file is corrupt or has an unknown format");
-      }
-      return Optional.of(Arrays.copyOfRange(bytes, FORMAT.length, bytes.length));
+      return Files.exists(file) ? Optional.of(parse(Files.readAllBytes(file))) : Optional.empty();
     } catch (IOException e) {
       throw new EngineException(EngineException.Kind.IO, file + ": " + Causes.describe(e, file), e);
     }
+  }
+
+  private Sealed parse(byte[] bytes) {
+    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
+      byte[] format = in.readNBytes(FORMAT_1.length);
+      if (Arrays.equals(format, FORMAT_1)) {
+        return new Sealed(null, in.readAllBytes());
+      }
+      if (!Arrays.equals(format, FORMAT_2)) {
+        throw corrupt();
+      }
+      String vendor = in.readUTF();
+      byte[] ciphertext = new byte[in.readUnsignedShort()];
+      in.readFully(ciphertext);
+      return new Sealed(new WrappedKey(vendor, ciphertext, in.readUTF()), in.readAllBytes());
+    } catch (IOException e) {
+      throw corrupt();
+    }
+  }
+
+  private EngineException corrupt() {
+    return new EngineException(
+        EngineException.Kind.CORRUPTION,
+        file + ": the key file is corrupt or has an unknown format");
+  }
+
+  private static byte[] header(@Nullable WrappedKey wrapped) throws IOException {
+    if (wrapped == null) {
+      return FORMAT_1;
+    }
+    if (wrapped.ciphertext().length > CIPHERTEXT_BYTES_MAX) {
+      throw new IOException("the master key from the KMS is too long to store");
+    }
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      out.write(FORMAT_2);
+      out.writeUTF(wrapped.vendor());
+      out.writeShort(wrapped.ciphertext().length);
+      out.write(wrapped.ciphertext());
+      out.writeUTF(wrapped.keyVersion());
+    }
+    return bytes.toByteArray();
   }
 
   void write(MasterKey master, List<Entry> keys) {
@@ -67,7 +108,7 @@ final class KeyFile {
         }
       }
       byte[] sealed = master.seal(bytes.toByteArray());
-      AtomicFile.replace(file, Bytes.concat(FORMAT, sealed));
+      AtomicFile.replace(file, Bytes.concat(header(master.wrapped()), sealed));
     } catch (IOException e) {
       throw new EngineException(EngineException.Kind.IO, file + ": " + Causes.describe(e, file), e);
     }

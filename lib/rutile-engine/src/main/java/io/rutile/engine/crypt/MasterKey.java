@@ -11,28 +11,42 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.Objects;
 import java.util.Optional;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The key that people keep, in a file outside the data directory: 64 hexadecimal digits and a line
- * feed, as TiKV wants it. It encrypts only the keys of the data. Immutable.
+ * The AES-256 key that encrypts data keys, and nothing else. It is either read from a file outside
+ * the data directory (64 hexadecimal digits, as in TiKV), or unwrapped by a KMS. As a source it
+ * provides only itself. Immutable.
  */
-public final class MasterKey {
+public final class MasterKey implements MasterKeySource {
   public static final int NONCE_BYTES = 12;
+  public static final int KEY_BYTES = 32;
 
-  private static final int KEY_BYTES = 32;
   private static final int TAG_BITS = 128;
   private static final String MODE = "AES/GCM/NoPadding";
 
   private final SecretKeySpec key;
+  private final @Nullable WrappedKey wrapped;
   private final SecureRandom random = Randoms.secure();
 
-  private MasterKey(byte[] key) {
+  private MasterKey(byte[] key, @Nullable WrappedKey wrapped) {
     this.key = new SecretKeySpec(key, "AES");
+    this.wrapped = wrapped;
+  }
+
+  static MasterKey unwrapped(byte[] key, WrappedKey wrapped) {
+    if (key.length != KEY_BYTES) {
+      throw new KmsException(
+          KmsException.Kind.REFUSED,
+          "the KMS returned a key of " + key.length + " bytes instead of " + KEY_BYTES);
+    }
+    return new MasterKey(key, wrapped);
   }
 
   /**
@@ -51,7 +65,7 @@ public final class MasterKey {
     try {
       byte[] key = HexFormat.of().parseHex(text);
       if (key.length == KEY_BYTES) {
-        return new MasterKey(key);
+        return new MasterKey(key, null);
       }
     } catch (IllegalArgumentException e) {
       // The message below says what is wanted, and must not repeat what may be a secret.
@@ -61,6 +75,21 @@ public final class MasterKey {
         file
             + ": a master key must be 64 hexadecimal digits; generate one with 'openssl rand"
             + " -hex 32'");
+  }
+
+  /** What has to be stored with the bytes that this key seals; null for a key from a file. */
+  public @Nullable WrappedKey wrapped() {
+    return wrapped;
+  }
+
+  @Override
+  public MasterKey sealingKey() {
+    return this;
+  }
+
+  @Override
+  public Optional<MasterKey> openingKey(@Nullable WrappedKey stored) {
+    return Objects.equals(stored, wrapped) ? Optional.of(this) : Optional.empty();
   }
 
   /** A nonce, the encrypted bytes, and the tag that proves them. */

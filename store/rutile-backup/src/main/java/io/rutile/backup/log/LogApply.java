@@ -41,6 +41,7 @@ public final class LogApply {
 
   private final RegionGate store;
   private final StorageOpener storages;
+  private final SealedKeys sealer;
   private final Clock clock;
   private final ApplyRequest request;
   private final RegionContext context;
@@ -48,9 +49,10 @@ public final class LogApply {
   private List<Modify> batch = new ArrayList<>();
   private int batchBytes;
 
-  public LogApply(RegionGate store, StorageOpener storages, Clock clock, ApplyRequest request) {
+  public LogApply(RegionGate store, StorageOpener storages, SealedKeys sealer, Clock clock, ApplyRequest request) {
     this.store = store;
     this.storages = storages;
+    this.sealer = sealer;
     this.clock = clock;
     this.request = request;
     this.context = RegionContext.of(request.getContext());
@@ -73,7 +75,7 @@ public final class LogApply {
       for (int i = 0; i < metas.size(); i++) {
         KVMeta meta = metas.get(i);
         RewriteRule rule = i < rules.size() ? rules.get(i) : RewriteRule.getDefaultInstance();
-        new LogFrame(storage, meta, request).forEach(event -> take(event, meta, rule));
+        new LogFrame(storage, meta, request, sealer).forEach(event -> take(event, meta, rule));
       }
       flush();
       while (!inFlight.isEmpty()) {

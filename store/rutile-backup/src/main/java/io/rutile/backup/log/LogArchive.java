@@ -156,9 +156,8 @@ public final class LogArchive {
    * @param key of the log, if it is encrypted
    */
   public void read(LogFile file, CipherInfo key, Consumer<LogEvent> visitor) {
-    new LogFrame(
-            storage, file.toMeta().build(), ApplyRequest.newBuilder().setCipherInfo(key).build())
-        .forEach(visitor);
+    ApplyRequest keys = ApplyRequest.newBuilder().setCipherInfo(key).build();
+    new LogFrame(storage, file.toMeta().build(), keys, new SealedKeys()).forEach(visitor);
   }
 
   private static List<LogFile> select(

@@ -38,11 +38,11 @@ final class LogCipher {
    * @throws io.rutile.base.error.RutileException when the task asks for what cannot be had here:
    *     nothing may be logged then
    */
-  static LogCipher of(StreamBackupTaskSecurityConfig asked) {
+  static LogCipher of(StreamBackupTaskSecurityConfig asked, SealedKeys sealer) {
     return switch (asked.getEncryptionCase()) {
       case ENCRYPTION_NOT_SET -> NONE;
       case PLAINTEXT_DATA_KEY -> withKey(asked.getPlaintextDataKey());
-      case MASTER_KEY_CONFIG -> withNewKey(asked.getMasterKeyConfig());
+      case MASTER_KEY_CONFIG -> withNewKey(asked.getMasterKeyConfig(), sealer);
     };
   }
 
@@ -57,7 +57,7 @@ final class LogCipher {
             .build());
   }
 
-  private static LogCipher withNewKey(MasterKeyConfig masters) {
+  private static LogCipher withNewKey(MasterKeyConfig masters, SealedKeys sealer) {
     int keyBytes = FileCipher.keyBytes(masters.getEncryptionType());
     if (keyBytes == 0) {
       throw StorageException.refused("the task has master keys but no encryption method");
@@ -65,7 +65,7 @@ final class LogCipher {
     ByteString dataKey = random(keyBytes);
     MasterKeyBased.Builder sealed =
         MasterKeyBased.newBuilder()
-            .addDataKeyEncryptedContent(SealedKeys.seal(dataKey, masters.getMasterKeysList()));
+            .addDataKeyEncryptedContent(sealer.seal(dataKey, masters.getMasterKeysList()));
     return new LogCipher(
         CipherInfo.newBuilder()
             .setCipherType(masters.getEncryptionType())
@@ -101,14 +101,14 @@ final class LogCipher {
    * @param keys those of the one who restores
    * @throws StorageException when none of them is for this file
    */
-  static InputStream decrypt(InputStream stored, FileEncryptionInfo how, ApplyRequest keys) {
+  static InputStream decrypt(InputStream stored, FileEncryptionInfo how, ApplyRequest keys, SealedKeys sealer) {
     if (how.getFileIv().isEmpty()) {
       return stored;
     }
     CipherInfo key = keys.getCipherInfo();
     if (how.hasMasterKeyBased()) {
       ByteString dataKey =
-          SealedKeys.open(
+          sealer.open(
               how.getMasterKeyBased().getDataKeyEncryptedContentList(), keys.getMasterKeysList());
       key =
           CipherInfo.newBuilder()

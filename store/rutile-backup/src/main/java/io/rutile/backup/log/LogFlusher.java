@@ -20,6 +20,7 @@ final class LogFlusher {
 
   private final TaskContext context;
   private final FlushSignals signals;
+  private final SealedKeys sealer = new SealedKeys();
   private List<Taken> pending = List.of();
   private long flushedNanos;
 
@@ -83,7 +84,7 @@ final class LogFlusher {
       return;
     }
     LogTask task = context.task();
-    LogCipher cipher = LogCipher.of(task.info().getSecurityConfig());
+    LogCipher cipher = LogCipher.of(task.info().getSecurityConfig(), sealer);
     long flushTs = context.cluster.timestamp();
     try (ObjectStorage storage = context.openStorage()) {
       new LogFlush(storage, context.parts.storeId(), flushTs, cipher).write(pending);

@@ -33,6 +33,7 @@ final class LogFrame {
   private final ObjectStorage storage;
   private final KVMeta meta;
   private final ApplyRequest keys;
+  private final SealedKeys sealer;
   private byte[] head = {};
 
   /** Consumes plain bytes, and returns how many there were. */
@@ -44,10 +45,11 @@ final class LogFrame {
   /**
    * @param keys carries the keys of whoever restores
    */
-  LogFrame(ObjectStorage storage, KVMeta meta, ApplyRequest keys) {
+  LogFrame(ObjectStorage storage, KVMeta meta, ApplyRequest keys, SealedKeys sealer) {
     this.storage = storage;
     this.meta = meta;
     this.keys = keys;
+    this.sealer = sealer;
   }
 
   static byte[] compress(byte[] plain) {
@@ -107,7 +109,7 @@ final class LogFrame {
   }
 
   private InputStream decode(InputStream stored) throws IOException {
-    InputStream decrypted = LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), keys);
+    InputStream decrypted = LogCipher.decrypt(stored, meta.getFileEncryptionInfo(), keys, sealer);
     if (meta.getCompressionType() == CompressionType.UNKNOWN) {
       return decrypted;
     }

@@ -1,75 +1,166 @@
 package io.rutile.backup.log;
 
 import com.google.protobuf.ByteString;
+import io.rutile.backup.kms.CloudKms;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.crypt.Kms;
+import io.rutile.engine.crypt.KmsException;
 import io.rutile.engine.crypt.MasterKey;
+import io.rutile.engine.crypt.MasterKeySettings;
+import io.rutile.engine.crypt.MasterKeySource;
+import io.rutile.engine.crypt.WrappedKey;
 import io.rutile.proto.encryptionpb.EncryptedContent;
-import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The key of a log's files under a master key, in the form that TiKV and BR write and read. Of the
- * master keys that a request names, those in files of this machine can be used. Stateless.
+ * Seals the key of a log's files with a master key, in the envelope that TiKV and BR write and
+ * read. It remembers the keys that a KMS has provided, so that a running task outlasts an outage
+ * and a restore does not ask once per file. Safe for use by any thread.
  */
-final class SealedKeys {
+public final class SealedKeys {
   private static final String METHOD = "method";
   private static final String NONCE = "iv";
   private static final String TAG = "aes_gcm_tag";
-  private static final ByteString AES_GCM = ByteString.copyFromUtf8("aes256-gcm");
+  private static final String KMS_VENDOR = "kms_vendor";
+  private static final String KMS_CIPHERTEXT = "kms_ciphertext_key";
 
-  private SealedKeys() {}
+  /** Our addition, which TiKV and BR ignore. */
+  private static final String KMS_KEY_VERSION = "kms_key_version";
+
+  private static final ByteString AES_GCM = ByteString.copyFromUtf8("aes256-gcm");
+  private static final int KMS_SOURCES_MAX = 16;
+
+  private final Kms.Connector connector;
+
+  /** Oldest first. The settings include the credentials, so no caller gets another's keys. */
+  private final SequencedMap<MasterKeySettings, Optional<MasterKeySource>> kmsSources =
+      new LinkedHashMap<>();
+
+  public SealedKeys() {
+    this(CloudKms::new);
+  }
+
+  SealedKeys(Kms.Connector connector) {
+    this.connector = connector;
+  }
+
+  /** Forgets all keys and credentials. */
+  public synchronized void clear() {
+    kmsSources.clear();
+  }
 
   /** Seals by the first master key that can be used. */
-  static EncryptedContent seal(
-      ByteString dataKey, List<io.rutile.proto.encryptionpb.MasterKey> named) {
-    ByteString sealed = ByteString.copyFrom(usable(named).getFirst().seal(dataKey.toByteArray()));
+  EncryptedContent seal(ByteString dataKey, List<io.rutile.proto.encryptionpb.MasterKey> named) {
+    MasterKey master =
+        first(named, source -> Optional.of(source.sealingKey()))
+            .orElseThrow(() -> StorageException.refused("the log needs a master key"));
+    ByteString sealed = ByteString.copyFrom(master.seal(dataKey.toByteArray()));
     int tag = MasterKey.NONCE_BYTES + dataKey.size();
-    return EncryptedContent.newBuilder()
-        .putMetadata(METHOD, AES_GCM)
-        .putMetadata(NONCE, sealed.substring(0, MasterKey.NONCE_BYTES))
-        .putMetadata(TAG, sealed.substring(tag))
-        .setContent(sealed.substring(MasterKey.NONCE_BYTES, tag))
-        .build();
+    EncryptedContent.Builder envelope =
+        EncryptedContent.newBuilder()
+            .putMetadata(METHOD, AES_GCM)
+            .putMetadata(NONCE, sealed.substring(0, MasterKey.NONCE_BYTES))
+            .putMetadata(TAG, sealed.substring(tag))
+            .setContent(sealed.substring(MasterKey.NONCE_BYTES, tag));
+    WrappedKey wrapped = master.wrapped();
+    if (wrapped != null) {
+      envelope
+          .putMetadata(KMS_VENDOR, ByteString.copyFromUtf8(wrapped.vendor()))
+          .putMetadata(KMS_CIPHERTEXT, ByteString.copyFrom(wrapped.ciphertext()));
+      if (!wrapped.keyVersion().isEmpty()) {
+        envelope.putMetadata(KMS_KEY_VERSION, ByteString.copyFromUtf8(wrapped.keyVersion()));
+      }
+    }
+    return envelope.build();
   }
 
-  static ByteString open(
+  ByteString open(
       List<EncryptedContent> copies, List<io.rutile.proto.encryptionpb.MasterKey> named) {
-    for (MasterKey master : usable(named)) {
-      for (EncryptedContent copy : copies) {
-        ByteString sealed =
-            copy.getMetadataOrDefault(NONCE, ByteString.EMPTY)
-                .concat(copy.getContent())
-                .concat(copy.getMetadataOrDefault(TAG, ByteString.EMPTY));
-        Optional<byte[]> dataKey = master.open(sealed.toByteArray());
-        if (dataKey.isPresent()) {
-          return ByteString.copyFrom(dataKey.get());
-        }
-      }
-    }
-    throw StorageException.refused("the log is encrypted with a different master key");
+    return first(
+            named,
+            source -> copies.stream().flatMap(copy -> open(copy, source).stream()).findFirst())
+        .map(ByteString::copyFrom)
+        .orElseThrow(
+            () -> StorageException.refused("the log is encrypted with a different master key"));
   }
 
-  /** At least one. */
-  private static List<MasterKey> usable(List<io.rutile.proto.encryptionpb.MasterKey> named) {
-    List<MasterKey> keys = new ArrayList<>();
-    String reason = "none was given";
+  private static Optional<byte[]> open(EncryptedContent copy, MasterKeySource source) {
+    ByteString sealed = field(copy, NONCE).concat(copy.getContent()).concat(field(copy, TAG));
+    return source.openingKey(wrappedKey(copy)).flatMap(key -> key.open(sealed.toByteArray()));
+  }
+
+  private static @Nullable WrappedKey wrappedKey(EncryptedContent copy) {
+    if (!copy.containsMetadata(KMS_VENDOR)) {
+      return null;
+    }
+    // TiKV has two clients for Google Cloud KMS, and each writes its own name.
+    String vendor = field(copy, KMS_VENDOR).toStringUtf8();
+    return new WrappedKey(
+        vendor.equals("gcp_v2") ? "gcp" : vendor,
+        field(copy, KMS_CIPHERTEXT).toByteArray(),
+        field(copy, KMS_KEY_VERSION).toStringUtf8());
+  }
+
+  private static ByteString field(EncryptedContent copy, String name) {
+    return copy.getMetadataOrDefault(name, ByteString.EMPTY);
+  }
+
+  /**
+   * The first result that one of the master keys gives; empty if all could be used, in vain.
+   *
+   * @throws StorageException if there is no result and some master key could not be used
+   */
+  private <T> Optional<T> first(
+      List<io.rutile.proto.encryptionpb.MasterKey> named,
+      Function<MasterKeySource, Optional<T>> attempt) {
+    if (named.isEmpty()) {
+      throw StorageException.refused("the log needs a master key: none was given");
+    }
+    List<RuntimeException> failures = new ArrayList<>();
     for (io.rutile.proto.encryptionpb.MasterKey key : named) {
-      if (!key.hasFile()) {
-        reason = "only a master key file is supported, not a KMS";
-        continue;
-      }
       try {
-        keys.add(MasterKey.read(Path.of(key.getFile().getPath())));
-      } catch (EngineException e) {
-        reason = String.valueOf(e.getMessage());
+        Optional<T> result = source(MasterKeyMessages.toSettings(key)).flatMap(attempt);
+        if (result.isPresent()) {
+          return result;
+        }
+      } catch (EngineException | KmsException | IllegalArgumentException e) {
+        failures.add(e);
       }
     }
-    if (keys.isEmpty()) {
-      throw StorageException.refused("the log needs a master key: " + reason);
+    if (failures.isEmpty()) {
+      return Optional.empty();
     }
-    return keys;
+    String message =
+        "the log needs a master key: "
+            + failures.stream().map(Throwable::getMessage).collect(Collectors.joining("; "));
+    throw failures.stream()
+        .filter(e -> e instanceof KmsException kms && kms.kind() == KmsException.Kind.UNAVAILABLE)
+        .findFirst()
+        .map(outage -> StorageException.disturbed(message, outage))
+        .orElseGet(() -> StorageException.refused(message));
+  }
+
+  /** A key file is read every time, since it may be replaced. */
+  private Optional<MasterKeySource> source(MasterKeySettings settings) {
+    return settings.type().equals(MasterKeySettings.KMS)
+        ? kmsSource(settings)
+        : settings.open(connector);
+  }
+
+  private synchronized Optional<MasterKeySource> kmsSource(MasterKeySettings settings) {
+    Optional<MasterKeySource> source =
+        kmsSources.computeIfAbsent(settings, _ -> settings.open(connector));
+    if (kmsSources.size() > KMS_SOURCES_MAX) {
+      kmsSources.pollFirstEntry();
+    }
+    return source;
   }
 }

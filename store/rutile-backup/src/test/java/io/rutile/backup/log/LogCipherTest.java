@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.rutile.engine.crypt.FakeKms;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.DataFileInfo;
 import io.rutile.proto.backup.MasterKeyConfig;
@@ -27,16 +28,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LogCipherTest {
   private static final byte[] FILE = "the changes of a region".getBytes(StandardCharsets.UTF_8);
-  private static final MasterKey IN_A_SERVICE =
+  private static final MasterKey INCOMPLETE =
       MasterKey.newBuilder().setKms(MasterKeyKms.newBuilder().setVendor("aws")).build();
 
   @TempDir Path directory;
 
+  private final FakeKms kms = new FakeKms();
+  private final SealedKeys sealer = new SealedKeys(kms);
+  private final SealedKeys restorer = new SealedKeys(kms);
   private final DataFileInfo.Builder description = DataFileInfo.newBuilder();
 
   @Test
   void aTaskWithoutKeysIsLoggedAsItIs() {
-    LogCipher cipher = LogCipher.of(StreamBackupTaskSecurityConfig.getDefaultInstance());
+    LogCipher cipher = cipher(StreamBackupTaskSecurityConfig.getDefaultInstance());
 
     assertThat(cipher.encrypt(FILE, description)).isEqualTo(FILE);
     assertThat(description.hasFileEncryptionInfo()).isFalse();
@@ -50,7 +54,7 @@ class LogCipherTest {
             .setCipherKey(hex("07".repeat(24)))
             .build();
     LogCipher cipher =
-        LogCipher.of(StreamBackupTaskSecurityConfig.newBuilder().setPlaintextDataKey(key).build());
+        cipher(StreamBackupTaskSecurityConfig.newBuilder().setPlaintextDataKey(key).build());
 
     byte[] stored = cipher.encrypt(FILE, description);
 
@@ -71,7 +75,7 @@ class LogCipherTest {
             .setPlaintextDataKey(CipherInfo.newBuilder().setCipherKey(hex("07".repeat(16))))
             .build();
 
-    assertThatThrownBy(() -> LogCipher.of(task)).hasMessageContaining("no encryption method");
+    assertThatThrownBy(() -> cipher(task)).hasMessageContaining("no encryption method");
   }
 
   @Test
@@ -79,7 +83,7 @@ class LogCipherTest {
     MasterKey right = inAFile("11".repeat(32));
     MasterKey wrong = inAFile("22".repeat(32));
 
-    byte[] stored = LogCipher.of(under(IN_A_SERVICE, right)).encrypt(FILE, description);
+    byte[] stored = cipher(under(INCOMPLETE, right)).encrypt(FILE, description);
 
     FileEncryptionInfo how = description.getFileEncryptionInfo();
     assertThat(stored).isNotEqualTo(FILE);
@@ -90,8 +94,8 @@ class LogCipherTest {
 
   @Test
   void aTaskWhoseMasterKeyCannotBeHadIsRefused() {
-    assertThatThrownBy(() -> LogCipher.of(under(IN_A_SERVICE))).hasMessageContaining("not a KMS");
-    assertThatThrownBy(() -> LogCipher.of(under(at(directory.resolve("missing")))))
+    assertThatThrownBy(() -> cipher(under(INCOMPLETE))).hasMessageContaining("needs key-id");
+    assertThatThrownBy(() -> cipher(under(at(directory.resolve("missing")))))
         .hasMessageContaining("failed to read the master key");
   }
 
@@ -106,18 +110,77 @@ class LogCipherTest {
             .setContent(hex("84e5f23f95648fa247cb28eef53abec947dbf05ac953734618111583840bd980"))
             .build();
 
-    ByteString dataKey = SealedKeys.open(List.of(sealed), List.of(master));
+    ByteString dataKey = sealer.open(List.of(sealed), List.of(master));
 
     assertThat(dataKey)
         .isEqualTo(hex("25431587e9ecffc7c37f8d6d52a9bc3310651d46fb0e3bad2726c8f2db653749"));
-    assertThat(SealedKeys.seal(dataKey, List.of(master)).getMetadataMap())
+    assertThat(sealer.seal(dataKey, List.of(master)).getMetadataMap())
         .containsOnlyKeys("method", "iv", "aes_gcm_tag")
         .containsEntry("method", ByteString.copyFromUtf8("aes256-gcm"));
   }
 
-  private static byte[] decrypt(byte[] stored, FileEncryptionInfo how, ApplyRequest keys)
+  /** The same vector, with its key as a KMS returns it. */
+  @Test
+  void keysUnderAKmsAreSealedInTheFormOfTikv() {
+    ByteString key = hex("c3d99825f2181f4808acd2068eac7441a65bd428f14d2aab43fefc0129091139");
+    EncryptedContent sealed =
+        EncryptedContent.newBuilder()
+            .putMetadata("iv", hex("cafabd9672ca6c79a2fbdc22"))
+            .putMetadata("aes_gcm_tag", hex("79651c875f7941793d42bbd0af1cce7c"))
+            .putMetadata("kms_vendor", ByteString.copyFromUtf8("AWS"))
+            .putMetadata("kms_ciphertext_key", ByteString.copyFromUtf8("a:").concat(key))
+            .putMetadata("kms_key_version", ByteString.copyFromUtf8("v1"))
+            .setContent(hex("84e5f23f95648fa247cb28eef53abec947dbf05ac953734618111583840bd980"))
+            .build();
+
+    ByteString dataKey = sealer.open(List.of(sealed), List.of(inKms("a")));
+
+    assertThat(dataKey)
+        .isEqualTo(hex("25431587e9ecffc7c37f8d6d52a9bc3310651d46fb0e3bad2726c8f2db653749"));
+    assertThat(sealer.seal(dataKey, List.of(inKms("a"))).getMetadataMap().keySet())
+        .containsAll(sealed.getMetadataMap().keySet())
+        .contains("method");
+  }
+
+  @Test
+  void aKmsIsNeededOnlyForTheFirstFile() throws IOException {
+    byte[] first = cipher(under(inKms("a"))).encrypt(FILE, description);
+    FileEncryptionInfo how = description.getFileEncryptionInfo();
+    assertThat(decrypt(first, how, having(inKms("b"), inKms("a")))).isEqualTo(FILE);
+    kms.down = true;
+
+    byte[] second = cipher(under(inKms("a"))).encrypt(FILE, description);
+
+    assertThat(decrypt(second, description.getFileEncryptionInfo(), having(inKms("a"))))
+        .isEqualTo(FILE);
+  }
+
+  @Test
+  void anOutageIsRetriedAndAWrongKeyIsNot() {
+    byte[] stored = cipher(under(inKms("a"))).encrypt(FILE, description);
+    FileEncryptionInfo how = description.getFileEncryptionInfo();
+
+    assertThatThrownBy(() -> decrypt(stored, how, having(inKms("b"))))
+        .hasMessageContaining("incorrect key b")
+        .hasMessageNotContaining("error during dispatch");
+    kms.down = true;
+    assertThatThrownBy(() -> decrypt(stored, how, having(inKms("a"))))
+        .hasMessageContainingAll("error during dispatch", "the KMS is unavailable");
+  }
+
+  private LogCipher cipher(StreamBackupTaskSecurityConfig task) {
+    return LogCipher.of(task, sealer);
+  }
+
+  private static MasterKey inKms(String id) {
+    return MasterKey.newBuilder()
+        .setKms(MasterKeyKms.newBuilder().setVendor("aws").setKeyId(id))
+        .build();
+  }
+
+  private byte[] decrypt(byte[] stored, FileEncryptionInfo how, ApplyRequest keys)
       throws IOException {
-    return LogCipher.decrypt(new ByteArrayInputStream(stored), how, keys).readAllBytes();
+    return LogCipher.decrypt(new ByteArrayInputStream(stored), how, keys, restorer).readAllBytes();
   }
 
   private static StreamBackupTaskSecurityConfig under(MasterKey... masters) {

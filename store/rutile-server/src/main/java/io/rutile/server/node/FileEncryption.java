@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.backup.kms.CloudKms;
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.crypt.Conversion;
 import io.rutile.engine.crypt.FileKeys;
@@ -34,6 +35,7 @@ public final class FileEncryption {
    *
    * @throws io.rutile.engine.api.EngineException if a file or its key cannot be read, or another
    *     process has the store
+   * @throws io.rutile.engine.crypt.KmsException if the master key is in a KMS that cannot be asked
    */
   public static @Nullable FileKeys prepare(TikvConfig config, Clock clock) throws IOException {
     boolean encrypted = config.encryption().encrypts();
@@ -43,7 +45,7 @@ public final class FileEncryption {
     try (DirectoryLock _ = DirectoryLock.take(Files.createDirectories(config.raftLogDir()))) {
       Map<Long, Path> inUse = new HashMap<>();
       fileSets(config).forEach(set -> inUse.putAll(Conversion.keysInUse(set.directory, set.names)));
-      FileKeys keys = config.encryption().keys(dataDir(config), inUse, clock);
+      FileKeys keys = config.encryption().keys(dataDir(config), inUse, CloudKms::new, clock);
       if (keys == null) {
         return null;
       }
@@ -61,7 +63,7 @@ public final class FileEncryption {
   public static @Nullable FileKeys engineKeys(TikvConfig config, Clock clock) {
     Map<Long, Path> inUse =
         Conversion.keysInUse(config.engineDir(), EngineDirectory::isEncryptable);
-    return inUse.isEmpty() ? null : config.encryption().keys(dataDir(config), inUse, clock);
+    return inUse.isEmpty() ? null : config.encryption().keys(dataDir(config), inUse, CloudKms::new, clock);
   }
 
   private static List<FileSet> fileSets(TikvConfig config) {

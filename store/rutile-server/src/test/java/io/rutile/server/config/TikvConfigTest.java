@@ -282,12 +282,16 @@ class TikvConfigTest {
         "storage.api-version = 3 | t.toml:1: storage.api-version = 3: expected one of 1, 2",
         "security.encryption.data-encryption-method = 'aes256-ctr' | t.toml:"
             + " [security.encryption]: data-encryption-method = \"aes256-ctr\" needs a master key:"
-            + " master-key.type = \"file\" and master-key.path",
+            + " set master-key.type to \"file\" or \"kms\"",
         "security.encryption.data-encryption-method = 'sm4-ctr' | t.toml:1:"
             + " security.encryption.data-encryption-method = \"sm4-ctr\": expected one of"
             + " plaintext, aes128-ctr, aes192-ctr, aes256-ctr",
         "security.encryption.master-key = 'c0ffee' | t.toml:1: security.encryption.master-key ="
             + " xxxxxx: expected a section, [security.encryption.master-key]",
+        "security.encryption.master-key = {type = 'kms'} | t.toml:"
+            + " [security.encryption.master-key]: a KMS master key needs key-id",
+        "security.encryption.master-key = {type = 'kms', vendor = 'ibm', key-id = 'k'} | t.toml:"
+            + " [security.encryption.master-key]: vendor must be aws, gcp or azure",
         "security.ca-path = '/ca' | t.toml: [security]: ca-path, cert-path and key-path must be set"
             + " together",
         "raftstore.raft-heartbeat-ticks = 10 | t.toml: [raftstore]: raft-election-timeout-ticks ="
@@ -324,6 +328,38 @@ class TikvConfigTest {
             optimize-filters-for-hits = false
             """);
     assertThat(config).isEqualTo(mapper.defaults());
+  }
+
+  @Test
+  void kmsCredentialsAreReadButNeverShown() {
+    TikvConfig config =
+        mapper.parse(
+            "t.toml",
+            """
+            [security.encryption.master-key]
+            type = "kms"
+            vendor = "azure"
+            key-id = "tikv"
+            [security.encryption.master-key.azure]
+            keyvault-url = "https://vault.example"
+            hsm-name = "hsm"
+            hsm-url = "https://hsm.example"
+            tenant-id = "tenant"
+            client-id = "client"
+            client-secret = "hidden-1"
+            client-certificate = "hidden-2"
+            client-certificate-password = "hidden-3"
+            [security.encryption.previous-master-key]
+            type = "kms"
+            key-id = "alias/tikv"
+            aws = {access-key = "hidden-4", secret-access-key = "hidden-5"}
+            """);
+    LiveConfig live = new LiveConfig(config, null, _ -> {});
+
+    assertThat(config.encryption().masterKey().azure().clientSecret()).isEqualTo("hidden-1");
+    for (Object shown : new Object[] {config, live.tree(), live.values(), live.unusual()}) {
+      assertThat(shown).asString().contains("alias/tikv").doesNotContain("hidden");
+    }
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rutile.backup.kms.CloudKms;
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
@@ -151,7 +152,7 @@ class FileEncryptionTest {
     for (TikvConfig any : List.of(encrypted, decrypting(), config(Map.of()))) {
       assertRefused(any, keys + " is missing");
     }
-    encrypted.encryption().keys(directory.resolve("store"), Map.of(), Clock.system()).newPrefix();
+    encrypted.encryption().keys(directory.resolve("store"), Map.of(), CloudKms::new, Clock.system()).newPrefix();
     assertRefused(decrypting(), "a data key that is not in " + keys);
     Files.move(away, keys, StandardCopyOption.REPLACE_EXISTING);
 

@@ -9,8 +9,9 @@ import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.crypt.Conversion;
 import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.EncryptionSettings;
-import io.rutile.engine.crypt.EncryptionSettings.MasterKeyFile;
+import io.rutile.engine.crypt.FakeKms;
 import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.crypt.MasterKeySettings;
 import io.rutile.verify.crash.CrashPoints.Crash;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,12 +27,12 @@ import java.util.function.Predicate;
 
 /**
  * The life of a store's encryption keys, with a crash at one point: encryption is turned on, the
- * data key and the master key rotate, the cipher changes, and encryption is turned off. Each step
+ * data key and the master key rotate (through a KMS too), the cipher changes, and encryption is turned off. Each step
  * is a start that writes a file. A step that crashes is repeated with the same settings.
  */
 final class KeyRotation {
   private static final Duration PERIOD = Duration.ofDays(7);
-  private static final MasterKeyFile NONE = new MasterKeyFile("plaintext", "");
+  private static final MasterKeySettings NONE = MasterKeySettings.NONE;
   private static final Predicate<String> DATA = name -> name.endsWith(".sst");
 
   private final CrashPoints points = new CrashPoints();
@@ -41,8 +42,8 @@ final class KeyRotation {
   private final ManualClock clock = new ManualClock(0);
   private final List<Path> acknowledged = new ArrayList<>();
   private final Outage outage;
-  private final MasterKeyFile first;
-  private final MasterKeyFile second;
+  private final MasterKeySettings first;
+  private final MasterKeySettings second;
   private boolean crashed;
 
   /**
@@ -55,9 +56,9 @@ final class KeyRotation {
     Files.createDirectory(data);
   }
 
-  private static MasterKeyFile masterKey(Path secrets, String digit) throws IOException {
+  private static MasterKeySettings masterKey(Path secrets, String digit) throws IOException {
     Path file = Files.writeString(secrets.resolve(digit), digit.repeat(64));
-    return new MasterKeyFile("file", file.toString());
+    return MasterKeySettings.file(file.toString());
   }
 
   /** Returns whether the point was reached. */
@@ -67,6 +68,9 @@ final class KeyRotation {
     step("aes256-ctr", first, NONE);
     clock.advanceMillis(PERIOD.toMillis());
     step("aes256-ctr", first, NONE);
+    step("aes256-ctr", FakeKms.key("a"), first);
+    step("aes256-ctr", FakeKms.key("b"), FakeKms.key("a"));
+    step("aes256-ctr", first, FakeKms.key("b"));
     step("aes256-ctr", second, first);
     step("aes256-ctr", second, NONE);
     step("aes128-ctr", second, NONE);
@@ -78,7 +82,7 @@ final class KeyRotation {
   }
 
   /** Ends with a power cut, so that what a killed process left unsynced is lost too. */
-  private void step(String method, MasterKeyFile master, MasterKeyFile previous)
+  private void step(String method, MasterKeySettings master, MasterKeySettings previous)
       throws IOException {
     EncryptionSettings settings = new EncryptionSettings(method, PERIOD, master, previous);
     try {
@@ -93,7 +97,7 @@ final class KeyRotation {
   }
 
   private void startAndWrite(EncryptionSettings settings) throws IOException {
-    FileKeys keys = settings.keys(disk.root(), Conversion.keysInUse(data, DATA), clock);
+    FileKeys keys = settings.keys(disk.root(), Conversion.keysInUse(data, DATA), new FakeKms(), clock);
     if (keys != null) {
       Conversion.run(data, DATA, keys, settings.encrypts());
     }

@@ -93,19 +93,24 @@ class LayeringTest {
                   "proto", "base", "engine", "rpc", "client", "region", "txn", "store", "backup",
                   "pd", "server", "bench")));
 
+  private static final Set<String> CLOUD_PACKAGES =
+      Set.of("io.rutile.backup.storage", "io.rutile.backup.kms");
+
   /** Library package to the packages that may use it. */
   private static final Map<String, Set<String>> LIBRARIES =
       Map.of(
           "org.rocksdb",
           Set.of("io.rutile.engine.rocks", "io.rutile.bench"),
           "software.amazon",
-          Set.of("io.rutile.backup.storage"),
+          CLOUD_PACKAGES,
           "com.azure",
-          Set.of("io.rutile.backup.storage"),
-          "com.google.api.client",
-          Set.of("io.rutile.backup.storage"),
+          CLOUD_PACKAGES,
+          "com.microsoft",
+          CLOUD_PACKAGES,
+          "com.google.api",
+          CLOUD_PACKAGES,
           "com.google.auth",
-          Set.of("io.rutile.backup.storage"),
+          CLOUD_PACKAGES,
           "io.netty",
           Set.of("io.rutile.rpc", "io.rutile.client", "io.rutile.bench"),
           "io.grpc",

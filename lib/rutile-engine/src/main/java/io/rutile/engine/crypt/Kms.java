@@ -1,0 +1,24 @@
+package io.rutile.engine.crypt;
+
+/**
+ * One key in a key management service. The key never leaves the service, which only wraps and
+ * unwraps the AES key that acts as the {@link MasterKey}. Calls block for a bounded time, and fail
+ * with a {@link KmsException}. Implementations are safe for use by any thread.
+ */
+public interface Kms {
+  /** Opens the service that settings of type {@code kms} name, without contacting it. */
+  @FunctionalInterface
+  interface Connector {
+    Kms connect(MasterKeySettings settings);
+  }
+
+  /** A new AES-256 key, in both forms. */
+  record GeneratedKey(byte[] plaintext, WrappedKey wrapped) {}
+
+  /** The vendor's name as TiKV writes it into an envelope. */
+  String vendor();
+
+  GeneratedKey generate();
+
+  byte[] unwrap(WrappedKey key);
+}

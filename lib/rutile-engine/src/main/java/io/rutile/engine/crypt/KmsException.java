@@ -1,0 +1,34 @@
+package io.rutile.engine.crypt;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
+
+/**
+ * A call to a KMS failed. This says nothing about the stored data, so it is never corruption. It
+ * has no cause, because the exceptions of vendors' libraries may quote credentials.
+ */
+public final class KmsException extends RutileException {
+  /** Why the call failed, as far as callers act on it. */
+  public enum Kind {
+    /** No answer, a server error or throttling. The key may well be the right one. */
+    UNAVAILABLE,
+    /** The request could not be made: a setting or the credentials are unusable. */
+    MISCONFIGURED,
+    /** The service said no. Services do not reliably tell a wrong key from a missing permission. */
+    REFUSED
+  }
+
+  private final Kind kind;
+
+  public KmsException(Kind kind, String message) {
+    super(
+        "KV:Cloud:KmsError",
+        kind == Kind.UNAVAILABLE ? ErrorCategory.RETRY_LATER : ErrorCategory.CALLER,
+        message);
+    this.kind = kind;
+  }
+
+  public Kind kind() {
+    return kind;
+  }
+}

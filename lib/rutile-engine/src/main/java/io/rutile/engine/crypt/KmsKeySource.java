@@ -1,0 +1,55 @@
+package io.rutile.engine.crypt;
+
+import java.security.MessageDigest;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Master keys under a key in a KMS (envelope encryption). They are kept in memory once known, so
+ * that an outage of the service affects only the first use of each. Safe for use by any thread;
+ * callers wait for each other, which keeps them from all asking for the same key.
+ */
+final class KmsKeySource implements MasterKeySource {
+  /** A log backup has one key for each time that a store started on the task. */
+  private static final int UNWRAPPED_KEYS_MAX = 1024;
+
+  private final Kms kms;
+
+  /** Oldest first. */
+  private final SequencedMap<WrappedKey, MasterKey> unwrapped = new LinkedHashMap<>();
+
+  private @Nullable MasterKey sealing;
+
+  KmsKeySource(Kms kms) {
+    this.kms = kms;
+  }
+
+  @Override
+  public synchronized MasterKey sealingKey() {
+    if (sealing == null) {
+      Kms.GeneratedKey generated = kms.generate();
+      // With permission to encrypt but not to decrypt, we would seal what we can never open.
+      if (!MessageDigest.isEqual(generated.plaintext(), kms.unwrap(generated.wrapped()))) {
+        throw new KmsException(
+            KmsException.Kind.REFUSED, "the KMS did not decrypt a key that it had just encrypted");
+      }
+      sealing = MasterKey.unwrapped(generated.plaintext(), generated.wrapped());
+    }
+    return sealing;
+  }
+
+  @Override
+  public synchronized Optional<MasterKey> openingKey(@Nullable WrappedKey wrapped) {
+    if (wrapped == null || !wrapped.vendor().equals(kms.vendor())) {
+      return Optional.empty();
+    }
+    MasterKey key =
+        unwrapped.computeIfAbsent(wrapped, _ -> MasterKey.unwrapped(kms.unwrap(wrapped), wrapped));
+    if (unwrapped.size() > UNWRAPPED_KEYS_MAX) {
+      unwrapped.pollFirstEntry();
+    }
+    return Optional.of(key);
+  }
+}

@@ -1,0 +1,22 @@
+package io.rutile.engine.crypt;
+
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Where master keys come from: a key file or a KMS. Safe for use by any thread. */
+public interface MasterKeySource {
+  /**
+   * The key to seal with.
+   *
+   * @throws KmsException if a KMS does not provide it
+   */
+  MasterKey sealingKey();
+
+  /**
+   * The key that may open sealed bytes; empty if they come from another kind of source.
+   *
+   * @param wrapped what is stored with those bytes; null if a key file sealed them
+   * @throws KmsException if a KMS does not provide it
+   */
+  Optional<MasterKey> openingKey(@Nullable WrappedKey wrapped);
+}

@@ -1,0 +1,62 @@
+package io.rutile.engine.crypt;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.clock.Randoms;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** A KMS that has every key. Its ciphertext is the key's ID and the plaintext. For one thread. */
+public final class FakeKms implements Kms.Connector {
+  public boolean down;
+  public boolean deniesDecryption;
+
+  public static MasterKeySettings key(String id) {
+    return new MasterKeySettings(
+        MasterKeySettings.KMS,
+        "",
+        "aws",
+        id,
+        "",
+        "",
+        MasterKeySettings.Aws.NONE,
+        MasterKeySettings.Gcp.NONE,
+        MasterKeySettings.Azure.NONE);
+  }
+
+  @Override
+  public Kms connect(MasterKeySettings settings) {
+    byte[] id = (settings.keyId() + ":").getBytes(StandardCharsets.UTF_8);
+    return new Kms() {
+      @Override
+      public String vendor() {
+        return "AWS";
+      }
+
+      @Override
+      public GeneratedKey generate() {
+        call();
+        byte[] key = new byte[MasterKey.KEY_BYTES];
+        Randoms.secure().nextBytes(key);
+        return new GeneratedKey(key, new WrappedKey(vendor(), Bytes.concat(id, key), "v1"));
+      }
+
+      @Override
+      public byte[] unwrap(WrappedKey key) {
+        call();
+        if (deniesDecryption) {
+          throw new KmsException(KmsException.Kind.REFUSED, "access denied");
+        }
+        if (!Bytes.startsWith(key.ciphertext(), id) || !key.keyVersion().equals("v1")) {
+          throw new KmsException(KmsException.Kind.REFUSED, "incorrect key " + settings.keyId());
+        }
+        return Arrays.copyOfRange(key.ciphertext(), id.length, key.ciphertext().length);
+      }
+    };
+  }
+
+  private void call() {
+    if (down) {
+      throw new KmsException(KmsException.Kind.UNAVAILABLE, "the KMS is unavailable");
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.rutile.engine.crypt;
+
+import static io.rutile.engine.crypt.FakeKms.key;
+import static io.rutile.engine.crypt.MasterKeySettings.NONE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.base.clock.ManualClock;
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.engine.api.EngineException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class KmsMasterKeyTest {
+  private static final Duration PERIOD = Duration.ofDays(7);
+
+  @TempDir Path directory;
+  @TempDir Path secrets;
+
+  private final FakeKms kms = new FakeKms();
+  private final ManualClock clock = new ManualClock(0);
+  private final Map<Long, Path> inUse = new HashMap<>();
+
+  @Test
+  void dataKeysRotateWhileTheKmsIsDown() {
+    FileKeys keys = start(key("a"), NONE);
+    kms.down = true;
+    use(keys);
+    clock.advanceMillis(PERIOD.toMillis());
+    use(keys);
+    kms.down = false;
+
+    assertThat(inUse).hasSize(2);
+    assertThat(start(key("a"), NONE)).isNotNull();
+  }
+
+  @Test
+  void anOutageAtStartIsNotAWrongKeyAndChangesNothing() throws IOException {
+    use(start(key("a"), NONE));
+    byte[] before = Files.readAllBytes(keyFile());
+    kms.down = true;
+
+    assertUnavailable(key("a"), NONE);
+    assertUnavailable(key("a"), file());
+    assertUnavailable(file(), key("a"));
+    inUse.clear();
+    assertUnavailable(key("b"), NONE);
+    assertUnavailable(file(), key("a"));
+
+    assertThat(keyFile()).hasBinaryContent(before);
+  }
+
+  @Test
+  void aWrongKeyIsReportedWithTheAnswerOfTheKms() throws IOException {
+    use(start(key("a"), NONE));
+
+    assertThatThrownBy(() -> start(key("b"), key("c")))
+        .hasMessageContainingAll("either master-key or", "incorrect key b", "incorrect key c")
+        .matches(e -> !EngineException.isCorruption(e));
+    MasterKeySettings file = file();
+    assertThatThrownBy(() -> start(file, NONE)).hasMessageContaining("a KMS key of vendor AWS");
+  }
+
+  @Test
+  void thePreviousKeyIsNotNeededAfterTheRotation() throws IOException {
+    use(start(key("a"), NONE));
+    start(file(), key("a"));
+    kms.down = true;
+
+    assertThat(start(file(), key("a"))).isNotNull();
+    assertThat(Files.readAllBytes(keyFile())).asString().startsWith("rutile-keys 1\n");
+  }
+
+  @Test
+  void nothingIsSealedByAKeyThatMayNotDecrypt() throws IOException {
+    MasterKeySettings file = file();
+    use(start(file, NONE));
+    byte[] before = Files.readAllBytes(keyFile());
+    kms.deniesDecryption = true;
+
+    assertThatThrownBy(() -> start(key("a"), file)).hasMessageContaining("access denied");
+
+    assertThat(keyFile()).hasBinaryContent(before);
+  }
+
+  @Test
+  void unusedKeysAreSetAsideOnlyForAKeyThatWorks() {
+    use(start(key("a"), NONE));
+    inUse.clear();
+    kms.deniesDecryption = true;
+    assertThatThrownBy(() -> start(key("a"), NONE)).hasMessageContaining("access denied");
+    assertThat(directory).isDirectoryNotContaining("glob:**.old");
+
+    kms.deniesDecryption = false;
+    start(key("b"), NONE);
+    assertThat(directory).isDirectoryContaining("glob:**.old");
+  }
+
+  @Test
+  void aTruncatedKeyFileIsRefused() throws IOException {
+    use(start(key("a"), NONE));
+    byte[] whole = Files.readAllBytes(keyFile());
+    for (int length = 0; length < whole.length; length++) {
+      Files.write(keyFile(), Arrays.copyOf(whole, length));
+      assertThatThrownBy(() -> start(key("a"), NONE))
+          .as("%d bytes", length)
+          .isInstanceOf(EngineException.class);
+    }
+  }
+
+  private void assertUnavailable(MasterKeySettings master, MasterKeySettings previous) {
+    assertThatThrownBy(() -> start(master, previous))
+        .isInstanceOfSatisfying(
+            KmsException.class, e -> assertThat(e.category()).isEqualTo(ErrorCategory.RETRY_LATER));
+  }
+
+  /** Fails unless every data key that was used is there. */
+  private FileKeys start(MasterKeySettings master, MasterKeySettings previous) {
+    return new EncryptionSettings("aes256-ctr", PERIOD, master, previous)
+        .keys(directory, inUse, kms, clock);
+  }
+
+  private void use(FileKeys keys) {
+    inUse.put(FilePrefix.keyId(keys.newPrefix()), directory.resolve("1.sst"));
+  }
+
+  private Path keyFile() {
+    return FileKeys.fileIn(directory);
+  }
+
+  private MasterKeySettings file() throws IOException {
+    return MasterKeySettings.file(
+        Files.writeString(secrets.resolve("master"), "ab".repeat(32)).toString());
+  }
+}

@@ -1,0 +1,49 @@
+package io.rutile.backup.kms;
+
+import io.rutile.engine.crypt.KmsException;
+import io.rutile.engine.crypt.KmsException.Kind;
+import java.util.List;
+import java.util.Optional;
+
+/** What the vendors have in common when they report an error. Stateless. */
+final class Failures {
+  private Failures() {}
+
+  /** An error response of the KMS itself. */
+  static KmsException ofService(int status, String reason) {
+    return new KmsException(
+        isTransient(status) ? Kind.UNAVAILABLE : status == 401 ? Kind.MISCONFIGURED : Kind.REFUSED,
+        "HTTP " + status + ": " + reason);
+  }
+
+  /** An error response of the service that issues access tokens. */
+  static KmsException ofTokenService(int status, String reason) {
+    return new KmsException(
+        isTransient(status) ? Kind.UNAVAILABLE : Kind.MISCONFIGURED,
+        "no access token: HTTP " + status + ": " + reason);
+  }
+
+  static boolean isTransient(int status) {
+    return status >= 500 || status == 408 || status == 429;
+  }
+
+  /** The outermost exception of a type in a chain of causes. */
+  static <T extends Throwable> Optional<T> find(Throwable failure, Class<T> type) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (type.isInstance(cause)) {
+        return Optional.of(type.cast(cause));
+      }
+    }
+    return Optional.empty();
+  }
+
+  static String mask(String text, List<String> secrets) {
+    String masked = text;
+    for (String secret : secrets) {
+      if (!secret.isBlank()) {
+        masked = masked.replace(secret.strip(), "xxxxxx");
+      }
+    }
+    return masked;
+  }
+}

@@ -1,0 +1,131 @@
+package io.rutile.verify.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The AWS KMS of moto, whose {@code moto_server} must be on the path. Clients reach it through a
+ * proxy, so that it can be down without losing its keys.
+ */
+final class MotoKms implements AutoCloseable {
+  static final String REGION = "us-east-1";
+
+  private static final String HOST = "127.0.0.1";
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Pattern LISTENING =
+      Pattern.compile("Running on (http://127\\.0\\.0\\.1:\\d+)\\s");
+
+  /** Moto takes the service and the region from this header, and checks no signature. */
+  private static final String AUTHORIZATION =
+      "AWS4-HMAC-SHA256 Credential=test/20260101/" + REGION + "/kms/aws4_request";
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final Process process;
+  private final URI moto;
+  private final HttpServer proxy;
+  private volatile boolean down;
+
+  MotoKms(Path log) throws IOException {
+    process =
+        new ProcessBuilder("moto_server", "--host", HOST, "--port", "0")
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+    try {
+      moto = awaitAddress(log);
+      proxy = HttpServer.create(new InetSocketAddress(HOST, 0), 0, "/", this::forward);
+    } catch (IOException | RuntimeException | AssertionError e) {
+      process.destroyForcibly();
+      throw e;
+    }
+    proxy.start();
+  }
+
+  private URI awaitAddress(Path log) throws IOException {
+    await()
+        .atMost(PATIENCE)
+        .until(() -> !process.isAlive() || LISTENING.matcher(Files.readString(log)).find());
+    String output = Files.readString(log);
+    Matcher address = LISTENING.matcher(output);
+    assertThat(address.find()).as(output).isTrue();
+    return URI.create(address.group(1));
+  }
+
+  String endpoint() {
+    return "http://" + HOST + ":" + proxy.getAddress().getPort();
+  }
+
+  /** While it is down, connections are closed without an answer. */
+  void setDown(boolean isDown) {
+    down = isDown;
+  }
+
+  String createKey() throws IOException {
+    return call("CreateKey", "{}").at("/KeyMetadata/KeyId").asString();
+  }
+
+  JsonNode call(String action, String json) throws IOException {
+    HttpResponse<byte[]> response =
+        send("TrentService." + action, AUTHORIZATION, json.getBytes(StandardCharsets.UTF_8));
+    assertThat(response.statusCode()).as(action).isEqualTo(200);
+    return JsonMapper.shared().readTree(response.body());
+  }
+
+  private void forward(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      if (down) {
+        return;
+      }
+      HttpResponse<byte[]> response =
+          send(
+              exchange.getRequestHeaders().getFirst("X-Amz-Target"),
+              exchange.getRequestHeaders().getFirst("Authorization"),
+              exchange.getRequestBody().readAllBytes());
+      exchange.sendResponseHeaders(response.statusCode(), response.body().length);
+      exchange.getResponseBody().write(response.body());
+    }
+  }
+
+  private HttpResponse<byte[]> send(String target, String authorization, byte[] body)
+      throws IOException {
+    try {
+      return http.send(
+          HttpRequest.newBuilder(moto)
+              .timeout(PATIENCE)
+              .header("X-Amz-Target", target)
+              .header("Authorization", authorization)
+              .header("Content-Type", "application/x-amz-json-1.1")
+              .POST(HttpRequest.BodyPublishers.ofByteArray(body))
+              .build(),
+          HttpResponse.BodyHandlers.ofByteArray());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+    proxy.stop(0);
+    http.close();
+  }
+}
