@@ -1,9 +1,9 @@
 package io.rutile.client;
 
 /**
- * The transaction lost to a concurrent one, through a write or read conflict, a deadlock or an expired
- * lock. None of its writes is visible. Roll it back and start a new one, as {@link Rutile#run}
- * does.
+ * The transaction lost to a concurrent one, through a write or read conflict, a deadlock or an
+ * expired lock. None of its writes is visible. Roll it back and start a new one, as {@link
+ * Rutile#run} does.
  */
 public final class ConflictException extends RutileClientException {
   /** Creates an exception with a message for a person. */

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A transaction. It reads the data as of its start, overlaid with its own
- * writes. Writes are buffered in memory until {@link #commit} makes all of them visible, or none.
+ * A transaction. It reads the data as of its start, overlaid with its own writes. Writes are
+ * buffered in memory until {@link #commit} makes all of them visible, or none.
  *
  * <p>Prefer {@link Rutile#run}, which commits and retries. To manage a transaction yourself:
  *
@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
  * } // rolls back unless committed
  * }</pre>
  *
- * <p>The default, snapshot isolation, prevents lost updates but allows write skew: a key that an optimistic
- * transaction only reads may change before it commits. Read such a key with {@link #getForUpdate},
- * or use {@link TransactionOptions#SERIALIZABLE}, which also covers scans.
+ * <p>The default, snapshot isolation, prevents lost updates but allows write skew: a key that an
+ * optimistic transaction only reads may change before it commits. Read such a key with {@link
+ * #getForUpdate}, or use {@link TransactionOptions#SERIALIZABLE}, which also covers scans.
  *
  * <p>A transaction is safe for use by several threads, and its asynchronous reads may overlap. Once
  * it has ended, writes, locks and commits throw {@link IllegalStateException}.
@@ -125,7 +125,8 @@ public final class Transaction implements KeyReader, AutoCloseable {
    * @return the commit timestamp, or 0 if the transaction neither wrote nor locked a key
    * @throws ConflictException if a concurrent transaction has won
    * @throws KeyExistsException if an {@linkplain #insert inserted} key exists
-   * @throws RejectedException if it has exceeded its {@linkplain TransactionOptions#withReadSetLimit read set limit}
+   * @throws RejectedException if it has exceeded its {@linkplain
+   *     TransactionOptions#withReadSetLimit read set limit}
    * @throws UndeterminedException if the transaction may or may not have committed
    */
   public long commit() {

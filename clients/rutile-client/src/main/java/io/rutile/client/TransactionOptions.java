@@ -50,7 +50,7 @@ public final class TransactionOptions {
       Duration lockTtl,
       @Nullable Duration timeout,
       Duration retryTimeout,
- Isolation isolation) {
+      Isolation isolation) {
     this.pessimistic = pessimistic;
     this.asyncCommit = asyncCommit;
     this.onePhaseCommit = onePhaseCommit;
@@ -62,7 +62,13 @@ public final class TransactionOptions {
 
   private static TransactionOptions defaults(boolean pessimistic) {
     return new TransactionOptions(
-        pessimistic, true, true, Duration.ofSeconds(3), null, Duration.ofMinutes(1), new Isolation(false, 16L << 20));
+        pessimistic,
+        true,
+        true,
+        Duration.ofSeconds(3),
+        null,
+        Duration.ofMinutes(1),
+        new Isolation(false, 16L << 20));
   }
 
   /**
@@ -111,9 +117,9 @@ public final class TransactionOptions {
   }
 
   /**
-   * Sets whether the transaction is {@linkplain #SERIALIZABLE serializable}, which a pessimistic one
-   * can be too. If it has scanned, or has read a key that it neither writes nor reads with a lock,
-   * it commits in two phases and validates those reads in between.
+   * Sets whether the transaction is {@linkplain #SERIALIZABLE serializable}, which a pessimistic
+   * one can be too. If it has scanned, or has read a key that it neither writes nor reads with a
+   * lock, it commits in two phases and validates those reads in between.
    */
   public TransactionOptions withSerializable(boolean enabled) {
     return with(new Isolation(enabled, isolation.readSetBytes()));
@@ -144,6 +150,7 @@ public final class TransactionOptions {
         lockTtl,
         true,
         timeout != null ? timeout : clientTimeout,
- isolation.serializable(), isolation.readSetBytes());
+        isolation.serializable(),
+        isolation.readSetBytes());
   }
 }

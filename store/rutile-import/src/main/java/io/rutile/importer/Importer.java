@@ -188,7 +188,8 @@ public final class Importer {
       memory.replace(applyBytes(request));
       Region region =
           region(request.getContext().getRegionId()).orElse(Region.getDefaultInstance());
-      LogApply apply = new LogApply(parts.store(), parts.storages(), logKeys, parts.clock(), request);
+      LogApply apply =
+          new LogApply(parts.store(), parts.storages(), logKeys, parts.clock(), request);
       parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keysOf(region), apply::run);
     } finally {
       applies.release();

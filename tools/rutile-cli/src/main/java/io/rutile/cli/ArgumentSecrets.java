@@ -33,7 +33,9 @@ final class ArgumentSecrets {
     boolean applies =
         arguments.stream()
             .anyMatch(word ->
-                COMMANDS.contains(word) || word.contains("crypter.") || STORAGE_URL.matcher(word).find());
+                COMMANDS.contains(word)
+                    || word.contains("crypter.")
+                    || STORAGE_URL.matcher(word).find());
     String redacted = message;
     for (Pattern pattern : applies ? SECRETS : List.<Pattern>of()) {
       for (String argument : arguments) {

@@ -50,7 +50,8 @@ public record EncryptionSettings(
    * @throws EngineException if one of those keys cannot be obtained
    * @throws KmsException if the master key is in a KMS that cannot be asked
    */
-  public @Nullable FileKeys keys(Path directory, Map<Long, Path> inUse, Kms.Connector kms, Clock clock) {
+  public @Nullable FileKeys keys(
+      Path directory, Map<Long, Path> inUse, Kms.Connector kms, Clock clock) {
     if (inUse.isEmpty() && !encrypts()) {
       return null;
     }

@@ -129,6 +129,9 @@ final class RocksOpener {
       writeFormat(path);
       return;
     }
+    if (!found.matches("rutile-engine \\d+\n")) {
+      throw new EngineException(EngineException.Kind.CORRUPTION, file + ": the file is corrupt");
+    }
     if (!found.equals(FORMAT)) {
       throw refused(
           file,

@@ -290,7 +290,11 @@ class RocksKvEngineTest {
     Path newer = temporary.resolve("newer");
     open(newer).close();
     Files.writeString(newer.resolve("RUTILE"), "rutile-engine 2\n");
-    assertThatThrownBy(() -> open(newer)).hasMessageContaining("rutile-engine 2");
+    assertThatThrownBy(() -> open(newer))
+        .hasMessageContaining("rutile-engine 2")
+        .matches(e -> !EngineException.isCorruption(e));
+    Files.writeString(newer.resolve("RUTILE"), "rutile-en\0\0");
+    assertThatThrownBy(() -> open(newer)).matches(EngineException::isCorruption);
   }
 
   @Test

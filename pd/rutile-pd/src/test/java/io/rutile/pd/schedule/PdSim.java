@@ -303,7 +303,8 @@ final class PdSim {
         if (missesPeers) {
           report.addDownPeersBuilder().setPeer(peer).setDownSeconds(1);
         }
-      } else if (busyUntil.getOrDefault(peer.getId(), 0L) > clock.monotonicNanos()) {
+      } else if (busyUntil.getOrDefault(peer.getId(), 0L) > clock.monotonicNanos()
+          || (peer.getRole() == PeerRole.Learner && damaged.containsKey(peer.getId()))) {
         report.addPendingPeers(peer);
       }
     }

@@ -97,6 +97,27 @@ class PdSimTest {
   }
 
   @Test
+  void removesADamagedLearnerThatAnOperatorWaitsFor() {
+    PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
+    for (long id = 1; id <= 3; id++) {
+      sim.addStore(id);
+    }
+    sim.addRegions(1, 1, 1, 2);
+    for (int second = 0; second < 60 && sim.regions.get(1L).getPeersCount() < 3; second++) {
+      sim.runSeconds(1);
+    }
+    var learner = sim.regions.get(1L).getPeers(2);
+    assertThat(learner.getRole()).isEqualTo(PeerRole.Learner);
+    sim.damaged.put(learner.getId(), 1L);
+
+    sim.runSeconds(60);
+
+    assertFullyReplicated(sim, 3);
+    assertThat(sim.regions.get(1L).getPeersList())
+        .noneMatch(peer -> peer.getId() == learner.getId());
+  }
+
+  @Test
   void keepsADamagedPeerUntilASoundMajorityCanSpareIt() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
     for (long id = 1; id <= 3; id++) {

@@ -1,5 +1,6 @@
 package io.rutile.backup.kms;
 
+import io.rutile.backup.storage.Secrets;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.crypt.Kms;
 import io.rutile.engine.crypt.KmsException;
@@ -8,7 +9,6 @@ import io.rutile.engine.crypt.MasterKeySettings;
 import io.rutile.engine.crypt.WrappedKey;
 import java.net.URI;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Function;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -63,9 +63,11 @@ record AwsKms(MasterKeySettings settings) implements Kms {
     } catch (AwsServiceException e) {
       String token = credentials instanceof AwsSessionCredentials s ? s.sessionToken() : "";
       String reason =
-          Failures.mask(
+          Secrets.mask(
               e.awsErrorDetails().errorCode() + ": " + e.awsErrorDetails().errorMessage(),
-              List.of(token, credentials.secretAccessKey(), credentials.accessKeyId()));
+              token,
+              credentials.secretAccessKey(),
+              credentials.accessKeyId());
       // AWS throttles with status 400.
       throw e.isThrottlingException()
           ? new KmsException(Kind.UNAVAILABLE, reason)

@@ -1,5 +1,6 @@
 package io.rutile.backup.kms;
 
+import io.rutile.backup.storage.Secrets;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.crypt.Kms;
 import io.rutile.engine.crypt.KmsException;
@@ -7,7 +8,6 @@ import io.rutile.engine.crypt.KmsException.Kind;
 import io.rutile.engine.crypt.MasterKeySettings;
 import io.rutile.engine.crypt.WrappedKey;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -105,14 +105,13 @@ public final class CloudKms implements Kms {
   /** Keeps only the first line: in later ones, services echo the signed request. */
   private String redact(String reason) {
     String masked =
-        Failures.mask(
+        Secrets.mask(
             reason,
-            List.of(
-                settings.aws().secretAccessKey(),
-                settings.aws().accessKey(),
-                settings.azure().clientSecret(),
-                settings.azure().clientCertificate(),
-                settings.azure().clientCertificatePassword()));
+            settings.aws().secretAccessKey(),
+            settings.aws().accessKey(),
+            settings.azure().clientSecret(),
+            settings.azure().clientCertificate(),
+            settings.azure().clientCertificatePassword());
     String line = masked.strip().lines().findFirst().orElse("no reason given");
     return line.substring(0, Math.min(line.length(), REASON_CHARS_MAX));
   }

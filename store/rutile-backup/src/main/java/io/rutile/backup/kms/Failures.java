@@ -2,7 +2,6 @@ package io.rutile.backup.kms;
 
 import io.rutile.engine.crypt.KmsException;
 import io.rutile.engine.crypt.KmsException.Kind;
-import java.util.List;
 import java.util.Optional;
 
 /** What the vendors have in common when they report an error. Stateless. */
@@ -35,15 +34,5 @@ final class Failures {
       }
     }
     return Optional.empty();
-  }
-
-  static String mask(String text, List<String> secrets) {
-    String masked = text;
-    for (String secret : secrets) {
-      if (!secret.isBlank()) {
-        masked = masked.replace(secret.strip(), "xxxxxx");
-      }
-    }
-    return masked;
   }
 }

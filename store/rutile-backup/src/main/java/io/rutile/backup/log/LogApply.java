@@ -49,7 +49,12 @@ public final class LogApply {
   private List<Modify> batch = new ArrayList<>();
   private int batchBytes;
 
-  public LogApply(RegionGate store, StorageOpener storages, SealedKeys sealer, Clock clock, ApplyRequest request) {
+  public LogApply(
+      RegionGate store,
+      StorageOpener storages,
+      SealedKeys sealer,
+      Clock clock,
+      ApplyRequest request) {
     this.store = store;
     this.storages = storages;
     this.sealer = sealer;

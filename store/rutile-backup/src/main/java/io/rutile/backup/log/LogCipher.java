@@ -101,7 +101,8 @@ final class LogCipher {
    * @param keys those of the one who restores
    * @throws StorageException when none of them is for this file
    */
-  static InputStream decrypt(InputStream stored, FileEncryptionInfo how, ApplyRequest keys, SealedKeys sealer) {
+  static InputStream decrypt(
+      InputStream stored, FileEncryptionInfo how, ApplyRequest keys, SealedKeys sealer) {
     if (how.getFileIv().isEmpty()) {
       return stored;
     }

@@ -69,7 +69,8 @@ final class AzureConnection {
     String endpoint =
         Endpoints.resolve(azure.getEndpoint())
             .map(URI::toString)
-            .map(text -> text.replaceFirst("^(https://[^/]+):443(?!\\d)", "$1").replaceFirst("/+$", ""))
+            .map(text ->
+                text.replaceFirst("^(https://[^/]+):443(?!\\d)", "$1").replaceFirst("/+$", ""))
             .orElse("https://" + azure.getAccountName() + ".blob.core.windows.net");
     boolean keyless = azure.getAccessSig().isEmpty() && azure.getSharedKey().isEmpty();
     if (!endpoint.startsWith("https:") && (keyless || azure.hasEncryptionKey())) {

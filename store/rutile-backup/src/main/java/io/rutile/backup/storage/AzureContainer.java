@@ -155,7 +155,9 @@ final class AzureContainer implements ObjectStorage {
 
   @Override
   public InputStream read(String name, long offset, long length) {
-    return length == 0 ? InputStream.nullInputStream() : stream(name, new BlobRange(offset, length));
+    return length == 0
+        ? InputStream.nullInputStream()
+        : stream(name, new BlobRange(offset, length));
   }
 
   @Override

@@ -49,6 +49,7 @@ final class AzureIdentity implements TokenCredential {
           new ClientSecretCredentialBuilder()
               .httpClient(http)
               .authorityHost(authority)
+              .disableInstanceDiscovery()
               .tenantId(tenant)
               .clientId(client)
               .clientSecret(clientSecret)
@@ -58,6 +59,7 @@ final class AzureIdentity implements TokenCredential {
           new WorkloadIdentityCredentialBuilder()
               .httpClient(http)
               .authorityHost(authority)
+              .disableInstanceDiscovery()
               .tenantId(tenant)
               .clientId(client)
               .tokenFilePath(tokenFile)
@@ -69,7 +71,10 @@ final class AzureIdentity implements TokenCredential {
 
   @Override
   public Mono<AccessToken> getToken(TokenRequestContext request) {
-    return source.getToken(request).map(this::remember).onErrorMap(Exception.class, this::translate);
+    return source
+        .getToken(request)
+        .map(this::remember)
+        .onErrorMap(Exception.class, this::translate);
   }
 
   @Override
@@ -87,7 +92,6 @@ final class AzureIdentity implements TokenCredential {
   }
 
   private Failure translate(Exception failure) {
-    failure.printStackTrace(); // DEBUG
     Throwable root = failure;
     for (Throwable layer = failure; layer != null; layer = layer.getCause()) {
       root = layer.getMessage() == null ? root : layer;

@@ -76,7 +76,9 @@ final class GcsConnection {
     }
   }
 
-  /** A token can be revoked, or expire early by the server's clock, so a rejected one is renewed. */
+  /**
+   * A token can be revoked, or expire early by the server's clock, so a rejected one is renewed.
+   */
   private <T extends @Nullable Object> T sendAuthorized(Request<T> request) throws IOException {
     try {
       return request.send(objects(credentials.authorization(false)));

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.regex.Pattern;
 
 /** Keeps credentials out of errors: servers and libraries may quote what they were given. */
-final class Secrets {
+public final class Secrets {
   private static final String MASK = "xxxxxx";
 
   /** A JSON Web Token, or the signature of an Azure SAS, whoever issued them. */
@@ -13,7 +13,7 @@ final class Secrets {
 
   private Secrets() {}
 
-  static String mask(String message, String... secrets) {
+  public static String mask(String message, String... secrets) {
     String masked = message;
     for (String secret : secrets) {
       if (!secret.isBlank()) {

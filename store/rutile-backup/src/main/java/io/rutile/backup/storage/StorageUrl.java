@@ -37,7 +37,8 @@ public final class StorageUrl {
   private static final Pattern CREDENTIALS =
       Pattern.compile("(?i)((access|account|encryption).key|(session|sas).token)=|//[^/]*:[^/]*@");
   private static final Pattern BUCKET = Pattern.compile("[^\\s%:\\\\^`{|}]+(:\\d*)?");
-  private static final Set<String> SCHEMES = Set.of("local", "file", "noop", "s3", "ks3", "oss", "gcs", "gs", "azure", "azblob");
+  private static final Set<String> SCHEMES =
+      Set.of("local", "file", "noop", "s3", "ks3", "oss", "gcs", "gs", "azure", "azblob");
 
   private StorageUrl() {}
 
@@ -84,7 +85,9 @@ public final class StorageUrl {
       }
       default ->
           throw StorageException.refused(
-              "storage " + scheme + ":// is not supported; use a directory, s3://, gcs:// or azure://");
+              "storage "
+                  + scheme
+                  + ":// is not supported; use a directory, s3://, gcs:// or azure://");
     };
   }
 

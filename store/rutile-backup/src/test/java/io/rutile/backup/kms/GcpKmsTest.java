@@ -45,7 +45,8 @@ class GcpKmsTest {
     service = new MockService(this::answer);
     KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
     rsa.initialize(2048);
-    String key = Base64.getEncoder().encodeToString(rsa.generateKeyPair().getPrivate().getEncoded());
+    String key =
+        Base64.getEncoder().encodeToString(rsa.generateKeyPair().getPrivate().getEncoded());
     Map<String, String> account =
         Map.of(
             "type", "service_account",

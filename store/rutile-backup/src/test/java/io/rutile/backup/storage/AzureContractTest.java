@@ -14,13 +14,13 @@ import com.azure.storage.common.sas.AccountSasResourceType;
 import com.azure.storage.common.sas.AccountSasService;
 import com.azure.storage.common.sas.AccountSasSignatureValues;
 import io.rutile.backup.storage.FaultyProxy.Fault;
+import io.rutile.base.testing.Emulator;
 import io.rutile.proto.backup.StorageBackend;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
-import java.util.Base64;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The storage contract on Azurite. It uses a SAS, whose signature leaves the page size open. */
 @Tag("night")
 class AzureContractTest extends RemoteStorageContract {
-  private static final String ACCOUNT = "tester";
-  private static final String KEY = Base64.getEncoder().encodeToString(new byte[64]);
+  private static final String ACCOUNT = Emulator.AZURE_ACCOUNT;
+  private static final String KEY = Emulator.AZURE_KEY;
 
   @AutoClose private static Emulator azurite;
   @AutoClose private static FaultyProxy proxy;
@@ -42,15 +42,10 @@ class AzureContractTest extends RemoteStorageContract {
 
   @BeforeAll
   static void start(@TempDir Path home) throws Exception {
-    azurite =
-        Emulator.start(
-            home,
-            "azurite-blob --blobHost 127.0.0.1 --blobPort PORT --inMemoryPersistence --silent"
-                + " --disableTelemetry",
-            Map.of("AZURITE_ACCOUNTS", ACCOUNT + ":" + KEY));
+    azurite = Emulator.azurite(home);
     service =
         new BlobServiceClientBuilder()
-            .endpoint("http://127.0.0.1:" + azurite.port() + "/" + ACCOUNT)
+            .endpoint(azurite.url() + "/" + ACCOUNT)
             .credential(new StorageSharedKeyCredential(ACCOUNT, KEY))
             .serviceVersion(BlobServiceVersion.V2023_11_03)
             .buildClient();

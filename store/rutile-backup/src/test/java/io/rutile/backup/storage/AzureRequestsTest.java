@@ -52,9 +52,7 @@ class AzureRequestsTest {
       uploads.add(request);
       return new Response(request, 201, "");
     }
-    if (!request.getUrl().getPath().endsWith("/token")) {
-      return new Response(request, 200, "{\"metadata\": []}"); // instance discovery
-    }
+    assertThat(request.getUrl().getPath()).endsWith("/token");
     String form = request.getBodyAsBinaryData().toString();
     tokenRequests.add(form);
     return refusing

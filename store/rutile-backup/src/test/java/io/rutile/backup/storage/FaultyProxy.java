@@ -153,7 +153,10 @@ final class FaultyProxy implements AutoCloseable {
   }
 
   private static String closing(String head) {
-    return CONNECTION.matcher(head).replaceAll("").replaceFirst("\r\n", "\r\nConnection: close\r\n");
+    return CONNECTION
+        .matcher(head)
+        .replaceAll("")
+        .replaceFirst("\r\n", "\r\nConnection: close\r\n");
   }
 
   private static int contentLength(String head) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.backup.storage.FaultyProxy.Fault;
+import io.rutile.base.testing.Emulator;
 import io.rutile.proto.backup.StorageBackend;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,9 +27,7 @@ class GcsContractTest extends RemoteStorageContract {
 
   @BeforeAll
   static void start(@TempDir Path home) throws Exception {
-    server =
-        Emulator.start(
-            home, "fake-gcs-server -scheme http -host 127.0.0.1 -port PORT -backend memory", Map.of());
+    server = Emulator.gcs(home);
     server.send("POST", "/storage/v1/b", "{\"name\": \"backups\"}");
     proxy =
         new FaultyProxy(
@@ -60,7 +59,9 @@ class GcsContractTest extends RemoteStorageContract {
 
   private static Fault error(int status, String message) {
     return new Fault.Answer(
-        status, JSON, "{\"error\": {\"code\": %d, \"message\": \"%s\"}}".formatted(status, message));
+        status,
+        JSON,
+        "{\"error\": {\"code\": %d, \"message\": \"%s\"}}".formatted(status, message));
   }
 
   @Override

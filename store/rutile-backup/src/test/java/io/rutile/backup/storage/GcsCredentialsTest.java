@@ -27,7 +27,8 @@ class GcsCredentialsTest {
   }
 
   private GcsCredentials credentials(String blob) {
-    return new GcsCredentials(GCS.newBuilder().setCredentialsBlob(blob).build(), false, service.transport());
+    return new GcsCredentials(
+        GCS.newBuilder().setCredentialsBlob(blob).build(), false, service.transport());
   }
 
   @Test

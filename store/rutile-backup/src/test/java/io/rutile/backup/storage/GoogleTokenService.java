@@ -17,7 +17,9 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Stands in for Google's OAuth and STS endpoints on loopback, and makes credentials that use it. */
+/**
+ * Stands in for Google's OAuth and STS endpoints on loopback, and makes credentials that use it.
+ */
 final class GoogleTokenService implements AutoCloseable {
   /** Tokens are this, followed by the number of the request. */
   static final String TOKEN = "TOPSECRET";

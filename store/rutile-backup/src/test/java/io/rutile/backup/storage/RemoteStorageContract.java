@@ -110,6 +110,8 @@ abstract class RemoteStorageContract extends StorageContract {
     assertSame(storage.read("sst"), content);
     assertThat(proxy().injected()).isOne();
 
+    // Azure's library resumes after a cut, so the object must outlast its retries.
+    storage.write("sst", randomBytes(FaultyProxy.CUT_AT_BYTES * 20));
     proxy().inject(0, Integer.MAX_VALUE, new Fault.CutDownload());
     assertThatThrownBy(() -> drain(storage.read("sst", 0)))
         .isInstanceOfAny(IOException.class, StorageException.class);

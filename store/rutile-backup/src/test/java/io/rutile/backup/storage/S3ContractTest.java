@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.backup.storage.FaultyProxy.Fault;
+import io.rutile.base.testing.Emulator;
 import io.rutile.proto.backup.StorageBackend;
 import java.nio.file.Path;
 import java.util.Map;
@@ -21,7 +22,7 @@ class S3ContractTest extends RemoteStorageContract {
 
   @BeforeAll
   static void start(@TempDir Path home) throws Exception {
-    moto = Emulator.start(home, "moto_server -H 127.0.0.1 -p PORT", Map.of());
+    moto = Emulator.moto(home);
     moto.send("PUT", "/backups", "");
     proxy =
         new FaultyProxy(

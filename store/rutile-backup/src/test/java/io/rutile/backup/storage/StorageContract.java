@@ -131,8 +131,18 @@ abstract class StorageContract {
   void namesAreTakenLiterally() {
     List<String> names =
         List.of(
-            "a b", "a+b", "a%20b", "a%2Fb", "a/b", "100%", "q?x=1&y=2", "hash#tag", "<'\">",
-            "{a}[b]*", "c:;,@$=~", "long/" + "n".repeat(200));
+            "a b",
+            "a+b",
+            "a%20b",
+            "a%2Fb",
+            "a/b",
+            "100%",
+            "q?x=1&y=2",
+            "hash#tag",
+            "<'\">",
+            "{a}[b]*",
+            "c:;,@$=~",
+            "long/" + "n".repeat(200));
     names.forEach(name -> storage.write(name, name.getBytes(StandardCharsets.UTF_8)));
     assertThat(storage.list("")).isEqualTo(names.stream().sorted().toList());
     assertThat(storage.list("a+")).containsExactly("a+b");

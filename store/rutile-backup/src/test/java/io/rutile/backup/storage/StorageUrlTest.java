@@ -110,7 +110,8 @@ class StorageUrlTest {
     Path named = Files.writeString(directory.resolve("named"), "from the URL");
     Path ambient = Files.writeString(directory.resolve("ambient"), "from the environment");
     Map<String, String> environment = Map.of("GOOGLE_APPLICATION_CREDENTIALS", ambient.toString());
-    String url = scheme + "://b/p/q/?storage_class=COLDLINE&predefined-acl=private&endpoint=http://h";
+    String url =
+        scheme + "://b/p/q/?storage_class=COLDLINE&predefined-acl=private&endpoint=http://h";
     StorageBackend backend = StorageUrl.parse(url + "&credentials-file=" + named, environment);
     assertThat(backend.getGcs())
         .isEqualTo(

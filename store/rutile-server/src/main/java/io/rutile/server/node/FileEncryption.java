@@ -63,7 +63,9 @@ public final class FileEncryption {
   public static @Nullable FileKeys engineKeys(TikvConfig config, Clock clock) {
     Map<Long, Path> inUse =
         Conversion.keysInUse(config.engineDir(), EngineDirectory::isEncryptable);
-    return inUse.isEmpty() ? null : config.encryption().keys(dataDir(config), inUse, CloudKms::new, clock);
+    return inUse.isEmpty()
+        ? null
+        : config.encryption().keys(dataDir(config), inUse, CloudKms::new, clock);
   }
 
   private static List<FileSet> fileSets(TikvConfig config) {

@@ -152,7 +152,10 @@ class FileEncryptionTest {
     for (TikvConfig any : List.of(encrypted, decrypting(), config(Map.of()))) {
       assertRefused(any, keys + " is missing");
     }
-    encrypted.encryption().keys(directory.resolve("store"), Map.of(), CloudKms::new, Clock.system()).newPrefix();
+    encrypted
+        .encryption()
+        .keys(directory.resolve("store"), Map.of(), CloudKms::new, Clock.system())
+        .newPrefix();
     assertRefused(decrypting(), "a data key that is not in " + keys);
     Files.move(away, keys, StandardCopyOption.REPLACE_EXISTING);
 

@@ -16,12 +16,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
-import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -113,7 +113,8 @@ final class SerializableBench implements Callable<Integer> {
       IntStream.range(0, callers)
           .forEach(caller ->
               db.update(txn ->
-                  IntStream.range(0, KEYS_PER_CALLER).forEach(i -> txn.put(key(caller, i), VALUE))));
+                  IntStream.range(0, KEYS_PER_CALLER)
+                      .forEach(i -> txn.put(key(caller, i), VALUE))));
       out.println(Measurement.tableHead());
       for (Load load : loads) {
         compare(db, load, out);

@@ -77,7 +77,7 @@ class SerializableTest {
     assertThat(conflicts(txn -> scan(txn).limit(2).toListAsync().join())).isEqualTo("1234");
     assertThat(conflicts(txn -> scan(txn).reverse().limit(1).forEachAsync(_ -> {}).join()))
         .isEqualTo("45");
-    assertThat(conflicts(txn -> scan(txn).iterator().hasNext())).isEqualTo("12");
+    assertThat(conflicts(txn -> assertThat(scan(txn).iterator()).hasNext())).isEqualTo("12");
     assertThat(conflicts(txn -> scan(txn).limit(0).toList())).isEmpty();
   }
 

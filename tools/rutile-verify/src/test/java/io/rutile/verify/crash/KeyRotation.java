@@ -27,8 +27,9 @@ import java.util.function.Predicate;
 
 /**
  * The life of a store's encryption keys, with a crash at one point: encryption is turned on, the
- * data key and the master key rotate (through a KMS too), the cipher changes, and encryption is turned off. Each step
- * is a start that writes a file. A step that crashes is repeated with the same settings.
+ * data key and the master key rotate (through a KMS too), the cipher changes, and encryption is
+ * turned off. Each step is a start that writes a file. A step that crashes is repeated with the
+ * same settings.
  */
 final class KeyRotation {
   private static final Duration PERIOD = Duration.ofDays(7);
@@ -97,7 +98,8 @@ final class KeyRotation {
   }
 
   private void startAndWrite(EncryptionSettings settings) throws IOException {
-    FileKeys keys = settings.keys(disk.root(), Conversion.keysInUse(data, DATA), new FakeKms(), clock);
+    FileKeys keys =
+        settings.keys(disk.root(), Conversion.keysInUse(data, DATA), new FakeKms(), clock);
     if (keys != null) {
       Conversion.run(data, DATA, keys, settings.encrypts());
     }

@@ -66,7 +66,7 @@ class KmsStoreTest {
 
   @BeforeAll
   static void startKms(@TempDir Path logs) throws IOException {
-    kms = new MotoKms(logs.resolve("moto.log"));
+    kms = new MotoKms(logs);
   }
 
   @AfterAll

@@ -1,10 +1,10 @@
 package io.rutile.verify.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.rutile.base.testing.Emulator;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -12,25 +12,20 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The AWS KMS of moto, whose {@code moto_server} must be on the path. Clients reach it through a
- * proxy, so that it can be down without losing its keys.
+ * The AWS KMS of moto. Clients reach it through a proxy, so that it can be down without losing its
+ * keys.
  */
 final class MotoKms implements AutoCloseable {
   static final String REGION = "us-east-1";
 
   private static final String HOST = "127.0.0.1";
   private static final Duration PATIENCE = Duration.ofMinutes(2);
-  private static final Pattern LISTENING =
-      Pattern.compile("Running on (http://127\\.0\\.0\\.1:\\d+)\\s");
 
   /** Moto takes the service and the region from this header, and checks no signature. */
   private static final String AUTHORIZATION =
@@ -38,35 +33,14 @@ final class MotoKms implements AutoCloseable {
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private final Process process;
-  private final URI moto;
+  private final Emulator moto;
   private final HttpServer proxy;
   private volatile boolean down;
 
-  MotoKms(Path log) throws IOException {
-    process =
-        new ProcessBuilder("moto_server", "--host", HOST, "--port", "0")
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
-    try {
-      moto = awaitAddress(log);
-      proxy = HttpServer.create(new InetSocketAddress(HOST, 0), 0, "/", this::forward);
-    } catch (IOException | RuntimeException | AssertionError e) {
-      process.destroyForcibly();
-      throw e;
-    }
+  MotoKms(Path directory) throws IOException {
+    moto = Emulator.moto(directory);
+    proxy = HttpServer.create(new InetSocketAddress(HOST, 0), 0, "/", this::forward);
     proxy.start();
-  }
-
-  private URI awaitAddress(Path log) throws IOException {
-    await()
-        .atMost(PATIENCE)
-        .until(() -> !process.isAlive() || LISTENING.matcher(Files.readString(log)).find());
-    String output = Files.readString(log);
-    Matcher address = LISTENING.matcher(output);
-    assertThat(address.find()).as(output).isTrue();
-    return URI.create(address.group(1));
   }
 
   String endpoint() {
@@ -108,7 +82,7 @@ final class MotoKms implements AutoCloseable {
       throws IOException {
     try {
       return http.send(
-          HttpRequest.newBuilder(moto)
+          HttpRequest.newBuilder(URI.create(moto.url()))
               .timeout(PATIENCE)
               .header("X-Amz-Target", target)
               .header("Authorization", authorization)
@@ -124,7 +98,7 @@ final class MotoKms implements AutoCloseable {
 
   @Override
   public void close() {
-    process.destroyForcibly().onExit().join();
+    moto.close();
     proxy.stop(0);
     http.close();
   }

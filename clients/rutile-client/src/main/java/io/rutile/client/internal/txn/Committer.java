@@ -61,7 +61,11 @@ final class Committer {
   /**
    * @param validation fails if the transaction must not commit at a timestamp; 2PC only
    */
-  Committer(TxnContext txn, Prewriter prewriter, LongFunction<CompletableFuture<?>> validation, Consumer<CompletableFuture<?>> background) {
+  Committer(
+      TxnContext txn,
+      Prewriter prewriter,
+      LongFunction<CompletableFuture<?>> validation,
+      Consumer<CompletableFuture<?>> background) {
     this.txn = txn;
     this.prewriter = prewriter;
     this.validation = validation;
@@ -137,27 +141,27 @@ final class Committer {
             validation
                 .apply(commitTs)
                 // A long validation must not use up the time for the request that decides.
-                .thenCompose(valid -> commitPrimary(commitTs, prewriter.validates() ? backoff.fork() : backoff)));
+                .thenCompose(valid ->
+                    commitPrimary(commitTs, prewriter.validates() ? backoff.fork() : backoff)));
   }
 
   private CompletableFuture<Optional<Long>> commitPrimary(long commitTs, Backoff backoff) {
     ByteString primary = prewriter.primary();
     return txn.router()
-                .send(
-                    primary.toByteArray(),
-                    Rpc.COMMIT,
-                    context ->
-                        commitRequest(context, CommitRole.Primary, commitTs, List.of(primary)),
-                    backoff)
-                .thenApply(response -> {
-                  if (response.getError().hasCommitTsExpired()) {
-                    minCommitTs = response.getError().getCommitTsExpired().getMinCommitTs();
-                    return Optional.empty();
-                  }
-                  KeyErrors.check(response.getError(), txn.router().keyspace());
-                  return Optional.of(
-                      response.getCommitVersion() == 0 ? commitTs : response.getCommitVersion());
-                });
+        .send(
+            primary.toByteArray(),
+            Rpc.COMMIT,
+            context -> commitRequest(context, CommitRole.Primary, commitTs, List.of(primary)),
+            backoff)
+        .thenApply(response -> {
+          if (response.getError().hasCommitTsExpired()) {
+            minCommitTs = response.getError().getCommitTsExpired().getMinCommitTs();
+            return Optional.empty();
+          }
+          KeyErrors.check(response.getError(), txn.router().keyspace());
+          return Optional.of(
+              response.getCommitVersion() == 0 ? commitTs : response.getCommitVersion());
+        });
   }
 
   private CommitRequest commitRequest(

@@ -88,7 +88,8 @@ final class Prewriter {
     this.validates = validates;
     this.mayUseOnePc = !validates && txn.settings().onePc();
     this.async =
-        !validates && txn.settings().asyncCommit()
+        !validates
+            && txn.settings().asyncCommit()
             && mutations.size() <= ASYNC_KEYS_MAX
             && mutations.stream().mapToInt(m -> m.getKey().size()).sum() <= ASYNC_KEY_BYTES_MAX;
   }

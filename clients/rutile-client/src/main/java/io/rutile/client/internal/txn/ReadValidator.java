@@ -41,7 +41,8 @@ import java.util.function.Supplier;
  *       above it. A later 2PC does so anyway, and a new leader takes {@code max_ts} from the TSO.
  *   <li>An {@code RCCheckTS} read at the start ts fails on any lock and any newer record. Unlike a
  *       comparison of values, it notices a key that was restored, or inserted and deleted. It also
- *       fails on lock and rollback records and on versions above the commit ts, which costs a retry.
+ *       fails on lock and rollback records and on versions above the commit ts, which costs a
+ *       retry.
  * </ol>
  *
  * <p>A lock is ignored if it can only commit above the commit ts. Otherwise, like a prewrite, the
@@ -73,7 +74,9 @@ final class ReadValidator {
     this.waitUntilNanos = txn.nowNanos() + LOCK_WAIT_NANOS;
   }
 
-  /** Fails with CONFLICT unless the reads still hold. The caller checks the safe point afterwards. */
+  /**
+   * Fails with CONFLICT unless the reads still hold. The caller checks the safe point afterwards.
+   */
   CompletableFuture<Void> validate(ReadSet.Unprotected reads) {
     return CompletableFuture.allOf(
         Fanout.ofKeys(router)
@@ -126,7 +129,10 @@ final class ReadValidator {
   }
 
   private <A> CompletableFuture<Optional<A>> afterRaisingMaxTs(
-      Route route, ByteString key, Backoff backoff, Supplier<CompletableFuture<Optional<A>>> check) {
+      Route route,
+      ByteString key,
+      Backoff backoff,
+      Supplier<CompletableFuture<Optional<A>>> check) {
     if (raised.contains(route.context())) {
       return check.get();
     }

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction. It reads a snapshot overlaid with its own writes, buffers
- * those writes, and commits all of them or none.
+ * A transaction. It reads a snapshot overlaid with its own writes, buffers those writes, and
+ * commits all of them or none.
  *
  * <p>A written key is protected in one of two ways: by a pessimistic lock since it was read, or by
  * the prewrite's check that it has not changed since the start ts. A lock replaces that check only
@@ -76,7 +76,8 @@ public final class Txn {
     this.snapshot = snapshot;
     this.heartbeat = new Heartbeat(txn);
     this.locks = new PessimisticLocks(txn, heartbeat);
-    this.readSet = txn.settings().serializable() ? new ReadSet(txn.settings().readSetBytes()) : null;
+    this.readSet =
+        txn.settings().serializable() ? new ReadSet(txn.settings().readSetBytes()) : null;
     this.buffer = new WriteBuffer(txn.router().keyspace());
   }
 
@@ -213,12 +214,14 @@ public final class Txn {
     boolean lockBlindWrites = txn.settings().pessimistic() && reads.isEmpty();
     return locks
         .enqueue(() ->
-            prepare(writes, lockBlindWrites).thenCompose(unprotected -> commit(writes, lockBlindWrites, unprotected)))
+            prepare(writes, lockBlindWrites)
+                .thenCompose(unprotected -> commit(writes, lockBlindWrites, unprotected)))
         .whenComplete((commitTs, failure) -> onCommitted(failure));
   }
 
   /** Yields the reads that the commit has to validate. */
-  private CompletableFuture<ReadSet.Unprotected> prepare(WriteBuffer writes, boolean lockBlindWrites) {
+  private CompletableFuture<ReadSet.Unprotected> prepare(
+      WriteBuffer writes, boolean lockBlindWrites) {
     CompletableFuture<Void> locked =
         lockBlindWrites
             ? locks.acquire(writes.writes().keySet().stream().map(writes::requestKey).toList())
@@ -274,7 +277,8 @@ public final class Txn {
     return keys;
   }
 
-  private CompletableFuture<Long> commit(WriteBuffer writes, boolean lockBlindWrites, ReadSet.Unprotected unprotected) {
+  private CompletableFuture<Long> commit(
+      WriteBuffer writes, boolean lockBlindWrites, ReadSet.Unprotected unprotected) {
     List<Mutation> mutations = writes.mutations(locks.held().keySet());
     if (mutations.isEmpty()) {
       return completedFuture(0L);
@@ -282,15 +286,24 @@ public final class Txn {
     ByteString primary = Objects.requireNonNullElse(locks.primary(), mutations.get(0).getKey());
     heartbeat.start(primary, txn.nowNanos());
     Prewriter prewriter =
-        new Prewriter(txn, mutations, primary, locks, protectedByLocks(writes, lockBlindWrites), !unprotected.isEmpty());
-    return new Committer(txn, prewriter, commitTs -> validate(unprotected, commitTs), this::cleanUp).commit();
+        new Prewriter(
+            txn,
+            mutations,
+            primary,
+            locks,
+            protectedByLocks(writes, lockBlindWrites),
+            !unprotected.isEmpty());
+    return new Committer(txn, prewriter, commitTs -> validate(unprotected, commitTs), this::cleanUp)
+        .commit();
   }
 
   /** The safe point comes last, because GC can remove the versions that validation looks for. */
   private CompletableFuture<?> validate(ReadSet.Unprotected unprotected, long commitTs) {
     return unprotected.isEmpty()
         ? completedFuture(null)
-        : new ReadValidator(txn, commitTs).validate(unprotected).thenCompose(valid -> snapshot.checkSafePoint());
+        : new ReadValidator(txn, commitTs)
+            .validate(unprotected)
+            .thenCompose(valid -> snapshot.checkSafePoint());
   }
 
   private synchronized void onCommitted(@Nullable Throwable failure) {

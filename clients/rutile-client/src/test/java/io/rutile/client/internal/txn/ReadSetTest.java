@@ -48,7 +48,9 @@ class ReadSetTest {
     Arrays.setAll(
         covered,
         i ->
-            result.ranges().stream().filter(r -> Bytes.inRange(key(i), r.start(), r.end())).count());
+            result.ranges().stream()
+                .filter(r -> Bytes.inRange(key(i), r.start(), r.end()))
+                .count());
     result.keys().forEach(key -> covered[key[0]]++);
     assertThat(covered).as("%s", sequence).isEqualTo(expected);
   }

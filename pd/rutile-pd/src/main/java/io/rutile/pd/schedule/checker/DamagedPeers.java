@@ -46,10 +46,13 @@ public final class DamagedPeers {
         .build();
   }
 
-  /** A mere leader transfer gives way: the corrupt peer may be its target, and declines. */
+  /**
+   * The schedulers' operators give way. One may be waiting for the corrupt peer, which neither
+   * takes the leadership nor catches up.
+   */
   private boolean isBusy(long regionId) {
     Operator running = planning.operators().operator(regionId);
-    return running != null && running.kind() != OperatorKind.LEADER;
+    return running != null && running.kind() == OperatorKind.ADMIN;
   }
 
   private boolean hasSoundMajority(RegionInfo region, long without) {

@@ -1,4 +1,4 @@
-package io.rutile.backup.storage;
+package io.rutile.base.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,11 +15,15 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** A cloud emulator from the PATH, running on loopback. {@code .ci/install-emulators} has them. */
-final class Emulator implements AutoCloseable {
+public final class Emulator implements AutoCloseable {
+  public static final String AZURE_ACCOUNT = "tester";
+  public static final String AZURE_KEY = Base64.getEncoder().encodeToString(new byte[64]);
+
   private final Process process;
   private final int port;
 
@@ -29,15 +32,33 @@ final class Emulator implements AutoCloseable {
     this.port = port;
   }
 
+  /** Azure Blob Storage, with one account. */
+  public static Emulator azurite(Path directory) throws IOException {
+    return start(
+        directory,
+        "azurite-blob --blobHost 127.0.0.1 --blobPort PORT --inMemoryPersistence --silent"
+            + " --disableTelemetry",
+        Map.of("AZURITE_ACCOUNTS", AZURE_ACCOUNT + ":" + AZURE_KEY));
+  }
+
+  public static Emulator gcs(Path directory) throws IOException {
+    return start(
+        directory,
+        "fake-gcs-server -scheme http -host 127.0.0.1 -port PORT -backend memory",
+        Map.of());
+  }
+
+  /** S3 and AWS KMS. */
+  public static Emulator moto(Path directory) throws IOException {
+    return start(directory, "moto_server -H 127.0.0.1 -p PORT", Map.of());
+  }
+
   /**
    * @param command words between spaces, in which {@code PORT} stands for a free port
    */
-  static Emulator start(Path directory, String command, Map<String, String> environment)
+  private static Emulator start(Path directory, String command, Map<String, String> environment)
       throws IOException {
-    int port;
-    try (ServerSocket free = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
+    int port = FreePorts.next();
     String[] words = command.replace("PORT", String.valueOf(port)).split(" ");
     assumeTrue(
         Stream.of(System.getenv("PATH").split(File.pathSeparator))
@@ -71,14 +92,19 @@ final class Emulator implements AutoCloseable {
     }
   }
 
-  int port() {
+  public int port() {
     return port;
   }
 
+  public String url() {
+    return "http://127.0.0.1:" + port;
+  }
+
   /** Sends a request that must succeed, and returns the body of its response. */
-  String send(String method, String target, String json) throws IOException, InterruptedException {
+  public String send(String method, String target, String json)
+      throws IOException, InterruptedException {
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + target))
+        HttpRequest.newBuilder(URI.create(url() + target))
             .version(HttpClient.Version.HTTP_1_1)
             .header("Content-Type", "application/json")
             .method(method, HttpRequest.BodyPublishers.ofString(json))
