@@ -23,7 +23,6 @@ import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.handle.UseGate;
-import io.rutile.engine.rocks.ffi.BackgroundThreads;
 import io.rutile.engine.rocks.ffi.CorruptionReports;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.PerfContext;
@@ -151,20 +150,14 @@ public final class RocksKvEngine implements KvEngine {
   public static RocksKvEngine open(
       Path path, RocksConfig config, Map<Cf, CompactionFilter> filters, @Nullable FileKeys keys) {
     RocksLibrary.load();
-    BackgroundThreads.use(keys != null);
+    DataFiles files = keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys);
+    RocksOptions options = new RocksOptions(config, filters, keys, new ManifestMark(path, files));
     RocksKvEngine engine;
     try {
-      DataFiles files = keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys);
-      RocksOptions options = new RocksOptions(config, filters, keys, new ManifestMark(path, files));
-      try {
-        engine =
-            new RocksKvEngine(path, options, files, config, RocksOpener.open(path, options, keys));
-      } catch (RuntimeException e) {
-        options.close();
-        throw e;
-      }
+      engine =
+          new RocksKvEngine(path, options, files, config, RocksOpener.open(path, options, keys));
     } catch (RuntimeException e) {
-      BackgroundThreads.leave();
+      options.close();
       throw e;
     }
     engine.maintain();
@@ -458,7 +451,6 @@ public final class RocksKvEngine implements KvEngine {
     } finally {
       database.close();
       options.close();
-      BackgroundThreads.leave();
     }
   }
 

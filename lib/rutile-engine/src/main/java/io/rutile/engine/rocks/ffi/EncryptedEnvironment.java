@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * there, or the machine passes arguments otherwise, encryption is refused, never left out.
  *
  * <p>Threads: RocksDB's own and all that read. The JVM attaches the former at their first call and
- * cannot let them go once it ends: see {@link BackgroundThreads}.
+ * cannot let them go once it ends: see {@link ExitHandler}.
  *
  * <p>Invariant: no exception leaves an upcall, since that would end the process.
  */

@@ -50,6 +50,7 @@ public final class RocksLibrary {
       }
     }
     RocksDB.loadLibrary();
+    ExitHandler.install();
     loaded = true;
   }
 
