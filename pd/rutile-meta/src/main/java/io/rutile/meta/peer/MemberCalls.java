@@ -7,8 +7,10 @@ import io.rutile.proto.etcdserverpb.ClusterGrpc;
 import io.rutile.proto.etcdserverpb.MemberListRequest;
 import io.rutile.proto.etcdserverpb.MemberListResponse;
 import io.rutile.proto.etcdserverpb.MemberRemoveRequest;
+import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -42,23 +44,31 @@ public final class MemberCalls implements AutoCloseable {
   /**
    * The members as a majority confirms them.
    *
-   * @throws StatusRuntimeException if the member does not answer, or has no majority
+   * @throws IOException if the member does not answer, or has no majority
    */
-  public MemberListResponse list(String url) {
-    return JoinClient.members(channels, JoinClient.clientUrl(channels, url), true);
+  public MemberListResponse list(String url) throws IOException {
+    try {
+      return JoinClient.members(channels, JoinClient.clientUrl(channels, url), true);
+    } catch (StatusRuntimeException e) {
+      throw new IOException(CallFailures.describe(e), e);
+    }
   }
 
   /**
    * Returns once the removal is committed.
    *
-   * @throws StatusRuntimeException if it is refused, or its outcome is unknown
+   * @throws IOException if it is refused, or its outcome is unknown
    */
-  public void remove(String url, long memberId) {
-    ClientCalls.blockingUnaryCall(
-        channels.channel(JoinClient.clientUrl(channels, url)),
-        ClusterGrpc.getMemberRemoveMethod(),
-        JoinClient.options(),
-        MemberRemoveRequest.newBuilder().setID(memberId).build());
+  public void remove(String url, long memberId) throws IOException {
+    try {
+      ClientCalls.blockingUnaryCall(
+          channels.channel(JoinClient.clientUrl(channels, url)),
+          ClusterGrpc.getMemberRemoveMethod(),
+          JoinClient.options(),
+          MemberRemoveRequest.newBuilder().setID(memberId).build());
+    } catch (StatusRuntimeException e) {
+      throw new IOException(CallFailures.describe(e), e);
+    }
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.rutile.pd.member;
 
 import com.google.protobuf.MessageLite;
-import io.grpc.StatusRuntimeException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.file.Directories;
@@ -14,7 +13,6 @@ import io.rutile.proto.etcdserverpb.MemberListResponse;
 import io.rutile.proto.pdmetapb.MemberIdentity;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
-import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -151,8 +149,8 @@ public final class MemberRebuild {
         for (String url : urls) {
           try {
             return remove(calls, url);
-          } catch (StatusRuntimeException e) {
-            failures.add(url + ": " + CallFailures.describe(e));
+          } catch (IOException e) {
+            failures.add(url + ": " + e.getMessage());
           }
         }
         if (clock.monotonicNanos() - nextLogNanos >= 0) {
@@ -166,7 +164,7 @@ public final class MemberRebuild {
     throw refusal("it was interrupted");
   }
 
-  private MemberIdentity remove(MemberCalls calls, String url) {
+  private MemberIdentity remove(MemberCalls calls, String url) throws IOException {
     MemberListResponse list = calls.list(url);
     long groupId = list.getHeader().getClusterId();
     if (identity != null && identity.getGroupId() != groupId) {

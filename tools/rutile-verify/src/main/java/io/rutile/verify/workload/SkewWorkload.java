@@ -1,5 +1,6 @@
 package io.rutile.verify.workload;
 
+import io.rutile.base.text.Texts;
 import io.rutile.client.Rutile;
 import io.rutile.client.Transaction;
 import io.rutile.client.TransactionOptions;
@@ -192,7 +193,8 @@ public final class SkewWorkload {
 
   @Override
   public String toString() {
-    return "committed=%d updates=%d undetermined=%d crashes=%d"
-        .formatted(committed.size(), updates.get(), undetermined.size(), crashes.get());
+    return Texts.format(
+        "committed=%d updates=%d undetermined=%d crashes=%d",
+        committed.size(), updates.get(), undetermined.size(), crashes.get());
   }
 }
