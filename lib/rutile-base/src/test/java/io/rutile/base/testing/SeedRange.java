@@ -1,6 +1,7 @@
 package io.rutile.base.testing;
 
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
@@ -11,6 +12,8 @@ import java.util.function.LongConsumer;
  * @param time how long further seeds keep starting
  */
 public record SeedRange(int count, Duration time) {
+  private static final int COVERAGE_FACTOR = 5;
+
   /** A fixed number of seeds for the default build; {@code -Drutile.seconds=N} sets a time. */
   public static SeedRange of(int count) {
     Long seconds = Long.getLong("rutile.seconds");
@@ -32,6 +35,14 @@ public record SeedRange(int count, Duration time) {
 
   /** Runs the seeds, and returns how many there were. */
   public int forEach(LongConsumer simulation) {
+    return forEach(simulation, () -> true);
+  }
+
+  /**
+   * Also runs further seeds, up to {@link #COVERAGE_FACTOR} times the count, until the rare states
+   * that the caller requires have been reached. New seeds would otherwise miss one by chance.
+   */
+  public int forEach(LongConsumer simulation, BooleanSupplier covered) {
     long start = System.nanoTime();
     int done = 0;
     do {
@@ -41,7 +52,10 @@ public record SeedRange(int count, Duration time) {
       } catch (AssertionError | RuntimeException failure) {
         throw new AssertionError("replay with -Drutile.seed=" + seed + ": " + failure, failure);
       }
-    } while (!isReplay() && (done < count || System.nanoTime() - start < time.toNanos()));
+    } while (!isReplay()
+        && (done < count
+            || System.nanoTime() - start < time.toNanos()
+            || (done < COVERAGE_FACTOR * count && !covered.getAsBoolean())));
     return done;
   }
 }

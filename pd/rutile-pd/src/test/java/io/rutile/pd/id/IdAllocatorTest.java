@@ -16,6 +16,15 @@ class IdAllocatorTest {
   private final MetaKv meta = new MetaKv(new MemoryMetaStore(new ManualClock(0)));
 
   @Test
+  void theNextLeaderContinuesAboveEveryIdWithoutHelpFromStoresOrTheClock() {
+    IdAllocator first = leader(0);
+    first.allocate();
+    long highest = first.allocate(3 * IdAllocator.STEP);
+
+    assertThat(leader(0).allocate()).isGreaterThan(highest);
+  }
+
+  @Test
   void aRestoredCopySkipsWhatCanHaveBeenGivenSince() {
     leader(0).allocate();
     byte[] copy = meta.get(PATH);

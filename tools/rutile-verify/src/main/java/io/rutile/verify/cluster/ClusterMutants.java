@@ -181,12 +181,7 @@ public final class ClusterMutants {
             "io.rutile.txn.command.action.RollbackAction",
             "forbid",
             insteadOfCall("RollbackAction", "putRollback", code -> code.pop2().pop2().pop2())),
-        trimmedRegions(),
-        new Mutant(
-            "ids given by the placement driver are not stored",
-            "io.rutile.pd.id.IdAllocator",
-            "reserve",
-            insteadOfCall("MetaKv", "put", code -> code.pop().pop().pop())));
+        trimmedRegions());
   }
 
   /** PD answers with pieces of an old region under that region's id and epoch. */

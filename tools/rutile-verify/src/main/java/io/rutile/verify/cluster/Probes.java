@@ -1,6 +1,7 @@
 package io.rutile.verify.cluster;
 
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -88,6 +89,11 @@ public final class Probes {
 
   public long count(String name) {
     return hits.getOrDefault(name, 0L);
+  }
+
+  /** Those of the given probes that were never hit. */
+  public List<String> missed(Collection<String> names) {
+    return names.stream().filter(name -> count(name) == 0).toList();
   }
 
   public Set<String> names() {

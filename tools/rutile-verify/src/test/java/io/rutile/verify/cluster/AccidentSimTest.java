@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.SeedRange;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -13,29 +14,32 @@ class AccidentSimTest {
 
   @Test
   void promisesHoldThroughCorruptionClockJumpsAndOldImages() {
-    run(SeedRange.of(1));
+    run(SeedRange.of(1), List.of());
   }
 
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    Probes probes = run(SeedRange.nightly(10, Duration.ofMinutes(5)));
-    if (!SeedRange.isReplay()) {
-      assertThat(probes.count("old image refused")).isPositive();
-      assertThat(probes.count("corrupt replica reported")).isPositive();
-      assertThat(probes.count("clock of PD jumped")).isPositive();
-      assertThat(probes.count("clock of a store jumped")).isPositive();
-    }
+    run(
+        SeedRange.nightly(10, Duration.ofMinutes(5)),
+        List.of(
+            "old image refused",
+            "corrupt replica reported",
+            "clock of PD jumped",
+            "clock of a store jumped"));
   }
 
-  private static Probes run(SeedRange range) {
+  private static void run(SeedRange range, List<String> required) {
     Probes probes = new Probes();
     int seeds =
         range.forEach(
-            seed -> probes.add(ClusterSim.runWithAccidents(seed, TROUBLE_SECONDS).probes()));
+            seed -> probes.add(ClusterSim.runWithAccidents(seed, TROUBLE_SECONDS).probes()),
+            () -> probes.missed(required).isEmpty());
     System.out.printf(
         "RESULT AccidentSim seeds=%d violations=0 refused=%d corrupted=%d%n",
         seeds, probes.count("old image refused"), probes.count("file corrupted"));
-    return probes;
+    if (!SeedRange.isReplay()) {
+      assertThat(probes.missed(required)).as("not reached").isEmpty();
+    }
   }
 }

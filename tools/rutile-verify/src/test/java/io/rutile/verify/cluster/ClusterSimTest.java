@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -42,14 +43,13 @@ class ClusterSimTest {
 
   @Test
   void promisesHoldForTheFirstSeeds() {
-    assertReached(run("ClusterSim", SeedRange.of(FEW)), EVERY_RUN);
+    run("ClusterSim", SeedRange.of(FEW), _ -> EVERY_RUN);
   }
 
   @Test
   @Tag("night")
   void promisesHoldAllNight() {
-    Probes probes = run("ClusterSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(20)));
-    assertReached(probes, probes.names());
+    run("ClusterSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(20)), Probes::names);
   }
 
   @Test
@@ -64,26 +64,25 @@ class ClusterSimTest {
     return FIRST.computeIfAbsent(seed, one -> ClusterSim.run(one, TROUBLE_SECONDS));
   }
 
-  private static Probes run(String name, SeedRange range) {
+  private static void run(
+      String name, SeedRange range, Function<Probes, Collection<String>> required) {
     Probes probes = new Probes();
     int seeds =
-        range.forEach(seed -> {
-          ClusterSim.Outcome outcome = first(seed);
-          if (SeedRange.isReplay()) {
-            System.out.println(outcome);
-          }
-          probes.add(outcome.probes());
-        });
+        range.forEach(
+            seed -> {
+              ClusterSim.Outcome outcome = first(seed);
+              if (SeedRange.isReplay()) {
+                System.out.println(outcome);
+              }
+              probes.add(outcome.probes());
+            },
+            () -> probes.missed(required.apply(probes)).isEmpty());
     System.out.println(probes);
     System.out.printf(
         "RESULT %s seeds=%d violations=0 probes=%d/%d%n",
         name, seeds, probes.hit(), probes.declared());
-    return probes;
-  }
-
-  private static void assertReached(Probes probes, Collection<String> names) {
     if (!SeedRange.isReplay()) {
-      assertThat(names).filteredOn(name -> probes.count(name) == 0).as("not reached").isEmpty();
+      assertThat(probes.missed(required.apply(probes))).as("not reached").isEmpty();
     }
   }
 }

@@ -20,30 +20,34 @@ class TwoSitesSimTest {
 
   @Test
   void theSecondDataCentreHasWhatItShould() {
-    run("TwoSitesSim", SeedRange.of(FEW));
+    run("TwoSitesSim", SeedRange.of(FEW), 1);
   }
 
   @Test
   @Tag("night")
   void theSecondDataCentreHasWhatItShouldAllNight() {
-    Set<DRAutoSyncState> ends =
-        run("TwoSitesSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(5)));
-    if (!SeedRange.isReplay()) {
-      assertThat(ends).as("states in which the first one was lost").hasSize(4);
-    }
+    run("TwoSitesSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(5)), 4);
   }
 
-  private static Set<DRAutoSyncState> run(String name, SeedRange seeds) {
+  private static void run(String name, SeedRange seeds, int statesMin) {
     List<TwoSitesSim.Outcome> outcomes = new ArrayList<>();
-    seeds.forEach(seed -> outcomes.add(TwoSitesSim.run(seed, TROUBLE_SECONDS)));
     Set<DRAutoSyncState> ends = EnumSet.noneOf(DRAutoSyncState.class);
-    outcomes.forEach(outcome -> ends.add(outcome.end()));
+    seeds.forEach(
+        seed -> {
+          outcomes.add(TwoSitesSim.run(seed, TROUBLE_SECONDS));
+          ends.add(outcomes.getLast().end());
+        },
+        () -> ends.size() >= statesMin);
     int writes = outcomes.stream().mapToInt(TwoSitesSim.Outcome::writes).sum();
     int promised = outcomes.stream().mapToInt(TwoSitesSim.Outcome::promised).sum();
     System.out.printf(
         "RESULT %s seeds=%d writes=%d promised=%d lost=0 ends=%s%n",
         name, outcomes.size(), writes, promised, ends);
     assertThat(promised).isPositive();
-    return ends;
+    if (!SeedRange.isReplay()) {
+      assertThat(ends)
+          .as("states in which the first one was lost")
+          .hasSizeGreaterThanOrEqualTo(statesMin);
+    }
   }
 }

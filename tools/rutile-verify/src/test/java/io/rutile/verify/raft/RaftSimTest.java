@@ -39,7 +39,8 @@ class RaftSimTest {
   private static void run(String name, SeedRange seeds) {
     long start = System.nanoTime();
     Totals totals = new Totals();
-    seeds.forEach(seed -> totals.add(RaftSim.run(seed, TROUBLE_TICKS)));
+    seeds.forEach(
+        seed -> totals.add(RaftSim.run(seed, TROUBLE_TICKS)), () -> totals.leastInteresting() > 0);
     double seconds = (System.nanoTime() - start) / 1e9;
     System.out.printf(
         "RESULT %s %s events/s=%.0f violations=0%n", name, totals, totals.events / seconds);

@@ -46,11 +46,13 @@ class TxnSimTest {
       return;
     }
     Totals totals = new Totals();
-    seeds.forEach(seed -> {
-      TxnSim.Result result = TxnSim.run(seed, TRANSACTIONS);
-      assertThat(result.violations()).isEmpty();
-      totals.add(result);
-    });
+    seeds.forEach(
+        seed -> {
+          TxnSim.Result result = TxnSim.run(seed, TRANSACTIONS);
+          assertThat(result.violations()).isEmpty();
+          totals.add(result);
+        },
+        () -> totals.leastFrequent() > 0);
     System.out.printf("RESULT %s %s violations=0%n", name, totals);
     assertThat(totals.leastFrequent()).as("everything happened").isPositive();
   }
