@@ -207,5 +207,33 @@
         </dependency>
       </dependencies>
     </profile>
+    <profile>
+      <!-- Tests tagged "alone" measure time or CPU, so they run last, one at a time. -->
+      <id>night</id>
+      <properties>
+        <test.excludedGroups>interop,alone</test.excludedGroups>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>alone</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <groups>alone</groups>
+                  <excludedGroups>interop</excludedGroups>
+                  <forkCount>1</forkCount>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

@@ -70,6 +70,7 @@ class ManyRegionsTest {
 
   @Test
   @Tag("night")
+  @Tag("alone")
   void sleepCostsNextToNothingAndRestartIsQuick() {
     List<byte[]> keys = IntStream.range(0, REGIONS).mapToObj(ManyRegionsTest::key).toList();
     try (http;
