@@ -14,9 +14,11 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.rutile.proto.keyspacepb.KeyspaceGrpc;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.keyspacepb.LoadKeyspaceByIDRequest;
 import io.rutile.proto.keyspacepb.LoadKeyspaceRequest;
 import io.rutile.proto.keyspacepb.LoadKeyspaceResponse;
+import io.rutile.proto.keyspacepb.WatchKeyspacesRequest;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.Store;
@@ -204,6 +206,26 @@ class PdServerTest {
                 .getKeyspace()
                 .getName())
         .isEqualTo("DEFAULT");
+  }
+
+  @Test
+  void aKeyspaceWatchListsAllKeyspacesAndThenTheirChanges() throws Exception {
+    bootstrap();
+    var watch =
+        KeyspaceGrpc.newBlockingStub(channel())
+            .watchKeyspaces(WatchKeyspacesRequest.newBuilder().setHeader(header()).build());
+    assertThat(watch.next().getKeyspacesList())
+        .extracting(KeyspaceMeta::getName)
+        .containsExactly("DEFAULT");
+
+    HttpRequest patch =
+        HttpRequest.newBuilder(URI.create(pd.clientUrl() + "/pd/api/v2/keyspaces/DEFAULT/config"))
+            .method(
+                "PATCH", HttpRequest.BodyPublishers.ofString("{\"config\": {\"owner\": \"a\"}}"))
+            .build();
+    assertThat(send(patch).statusCode()).isEqualTo(200);
+
+    assertThat(watch.next().getKeyspaces(0).getConfigMap()).containsEntry("owner", "a");
   }
 
   @Test

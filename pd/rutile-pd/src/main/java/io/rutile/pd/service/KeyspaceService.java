@@ -1,11 +1,8 @@
 package io.rutile.pd.service;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
-import io.rutile.meta.WatchHandle;
-import io.rutile.meta.WatchListener;
 import io.rutile.meta.WatchSpec;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.proto.keyspacepb.GetAllKeyspacesRequest;
@@ -114,29 +111,18 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
               .setHeader(header(session))
               .addAllKeyspaces(session.keyspaces().list(0, 0))
               .build());
-      ServerCallStreamObserver<WatchKeyspacesResponse> out =
-          (ServerCallStreamObserver<WatchKeyspacesResponse>) observer;
-      WatchHandle handle =
-          session
-              .meta()
-              .store()
-              .watch(
-                  WatchSpec.prefix(MetaKv.key(session.paths().keyspaceMetaPrefix()), revision + 1),
-                  new Forwarder(header(session), out));
-      out.setOnCancelHandler(handle::close);
+      WatchSpec spec =
+          WatchSpec.prefix(MetaKv.key(session.paths().keyspaceMetaPrefix()), revision + 1);
+      WatchCall.start(session.meta().store(), spec, observer, new Responses(header(session)));
     } catch (RuntimeException e) {
       observer.onError(Gate.status(e));
     }
   }
 
-  private record Forwarder(
-      ResponseHeader header, ServerCallStreamObserver<WatchKeyspacesResponse> out)
-      implements WatchListener {
+  private record Responses(ResponseHeader header)
+      implements WatchCall.Encoder<WatchKeyspacesResponse> {
     @Override
-    public void events(long revision, List<Event> events) {
-      if (out.isCancelled()) {
-        return;
-      }
+    public WatchKeyspacesResponse events(long revision, List<Event> events) {
       WatchKeyspacesResponse.Builder response =
           WatchKeyspacesResponse.newBuilder().setHeader(header);
       for (Event event : events) {
@@ -148,12 +134,13 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
               .log("keyspace record is corrupt");
         }
       }
-      out.onNext(response.build());
+      return response.build();
     }
 
+    /** The protocol has no field for this; the stream ends next. */
     @Override
-    public void compacted(long compactRevision) {
-      out.onCompleted();
+    public WatchKeyspacesResponse compacted(long compactRevision) {
+      return WatchKeyspacesResponse.newBuilder().setHeader(header).build();
     }
   }
 }
