@@ -3,6 +3,7 @@ package io.rutile.store;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.engine.api.CachedRows;
+import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.kvrpcpb.Context;
@@ -38,7 +39,6 @@ import io.rutile.store.peer.WriteRequest;
 import io.rutile.store.read.ClampedSnapshot;
 import io.rutile.store.read.HotRegion;
 import io.rutile.store.read.ReadProgress;
-import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
@@ -222,14 +222,14 @@ final class MultiRaftStore implements Store {
       return null;
     }
     long version = handle.appliedIndex();
-    SharedSnapshots.Shared shared = store.snapshots().acquire();
+    EngineSnapshot data = store.engine().snapshot();
     long ended = now();
     if (handle.view() != view || (!stale && !view.leasedAt(ended))) {
-      shared.release();
+      data.close();
       return null;
     }
     store.metrics().localRead(began, ended);
-    return new ClampedSnapshot(shared, handle, view, version);
+    return new ClampedSnapshot(data, handle, view, version);
   }
 
   /** Why a region cannot be read at once, in TiKV's words. */

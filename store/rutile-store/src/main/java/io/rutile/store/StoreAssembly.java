@@ -15,7 +15,6 @@ import io.rutile.store.loop.PeerStarts;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.pd.PdAnswers;
 import io.rutile.store.peer.StoreContext;
-import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.settings.StoreMetrics;
@@ -63,7 +62,6 @@ public record StoreAssembly(
             options.raftLog(),
             directory,
             new Quarantine(directory),
-            new SharedSnapshots(options.engine()),
             options.pd(),
             new GlobalReplicationState(options.pd()),
             disk,

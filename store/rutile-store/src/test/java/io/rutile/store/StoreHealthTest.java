@@ -197,7 +197,7 @@ class StoreHealthTest {
     client.put(KEY, "ahead");
     assertThat(status(leader).appliedIndex())
         .isGreaterThan(cluster.log(leader).lastIndex(regionId));
-    cluster.engine(leader).syncWal();
+    cluster.engine(leader).sync();
     cluster.crash(leader);
   }
 

@@ -13,9 +13,8 @@ public interface EngineIterator extends AutoCloseable {
 
   /**
    * Moves to the first key at or after {@code key} for a caller who looks at keys that begin with
-   * its first {@code prefix} bytes only. Where there is none, the cursor may stand on a later key
-   * or on nothing, and the same goes for {@link #next()} from here on: it need not walk over what
-   * was deleted behind them.
+   * its first {@code prefix} bytes only. Past those keys the cursor may end early, here or in a
+   * later {@link #next()}, so that it need not walk over tombstones. Until it ends it skips no key.
    */
   default boolean seek(byte[] key, int prefix) {
     return seek(key);

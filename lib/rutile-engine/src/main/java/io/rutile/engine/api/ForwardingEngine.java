@@ -2,6 +2,8 @@ package io.rutile.engine.api;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Does as another engine does, which it owns; a subclass says what it does otherwise. */
@@ -39,13 +41,18 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
-  public void syncWal() {
-    engine.syncWal();
+  public void sync() {
+    engine.sync();
   }
 
   @Override
-  public void flush(Cf cf) {
-    engine.flush(cf);
+  public BooleanSupplier syncLazily() {
+    return engine.syncLazily();
+  }
+
+  @Override
+  public void flush() {
+    engine.flush();
   }
 
   @Override
@@ -79,8 +86,18 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
-  public boolean reclaimSpace() {
-    return engine.reclaimSpace();
+  public Optional<SparseRange> findDeletedSpace() {
+    return engine.findDeletedSpace();
+  }
+
+  @Override
+  public void paceCompactions(long bytesPerSecond) {
+    engine.paceCompactions(bytesPerSecond);
+  }
+
+  @Override
+  public CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
+    return engine.compactionCost(cf, start, end);
   }
 
   @Override
@@ -101,6 +118,11 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   @Override
   public EngineStatistics statistics() {
     return engine.statistics();
+  }
+
+  @Override
+  public EngineStatistics basicStatistics() {
+    return engine.basicStatistics();
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.rutile.engine.api;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,19 +33,25 @@ public interface KvEngine extends EngineReader, AutoCloseable {
 
   /**
    * Applies the batch atomically. With {@code sync} the change is on disk when this returns;
-   * without, it survives a crash of the process but not of the machine unless a later sync covers
-   * it.
+   * without, any crash may lose it and all later writes, until a sync covers it.
    */
   void write(WriteBatch batch, boolean sync);
 
-  /** Makes everything written so far durable. */
-  void syncWal();
+  /** Makes everything written so far durable. Under a bulk load, this takes a memtable flush. */
+  void sync();
 
   /**
-   * Starts and awaits a flush of the memtables of {@code cf}: what was written to it so far, and in
-   * all families before it, is durable when this returns.
+   * Like {@link #sync}, but leaves it to the next flush where it would have to force one.
+   *
+   * @return whether everything written so far has become durable; never blocks
    */
-  void flush(Cf cf);
+  default BooleanSupplier syncLazily() {
+    sync();
+    return () -> true;
+  }
+
+  /** Writes all memtables to SST files, which makes everything written so far durable. */
+  void flush();
 
   /** Manual compaction of [start, end); empty bounds mean the whole family. */
   void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost);
@@ -85,12 +93,22 @@ public interface KvEngine extends EngineReader, AutoCloseable {
     return false;
   }
 
+  /** The range in which a compaction would free the most deleted data, if any is worth it. */
+  default Optional<SparseRange> findDeletedSpace() {
+    return Optional.empty();
+  }
+
   /**
-   * Compacts one range whose space is held mostly by deleted data; false if there is none. Blocks
-   * for that compaction.
+   * Holds compactions to so many bytes per second, unless the engine is falling behind; 0 for no
+   * limit. To be renewed every second.
    */
-  default boolean reclaimSpace() {
-    return false;
+  default void paceCompactions(long bytesPerSecond) {
+    // An engine without compactions.
+  }
+
+  default CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
+    long bytes = approximateSize(cf, start, end);
+    return new CompactionCost(bytes, bytes);
   }
 
   /**
@@ -107,6 +125,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   long approximateKeys(Cf cf, byte[] start, byte[] end);
 
   EngineStatistics statistics();
+
+  /** {@link #statistics} with only the metrics that are cheap enough to read every second. */
+  default EngineStatistics basicStatistics() {
+    return statistics();
+  }
 
   default FileIntegrity integrity() {
     return FileIntegrity.NONE;

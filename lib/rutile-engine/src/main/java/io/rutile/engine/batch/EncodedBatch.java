@@ -29,8 +29,7 @@ public final class EncodedBatch implements WriteBatch {
 
   /** What {@link #forEachKey} calls for each operation on one family, in order. */
   public interface KeyVisitor {
-    /** The value is {@code buffer[valueFrom, valueTo)}, and only valid during the call. */
-    void put(byte[] key, byte[] buffer, int valueFrom, int valueTo);
+    void put(byte[] key);
 
     void delete(byte[] key);
 
@@ -72,6 +71,9 @@ public final class EncodedBatch implements WriteBatch {
   /** A bit for each family that an operation named. */
   private int families;
 
+  /** A bit for each family that a point deletion named. */
+  private int deletedFrom;
+
   /** The batch as this type; one of another engine is refused. */
   public static EncodedBatch of(WriteBatch batch) {
     if (batch instanceof EncodedBatch encoded) {
@@ -91,6 +93,7 @@ public final class EncodedBatch implements WriteBatch {
 
   @Override
   public void delete(Cf cf, byte[] key) {
+    deletedFrom |= 1 << cf.ordinal();
     begin(DELETE, FAMILY_DELETE, cf, key.length);
     writeBytes(key);
     count++;
@@ -153,6 +156,7 @@ public final class EncodedBatch implements WriteBatch {
     savePointInts = 0;
     deletesRanges = false;
     families = 0;
+    deletedFrom = 0;
     if (buffer.length > RETAINED_BYTES) {
       buffer = new byte[INITIAL_BYTES];
     }
@@ -166,6 +170,11 @@ public final class EncodedBatch implements WriteBatch {
   /** Whether the batch may hold range deletions: true also after one was rolled back. */
   public boolean deletesRanges() {
     return deletesRanges;
+  }
+
+  /** Whether the batch may delete a key of that family: true also after that was rolled back. */
+  public boolean deletesKeys(Cf cf) {
+    return (deletedFrom & 1 << cf.ordinal()) != 0;
   }
 
   /** Whether the batch may change that family: true also after such a change was rolled back. */
@@ -218,10 +227,8 @@ public final class EncodedBatch implements WriteBatch {
       } else if (single) {
         visitor.delete(at.bytes());
       } else if (tag == PUT || tag == FAMILY_PUT) {
-        byte[] key = at.bytes();
-        int length = at.varint();
-        visitor.put(key, buffer, at.position, at.position + length);
-        at.position += length;
+        visitor.put(at.bytes());
+        at.skip();
       } else {
         visitor.deleteRange(at.bytes(), at.bytes());
       }

@@ -38,7 +38,9 @@ final class Segment {
   private static final int STAGING_BYTES = 256 << 10;
   private static final int PAGE_BYTES = 4 << 10;
   private static final int GATE_STRIPES = 4;
-  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 << 10).asReadOnlyBuffer();
+
+  /** One page: a larger write makes Linux cache a large folio, all of which each sync dirties. */
+  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(PAGE_BYTES).asReadOnlyBuffer();
 
   final long id;
   final int formatVersion;

@@ -1,7 +1,9 @@
 package io.rutile.engine.rocks;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.SparseRange;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -37,9 +39,13 @@ final class DeletedSpace {
 
   private static final int MAX_NOTED = 4096;
 
-  record Span(Cf cf, byte[] start, byte[] end) {}
+  record Span(Cf cf, byte[] start, byte[] end) {
+    SparseRange sparse(double deletedShare) {
+      return new SparseRange(cf, new KeyRange(start, end), deletedShare);
+    }
+  }
 
-  private record Garbage(Span span, double bytes) {}
+  private record Garbage(SparseRange range, double bytes) {}
 
   private final RocksDB database;
   private final ColumnFamilyHandle[] families;
@@ -58,10 +64,10 @@ final class DeletedSpace {
   }
 
   /** The range that is most worth compacting. */
-  Optional<Span> worst() {
+  Optional<SparseRange> worst() {
     for (Span range = deletedRanges.poll(); range != null; range = deletedRanges.poll()) {
       if (fileBytes(range) >= MIN_BYTES) {
-        return Optional.of(range);
+        return Optional.of(range.sparse(1));
       }
     }
     List<Garbage> found = new ArrayList<>();
@@ -73,11 +79,11 @@ final class DeletedSpace {
         double bytes = share * fileBytes(span);
         if (share >= DELETED_SHARE
             && (bytes >= MIN_BYTES || file.numDeletions() >= MIN_TOMBSTONES)) {
-          found.add(new Garbage(span, bytes));
+          found.add(new Garbage(span.sparse(share), bytes));
         }
       }
     }
-    return found.stream().max(Comparator.comparingDouble(Garbage::bytes)).map(Garbage::span);
+    return found.stream().max(Comparator.comparingDouble(Garbage::bytes)).map(Garbage::range);
   }
 
   /** RocksDB drops the tombstones of the last level by itself, once no snapshot needs them. */

@@ -20,11 +20,10 @@ final class LentCursor implements EngineIterator {
   private @Nullable RocksCursor cursor;
   private @Nullable RocksCursor substitute;
 
-  /** Where the last seek began, how much of it the user looks at, and the steps since. */
+  /** Where the last forward seek began, and how much of it the user looks at. */
   private byte[] from = Bytes.EMPTY;
 
   private int prefix;
-  private int steps;
 
   LentCursor(RocksSnapshot owner, Cf cf, int pool, RocksCursor cursor) {
     this.owner = owner;
@@ -61,27 +60,32 @@ final class LentCursor implements EngineIterator {
     dropSubstitute();
     from = key;
     prefix = ofPrefix;
-    steps = 0;
-    return lent().seek(key) || (lent().gaveUp() && substitute());
+    return lent().seek(key) || (lent().gaveUp() && substituteFrom(key));
   }
 
   @Override
   public boolean next() {
     RocksCursor moved = current();
-    steps++;
-    return moved.next() || (moved.gaveUp() && substitute());
+    byte[] last = moved.key();
+    return moved.next() || (moved.gaveUp() && substituteFrom(Bytes.next(last)));
   }
 
-  /** Goes the way from the last seek once more, with bounds. */
-  private boolean substitute() {
+  /**
+   * Continues with a bounded cursor. That one may lack records that a compaction filter has dropped
+   * since the lent cursor was opened, so it finds its place by key and not by counting steps.
+   */
+  private boolean substituteFrom(byte[] key) {
     byte[] end = prefix == 0 ? Bytes.EMPTY : Bytes.prefixEnd(Arrays.copyOf(from, prefix));
     RocksCursor bounded = owner.within(cf, from, end);
     substitute = bounded;
-    boolean valid = bounded.seekToFirst();
-    for (int i = 0; i < steps && valid; i++) {
-      valid = bounded.next();
-    }
-    return valid;
+    return bounded.seek(key);
+  }
+
+  /** Forgets the last forward seek. */
+  private void reset() {
+    dropSubstitute();
+    from = Bytes.EMPTY;
+    prefix = 0;
   }
 
   private void dropSubstitute() {
@@ -108,7 +112,7 @@ final class LentCursor implements EngineIterator {
 
   @Override
   public boolean seekForPrev(byte[] key) {
-    dropSubstitute();
+    reset();
     return lent().seekForPrev(key) || (lent().gaveUp() && unlimited().seekForPrev(key));
   }
 
@@ -119,13 +123,15 @@ final class LentCursor implements EngineIterator {
 
   @Override
   public boolean seekToLast() {
-    dropSubstitute();
+    reset();
     return lent().seekToLast() || (lent().gaveUp() && unlimited().seekToLast());
   }
 
   @Override
   public boolean prev() {
     byte[] at = key();
+    from = Bytes.EMPTY;
+    prefix = 0;
     if (substitute == null && (lent().prev() || !lent().gaveUp())) {
       return lent().valid();
     }

@@ -41,7 +41,7 @@ final class LiveOptions {
       BlockCacheCalls.setCapacity(options.blockCache(), to.blockCacheBytes());
     }
     if (to.rateBytesPerSecond() != from.rateBytesPerSecond()) {
-      options.rateLimiter().setBytesPerSecond(RocksOptions.rate(to));
+      options.writeRate().configure(to.rateBytesPerSecond());
     }
     changeDatabase(from, to);
     for (Cf cf : Cf.values()) {

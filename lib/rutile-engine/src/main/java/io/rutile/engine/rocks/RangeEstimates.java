@@ -2,6 +2,7 @@ package io.rutile.engine.rocks;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.rocks.FileSummaries.Summary;
 import java.util.Arrays;
 import java.util.List;
@@ -57,6 +58,11 @@ final class RangeEstimates {
   /** Bytes of the range in SST files, as they are on disk. */
   long fileBytes(ColumnFamilyHandle family, byte[] start, byte[] end) {
     return size(family, start, end, SizeApproximationFlag.INCLUDE_FILES);
+  }
+
+  CompactionCost cost(ColumnFamilyHandle family, byte[] start, byte[] end) {
+    return new CompactionCost(
+        fileBytes(family, start, end), summaries.of(family, start, end).fileBytes());
   }
 
   /** Entries in memtables, by RocksDB's estimate. */

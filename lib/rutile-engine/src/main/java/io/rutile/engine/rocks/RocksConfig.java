@@ -118,6 +118,20 @@ public record RocksConfig(
             byDefault = "true")
         boolean lockIndex,
     @Setting(
+            key = "enable-write-staging",
+            about =
+                "Whether small writes are combined in memory before they are written to RocksDB.",
+            byDefault = "true")
+        boolean writeStaging,
+    @Setting(
+            key = "wal-bypass-bytes-per-sec",
+            about =
+                "Write rate from which RocksDB's WAL is skipped, since the Raft log replays unflushed writes; 0 never skips it.",
+            byDefault = "4MB",
+            bytes = true,
+            online = true)
+        long walBypassBytesPerSecond,
+    @Setting(
             about = "Maximum number of keys that a range deletion deletes one by one.",
             byDefault = "4096",
             internal = true)
@@ -141,7 +155,6 @@ public record RocksConfig(
     @Section(
             value = "lockcf",
             defaults = {
-              "write-buffer-size=32MB",
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
               "compression-per-level=no,no,no,no,no,no,no",
@@ -189,7 +202,8 @@ public record RocksConfig(
 
   /** The indexes that are switched on, with a server's limits. */
   public IndexOptions indexes(long rowCacheBytes) {
-    return IndexOptions.defaults(rowCacheBytes).only(rowCache, deadRangeIndex, lockIndex);
+    return IndexOptions.defaults(rowCacheBytes)
+        .only(rowCache, deadRangeIndex, lockIndex, writeStaging);
   }
 
   /** The same but for some settings, by whole key. */

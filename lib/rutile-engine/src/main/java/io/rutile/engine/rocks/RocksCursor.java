@@ -1,9 +1,12 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.memory.OffHeap;
+import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.ffi.IteratorCalls;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import io.rutile.engine.rocks.scan.GuardedIterator;
@@ -11,64 +14,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 import org.rocksdb.RocksIteratorInterface;
-import org.rocksdb.SstFileReaderIterator;
 
 /**
  * A RocksDB iterator behind its gate. Whether it stands on an entry is remembered here: RocksDB
  * does not check, and moving or reading an invalid iterator is undefined there. Used by one thread.
  */
-abstract class RocksCursor extends NativeChild implements EngineIterator, GuardedIterator {
+final class RocksCursor extends NativeChild implements EngineIterator, GuardedIterator {
+  private static final int KEY_OFFSET = 2 * Long.BYTES;
+
   private final RocksIteratorInterface moves;
   private final AbstractRocksIterator<?> handle;
   private final List<AutoCloseable> with;
   private final boolean cacheOnly = CacheOnlyReads.isActive();
   private @Nullable AutoCloseable attached;
+
+  /** For the C API: the iterator's address, a length that it returns, and a key to seek. */
+  private @Nullable OffHeapBuffer scratch;
+
   private boolean valid;
   private boolean gaveUp;
 
-  private RocksCursor(
-      RocksKvEngine engine, AbstractRocksIterator<?> handle, List<AutoCloseable> with) {
+  /**
+   * @param handle over a column family or an SST file
+   * @param with native options and bounds, freed after the iterator in this order
+   */
+  RocksCursor(RocksKvEngine engine, AbstractRocksIterator<?> handle, List<AutoCloseable> with) {
     super(engine, new UseGate("the cursor", 1));
     this.moves = handle;
     this.handle = handle;
     this.with = with;
-  }
-
-  /**
-   * A cursor over a column family.
-   *
-   * @param with native options and bounds, freed after the iterator in this order
-   */
-  static RocksCursor of(RocksKvEngine engine, RocksIterator handle, List<AutoCloseable> with) {
-    return new RocksCursor(engine, handle, with) {
-      @Override
-      byte[] readKey() {
-        return handle.key();
-      }
-
-      @Override
-      byte[] readValue() {
-        return handle.value();
-      }
-    };
-  }
-
-  /** A cursor over an SST file. */
-  static RocksCursor of(
-      RocksKvEngine engine, SstFileReaderIterator handle, List<AutoCloseable> with) {
-    return new RocksCursor(engine, handle, with) {
-      @Override
-      byte[] readKey() {
-        return handle.key();
-      }
-
-      @Override
-      byte[] readValue() {
-        return handle.value();
-      }
-    };
   }
 
   @Override
@@ -81,9 +56,19 @@ abstract class RocksCursor extends NativeChild implements EngineIterator, Guarde
     attached = other;
   }
 
-  abstract byte[] readKey();
+  /** The iterator as the C API takes it, whose calls are cheaper than JNI's with arrays. */
+  private long place(int keyBytes) {
+    if (scratch == null) {
+      scratch = new OffHeapBuffer();
+    }
+    long place = scratch.reserve(KEY_OFFSET + keyBytes);
+    OffHeap.putLong(place, handle.getNativeHandle());
+    return place;
+  }
 
-  abstract byte[] readValue();
+  private static byte[] copy(long address, long place) {
+    return OffHeap.toArray(address, (int) OffHeap.getLong(place + Long.BYTES));
+  }
 
   @Override
   public boolean valid() {
@@ -95,7 +80,9 @@ abstract class RocksCursor extends NativeChild implements EngineIterator, Guarde
   public boolean seek(byte[] key) {
     int slot = gate().enter();
     try {
-      moves.seek(key);
+      long place = place(key.length);
+      OffHeap.copyFrom(key, place + KEY_OFFSET);
+      IteratorCalls.seek(place, place + KEY_OFFSET, key.length);
       return settle();
     } finally {
       gate().exit(slot);
@@ -164,7 +151,8 @@ abstract class RocksCursor extends NativeChild implements EngineIterator, Guarde
     int slot = gate().enter();
     try {
       requireValid();
-      return readKey();
+      long place = place(0);
+      return copy(IteratorCalls.key(place, place + Long.BYTES), place);
     } finally {
       gate().exit(slot);
     }
@@ -175,7 +163,8 @@ abstract class RocksCursor extends NativeChild implements EngineIterator, Guarde
     int slot = gate().enter();
     try {
       requireValid();
-      return readValue();
+      long place = place(0);
+      return copy(IteratorCalls.value(place, place + Long.BYTES), place);
     } finally {
       gate().exit(slot);
     }
@@ -201,6 +190,9 @@ abstract class RocksCursor extends NativeChild implements EngineIterator, Guarde
     }
     handle.close();
     NativeObjects.closeAll(with);
+    if (scratch != null) {
+      scratch.close();
+    }
   }
 
   /** After a move: an iterator that stands on nothing may have met an error. */

@@ -1,13 +1,12 @@
 package io.rutile.engine.rocks;
 
-import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.DiskUse;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
-import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EngineStatistics;
 import io.rutile.engine.api.FileIntegrity;
@@ -15,6 +14,7 @@ import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.SparseRange;
 import io.rutile.engine.api.SstCompression;
 import io.rutile.engine.api.SstReader;
 import io.rutile.engine.api.SstWriter;
@@ -31,25 +31,24 @@ import io.rutile.engine.rocks.ffi.RocksLibrary;
 import io.rutile.engine.rocks.scan.BlockReader;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
-import org.rocksdb.FlushOptions;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
-import org.rocksdb.WriteOptions;
 
 /**
  * The data engine on RocksDB.
@@ -62,8 +61,8 @@ import org.rocksdb.WriteOptions;
  *
  * <p>A write batch is one array in RocksDB's own form ({@link EncodedBatch}), so a write is one
  * crossing into native code. Synced writes of several threads are grouped by RocksDB itself: the
- * first writer writes the log for all who wait. Deletions of ranges are written in a form that does
- * not slow reads down ({@link RangeDeletions}).
+ * first writer writes the WAL for all who wait, unless {@link WalBypass} skips it. Deletions of
+ * ranges are written in a form that does not slow reads down ({@link RangeDeletions}).
  *
  * <p>When the disk is full, RocksDB stops writes with an error of kind NO_SPACE, serves reads, and
  * resumes by itself within seconds after space has returned.
@@ -79,8 +78,8 @@ public final class RocksKvEngine implements KvEngine {
   private final UseGate gate;
   private final Set<NativeChild> children = ConcurrentHashMap.newKeySet();
   private final PointReads pointReads = new PointReads(null);
-  private final WriteOptions synced = new WriteOptions().setSync(true);
-  private final WriteOptions unsynced = new WriteOptions();
+  private final KeyLookups lookups;
+  private final WalBypass wal;
   private final RocksMetrics metrics;
   private final RangeEstimates estimates;
   private final DeletedSpace deleted;
@@ -104,6 +103,7 @@ public final class RocksKvEngine implements KvEngine {
     this.files = files;
     this.database = opened.database();
     this.families = opened.families();
+    this.lookups = new KeyLookups(name, database, families);
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
     this.metrics = new RocksMetrics(database, families, options);
     this.estimates =
@@ -111,7 +111,8 @@ public final class RocksKvEngine implements KvEngine {
     this.deleted = new DeletedSpace(database, families, estimates);
     this.blobs = new BlobGarbage(database, families);
     this.live = new LiveOptions(database, families, options, config);
-    this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
+    this.wal = new WalBypass(database, families, options.flushed());
+    this.resting = new RestingMemtables(database, families, wal, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =
         Map.of(Cf.DEFAULT, family(Cf.DEFAULT), Cf.WRITE, family(Cf.WRITE));
     this.blocks =
@@ -168,7 +169,7 @@ public final class RocksKvEngine implements KvEngine {
   public byte @Nullable [] get(Cf cf, byte[] key) {
     int slot = gate.enter();
     try {
-      return read(cf, pointReads, key);
+      return lookups.read(cf, pointReads, key);
     } finally {
       gate.exit(slot);
     }
@@ -178,7 +179,7 @@ public final class RocksKvEngine implements KvEngine {
   public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
     int slot = gate.enter();
     try {
-      return readAll(cf, pointReads, keys);
+      return lookups.readAll(cf, pointReads, keys);
     } finally {
       gate.exit(slot);
     }
@@ -231,17 +232,13 @@ public final class RocksKvEngine implements KvEngine {
   private void apply(EncodedBatch batch, boolean sync) {
     if (batch.count() == 0) {
       if (sync) {
-        syncWal();
+        sync();
       }
       return;
     }
-    write(batch, sync ? synced : unsynced);
-  }
-
-  private void write(EncodedBatch batch, WriteOptions how) {
     int slot = gate.enter();
     try (org.rocksdb.WriteBatch changes = new org.rocksdb.WriteBatch(batch.encoded())) {
-      database.write(how, changes);
+      wal.write(changes, batch.sizeBytes(), sync);
       resting.onWrite(batch.sizeBytes());
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": write failed", e);
@@ -252,19 +249,18 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public void syncWal() {
-    run("failed to sync the WAL", database::syncWal);
+  public void sync() {
+    run("failed to sync", wal::sync);
   }
 
   @Override
-  public void flush(Cf cf) {
-    run(
-        "flush failed",
-        () -> {
-          try (FlushOptions how = new FlushOptions().setWaitForFlush(true)) {
-            database.flush(how, family(cf));
-          }
-        });
+  public BooleanSupplier syncLazily() {
+    return call("failed to sync", wal::syncLazily);
+  }
+
+  @Override
+  public void flush() {
+    run("flush failed", () -> wal.flush(true));
   }
 
   @Override
@@ -286,14 +282,29 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public boolean reclaimSpace() {
+  public Optional<SparseRange> findDeletedSpace() {
     run("failed to look for garbage in blob files", () -> blobs.review(live.current()));
-    DeletedSpace.Span worst = call("failed to look for deleted data", deleted::worst).orElse(null);
-    if (worst == null || live.current().of(worst.cf()).disableAutoCompactions()) {
-      return false;
-    }
-    compactRange(worst.cf(), worst.start(), worst.end(), false);
-    return true;
+    return call("failed to look for deleted data", deleted::worst)
+        .filter(worst -> !live.current().of(worst.cf()).disableAutoCompactions());
+  }
+
+  @Override
+  public void paceCompactions(long bytesPerSecond) {
+    run(
+        "failed to pace compactions",
+        () -> {
+          boolean urgent =
+              bytesPerSecond == 0
+                  || level0Backlogged
+                  || wal.isBypassed()
+                  || database.getLongProperty("rocksdb.num-running-flushes") > 0;
+          options.writeRate().setPace(urgent ? 0 : bytesPerSecond);
+        });
+  }
+
+  @Override
+  public CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
+    return call("failed to estimate a compaction", () -> estimates.cost(family(cf), start, end));
   }
 
   @Override
@@ -302,7 +313,10 @@ public final class RocksKvEngine implements KvEngine {
     try {
       run(
           "failed to delete files in range",
-          () -> database.deleteFilesInRanges(family(cf), range, false));
+          () -> {
+            wal.flushUnlogged();
+            database.deleteFilesInRanges(family(cf), range, false);
+          });
     } finally {
       changes.incrementAndGet();
     }
@@ -345,6 +359,7 @@ public final class RocksKvEngine implements KvEngine {
       run(
           "failed to ingest SST files " + names,
           () -> {
+            wal.flushUnlogged();
             try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
               how.setMoveFiles(move);
               how.setWriteGlobalSeqno(false); // others may have links to the file
@@ -405,6 +420,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void maintain() {
+    wal.review(live.current().walBypassBytesPerSecond());
     run("failed to read memtable properties", resting::look);
     level0Backlogged = call("failed to count L0 files", live::isLevel0Backlogged);
   }
@@ -417,7 +433,12 @@ public final class RocksKvEngine implements KvEngine {
   @Override
   public EngineStatistics statistics() {
     run("failed to trim the block reader", blocks::trim);
-    return call("failed to read statistics", metrics::read);
+    return call("failed to read statistics", () -> metrics.read(true));
+  }
+
+  @Override
+  public EngineStatistics basicStatistics() {
+    return call("failed to read statistics", () -> metrics.read(false));
   }
 
   @Override
@@ -439,7 +460,7 @@ public final class RocksKvEngine implements KvEngine {
     while (!children.isEmpty()) {
       children.forEach(NativeChild::close);
     }
-    NativeObjects.closeAll(List.of(blocks, pointReads, synced, unsynced));
+    NativeObjects.closeAll(List.of(blocks, pointReads, wal));
     CorruptionReports.remove(integrity);
     List<LiveFileMetaData> abandoned = integrity.abandoned();
     NativeObjects.closeAll(List.of(families));
@@ -452,6 +473,10 @@ public final class RocksKvEngine implements KvEngine {
       database.close();
       options.close();
     }
+  }
+
+  boolean bypassesWal() {
+    return wal.isBypassed();
   }
 
   /** Bytes that the block cache may take. */
@@ -485,41 +510,8 @@ public final class RocksKvEngine implements KvEngine {
     snapshot.close();
   }
 
-  byte @Nullable [] read(Cf cf, PointReads how, byte[] key) {
-    try {
-      return database.get(family(cf), how.options(), key);
-    } catch (RocksDBException e) {
-      if (RocksErrors.isIncomplete(e) && CacheOnlyReads.isActive()) {
-        throw CacheOnlyReads.abandon();
-      }
-      throw RocksErrors.translate(name + ": read failed", e);
-    }
-  }
-
-  /**
-   * Reads several keys with one crossing into native code. RocksJava gives null for a key that
-   * could not be read, or that RocksDB skipped because the values passed the size limit, as for one
-   * that is absent; so what comes back null is read again alone, which tells them apart.
-   */
-  byte[] @Nullable [] readAll(Cf cf, PointReads how, List<byte[]> keys) {
-    if (keys.isEmpty()) {
-      return new byte[0][];
-    }
-    if (CacheOnlyReads.isActive()) {
-      // RocksDB's MultiGet reads blocks from files even in the cache-only tier.
-      return EngineReader.readMissing(
-          new byte[keys.size()] @Nullable [], i -> read(cf, how, keys.get(i)));
-    }
-    List<byte[]> found;
-    try {
-      found =
-          database.multiGetAsList(
-              how.options(), Collections.nCopies(keys.size(), family(cf)), keys);
-    } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": read failed", e);
-    }
-    return EngineReader.readMissing(
-        found.toArray(new byte[keys.size()] @Nullable []), i -> read(cf, how, keys.get(i)));
+  KeyLookups lookups() {
+    return lookups;
   }
 
   /** Opens a cursor on the current state or on a snapshot that the caller holds open. */
@@ -539,7 +531,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       CursorOptions options = new CursorOptions(lower, upper, how, snapshot, use);
       RocksIterator iterator = database.newIterator(family(cf), options.reads());
-      return adopt(RocksCursor.of(this, iterator, options.parts()));
+      return adopt(new RocksCursor(this, iterator, options.parts()));
     } finally {
       gate.exit(slot);
     }

@@ -175,10 +175,16 @@ final class RocksMetrics {
     return database.getLongProperty(family, "rocksdb.live-blob-file-size") - garbage;
   }
 
-  EngineStatistics read() throws RocksDBException {
+  /**
+   * @param all whether to include compaction statistics, tickers and histograms
+   */
+  EngineStatistics read(boolean all) throws RocksDBException {
     Reading reading = new Reading();
     for (Cf cf : Cf.values()) {
       readFamily(cf, reading);
+      if (all) {
+        readCompactions(cf, reading);
+      }
     }
     reading.gauge("num_snapshots", database.getLongProperty("rocksdb.num-snapshots"));
     long oldest = database.getLongProperty("rocksdb.oldest-snapshot-time");
@@ -201,7 +207,7 @@ final class RocksMetrics {
                     count.sum(),
                     true)));
     Statistics statistics = options.statistics();
-    if (statistics != null) {
+    if (all && statistics != null) {
       readStatistics(statistics, reading);
     }
     long delayed = database.getLongProperty("rocksdb.actual-delayed-write-rate");
@@ -255,7 +261,6 @@ final class RocksMetrics {
         reading.property(cf, "rocksdb.num-immutable-mem-table"),
         "cf",
         name);
-    readCompactions(cf, reading);
     for (int level = 0; level < LEVELS; level++) {
       String property = "rocksdb.num-files-at-level" + level;
       String text = database.getProperty(families[cf.ordinal()], property);

@@ -24,11 +24,10 @@ import org.rocksdb.CompactionPriority;
 import org.rocksdb.CompressionOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.HyperClockCache;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
-import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
-import org.rocksdb.RateLimiter;
 import org.rocksdb.Statistics;
 import org.rocksdb.StatsLevel;
 import org.rocksdb.WALRecoveryMode;
@@ -45,11 +44,11 @@ final class RocksOptions implements AutoCloseable {
   /** RocksDB marks an index whose keys are spread evenly, and older readers, as TiKV's, fail. */
   private static final double NO_UNIFORM_MARK = -1;
 
-  private static final double INDEX_SHARE_OF_CACHE = 0.1;
+  /** In place of an estimated block size, makes the cache's hash table grow as needed. */
+  private static final long AUTOMATIC_TABLE_SIZE = 0;
+
   private static final double FILTER_SHARE_OF_MEMTABLE = 0.01;
-  private static final long RATE_REFILL_MICROS = 10_000;
-  private static final int RATE_FAIRNESS = 10;
-  private static final long NO_RATE_LIMIT = 1L << 40;
+
   private static final long INFO_LOG_BYTES = 16L << 20;
   private static final long INFO_LOG_FILES = 4;
 
@@ -59,9 +58,10 @@ final class RocksOptions implements AutoCloseable {
   private final ArrayDeque<AutoCloseable> owned = new ArrayDeque<>();
   private final Map<Cf, ColumnFamilyOptions> families = new EnumMap<>(Cf.class);
   private final ManifestMark manifest;
+  private final FlushedSequence flushed = own(new FlushedSequence());
   private final DBOptions database;
   private final Cache blockCache;
-  private final RateLimiter rateLimiter;
+  private final WriteRate writeRate;
   private final @Nullable Statistics statistics;
   private final CompactionReports reports = new CompactionReports();
   private final @Nullable EncryptedEnvironment environment;
@@ -78,10 +78,10 @@ final class RocksOptions implements AutoCloseable {
       ManifestMark manifest) {
     this.manifest = own(manifest);
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
-    blockCache = own(new LRUCache(config.blockCacheBytes(), -1, false, INDEX_SHARE_OF_CACHE));
+    blockCache =
+        own(new HyperClockCache(config.blockCacheBytes(), AUTOMATIC_TABLE_SIZE, -1, false));
     statistics = config.statistics() ? own(new Statistics()) : null;
-    // Not auto-tuned: RocksDB tunes toward the initial rate, which would undo an online change.
-    rateLimiter = own(new RateLimiter(rate(config), RATE_REFILL_MICROS, RATE_FAIRNESS));
+    writeRate = own(new WriteRate(config.rateBytesPerSecond()));
     database = own(emptyDatabase());
     fillDatabase(config);
     if (environment != null) {
@@ -116,17 +116,16 @@ final class RocksOptions implements AutoCloseable {
     return reports.counts();
   }
 
-  /** What the limiter is told: one that can be changed has to be there from the start. */
-  static long rate(RocksConfig config) {
-    return config.rateBytesPerSecond() > 0 ? config.rateBytesPerSecond() : NO_RATE_LIMIT;
-  }
-
   ManifestMark manifest() {
     return manifest;
   }
 
-  RateLimiter rateLimiter() {
-    return rateLimiter;
+  FlushedSequence flushed() {
+    return flushed;
+  }
+
+  WriteRate writeRate() {
+    return writeRate;
   }
 
   Cache blockCache() {
@@ -169,6 +168,8 @@ final class RocksOptions implements AutoCloseable {
         .setDbWriteBufferSize(config.dbWriteBufferBytes())
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setEnablePipelinedWrite(false)
+        // Without the WAL, column families must not get ahead of each other.
+        .setAtomicFlush(true)
         // Otherwise closing an iterator, on an event loop too, may delete obsolete files.
         .setAvoidUnnecessaryBlockingIO(true)
         .setInfoLogLevel(InfoLogLevel.INFO_LEVEL)
@@ -176,8 +177,8 @@ final class RocksOptions implements AutoCloseable {
         .setKeepLogFileNum(INFO_LOG_FILES)
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
-    database.setRateLimiter(rateLimiter);
-    database.setListeners(List.of(own(reports), manifest));
+    database.setRateLimiter(writeRate.limiter());
+    database.setListeners(List.of(own(reports), manifest, flushed, writeRate));
     CompactionErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);

@@ -64,7 +64,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   public byte @Nullable [] get(Cf cf, byte[] key) {
     int slot = gate().enter();
     try {
-      return engine().read(cf, pointReads(), key);
+      return engine().lookups().read(cf, pointReads(), key);
     } finally {
       gate().exit(slot);
     }
@@ -74,7 +74,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
     int slot = gate().enter();
     try {
-      return engine().readAll(cf, pointReads(), keys);
+      return engine().lookups().readAll(cf, pointReads(), keys);
     } finally {
       gate().exit(slot);
     }

@@ -47,7 +47,7 @@ final class RocksSstReader extends NativeChild implements SstReader {
     int slot = gate().enter();
     try {
       SstFileReaderIterator handle = reader.newIterator(reads);
-      RocksCursor cursor = engine().adopt(RocksCursor.of(engine(), handle, List.of()));
+      RocksCursor cursor = engine().adopt(new RocksCursor(engine(), handle, List.of()));
       cursors.add(cursor);
       return cursor;
     } finally {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * cached, for the way through skip list, index, filter and block; a row found here costs a tenth of
  * that, and no other thread. What it costs: each key that is written marks its row and drops it.
  *
- * <p>A row is taken in when it is offered for the second time, as far as a small memory of hashes
- * tells, so that keys read once take no room.
+ * <p>Once the cache is a quarter full, a row is admitted only at its second offer, as far as a
+ * small table of hashes tells, so that keys that are read once take little room.
  *
  * <p>What is found is the row as it is now: a write drops it before the engine has the new one, and
  * its mark keeps out what readers have seen before it ended. Any thread.
@@ -79,7 +79,8 @@ public final class RowCache implements CachedRows, WriteTracker {
    */
   public void offer(long time, Cf cf, byte[] key, HotRow row) {
     long hash = BytesHash.of(key);
-    if (key.length + row.value().length <= ROW_BYTES_MAX && offeredBefore(hash)) {
+    if (key.length + row.value().length <= ROW_BYTES_MAX
+        && (shardOf(hash).isMostlyEmpty() || offeredBefore(hash))) {
       shardOf(hash).offer(time, hash, cf, key, row);
     }
   }

@@ -47,6 +47,11 @@ final class RowShard {
     return (long) pages.size() * RowPage.BYTES;
   }
 
+  /** Approximate while others write. */
+  boolean isMostlyEmpty() {
+    return pages.size() < pagesMax / 4;
+  }
+
   @Nullable HotRow find(long hash, Cf cf, byte[] key) {
     long stamp = lock.tryReadLock();
     if (stamp == 0) {

@@ -1,6 +1,7 @@
 package io.rutile.engine.tree;
 
 import java.util.Arrays;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +77,25 @@ public final class SortedTree<V> {
       tree = tree.remove(at.key);
     }
     return tree;
+  }
+
+  /** Visits the entries in key order. */
+  public void forEach(BiConsumer<byte[], V> visitor) {
+    forEach(root, visitor);
+  }
+
+  private static <V> void forEach(@Nullable Node<V> node, BiConsumer<byte[], V> visitor) {
+    if (node != null) {
+      forEach(node.left, visitor);
+      visitor.accept(node.key, node.value);
+      forEach(node.right, visitor);
+    }
+  }
+
+  /** Whether there is a key in [start, end); an empty end means no bound. */
+  public boolean hasKeyIn(byte[] start, byte[] end) {
+    Node<V> first = atOrAfter(start);
+    return first != null && (end.length == 0 || Arrays.compareUnsigned(first.key, end) < 0);
   }
 
   public @Nullable Node<V> first() {

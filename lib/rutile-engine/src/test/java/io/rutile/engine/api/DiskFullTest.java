@@ -88,7 +88,7 @@ class DiskFullTest {
         rows.put(Cf.WRITE, Numbers.longBytes(i), new byte[1]);
       }
       engine.write(rows, true);
-      engine.flush(Cf.WRITE);
+      engine.flush();
       for (int i = 0; i < (8 << 20) / VALUE_BYTES; i++) {
         put(engine, i);
       }

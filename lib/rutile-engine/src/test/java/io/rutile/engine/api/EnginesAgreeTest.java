@@ -47,7 +47,7 @@ class EnginesAgreeTest {
         case 17 -> ingest(random, step, rocks, memory);
         case 18 -> {
           Cf cf = family(random);
-          rocks.flush(cf);
+          rocks.flush();
           rocks.compactRange(cf, Bytes.EMPTY, Bytes.EMPTY, random.nextBoolean());
         }
         default -> {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
@@ -54,6 +56,18 @@ class KvEngineContractTest {
           @Override
           public String toString() {
             return "memory";
+          }
+        },
+        new Factory() {
+          @Override
+          public KvEngine open(Path directory) {
+            return IndexedEngine.over(
+                RocksKvEngine.open(directory, RocksConfig.small()), IndexOptions.defaults(1 << 20));
+          }
+
+          @Override
+          public String toString() {
+            return "staged";
           }
         });
   }
@@ -289,7 +303,7 @@ class KvEngineContractTest {
     });
     long before = engine().changes();
     assertThat(keys(engine(), Cf.WRITE)).isEmpty();
-    engine().syncWal();
+    engine().sync();
     assertThat(engine().changes()).isEqualTo(before);
   }
 
@@ -341,7 +355,7 @@ class KvEngineContractTest {
         .isBetween(400_000L, 3_000_000L);
     assertThat(engine().approximateKeys(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY))
         .isBetween(2000L, 8000L);
-    engine().flush(Cf.DEFAULT);
+    engine().flush();
     engine().compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
     assertThat(engine().approximateKeys(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY))
         .isBetween(3900L, 4100L);
@@ -361,7 +375,7 @@ class KvEngineContractTest {
     put(Cf.DEFAULT, "a", "1");
     put(Cf.DEFAULT, "m", "1");
     put(Cf.DEFAULT, "z", "1");
-    engine().flush(Cf.DEFAULT);
+    engine().flush();
     engine().deleteFilesInRange(Cf.DEFAULT, bytes("b"), bytes("c"));
     assertThat(keys(engine(), Cf.DEFAULT)).containsExactly("a", "m", "z");
   }
@@ -385,7 +399,7 @@ class KvEngineContractTest {
     assertClosed(() -> engine.get(Cf.DEFAULT, bytes("a")));
     assertClosed(() -> engine.write(batch, true));
     assertClosed(engine::snapshot);
-    assertClosed(() -> engine.flush(Cf.DEFAULT));
+    assertClosed(() -> engine.flush());
     assertClosed(() -> snapshot.get(Cf.DEFAULT, bytes("a")));
     assertClosed(cursor::next);
     assertClosed(cursor::key);

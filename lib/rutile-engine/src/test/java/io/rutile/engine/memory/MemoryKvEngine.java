@@ -24,6 +24,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,8 @@ public final class MemoryKvEngine implements KvEngine {
   private volatile MemoryState current;
   private volatile long changes;
   private volatile boolean closed;
+  private boolean bypassesWal;
+  private int lazySyncs;
 
   public MemoryKvEngine() {
     this(MemoryState.EMPTY);
@@ -155,14 +158,32 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
-  public synchronized void syncWal() {
+  public synchronized void sync() {
     requireOpen();
     publish(current, true);
   }
 
+  /** Acts like RocksDB under a bulk load: only every third lazy sync finds a flush done. */
+  public synchronized void setBypassingWal(boolean bypassing) {
+    bypassesWal = bypassing;
+  }
+
   @Override
-  public void flush(Cf cf) {
-    syncWal();
+  public synchronized BooleanSupplier syncLazily() {
+    if (!bypassesWal || ++lazySyncs % 3 == 0) {
+      sync();
+    }
+    long written = changes;
+    return () -> durableChanges() >= written;
+  }
+
+  private synchronized long durableChanges() {
+    return changes - unsynced.size();
+  }
+
+  @Override
+  public void flush() {
+    sync();
   }
 
   @Override

@@ -51,7 +51,7 @@ class PowerLossTest {
   void flushMakesDurableAndRestartKeepsAll() {
     MemoryKvEngine engine = new MemoryKvEngine();
     put(engine, 0, false);
-    engine.flush(Cf.LOCK);
+    engine.flush();
     put(engine, 1, false);
     MemoryKvEngine restarted = engine.restart();
     assertThat(survivors(restarted)).isEqualTo(2);

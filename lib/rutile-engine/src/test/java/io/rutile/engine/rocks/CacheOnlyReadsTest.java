@@ -126,7 +126,7 @@ class CacheOnlyReadsTest {
           }
           engine.write(batch, false);
         }
-        engine.flush(Cf.WRITE);
+        engine.flush();
         if (file < FILES) {
           int first = file * (ROWS / FILES);
           engine.compactRange(Cf.WRITE, key(first), key(first + ROWS / FILES), false);

@@ -81,7 +81,7 @@ class CompactionFilterTest {
       batch.put(cf, key(i), Integer.toString(i / 10).getBytes(StandardCharsets.US_ASCII));
     }
     engine.write(batch, false);
-    engine.flush(cf);
+    engine.flush();
   }
 
   private static long records(RocksKvEngine engine, Cf cf) {

@@ -10,6 +10,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CorruptFile;
+import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.FileIntegrity;
@@ -18,6 +19,7 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.crypt.DataCipher;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.crypt.MasterKey;
+import io.rutile.engine.rocks.ffi.NativeObjects;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -38,6 +40,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
 
 /** An engine with a corrupt file finds it, stays writable, and drops it without reading it. */
 class CorruptFilesTest {
@@ -251,12 +256,19 @@ class CorruptFilesTest {
   }
 
   @Test
-  void aMissingWalBeforeTheNewestIsRefused() throws IOException {
-    try (RocksKvEngine engine = open();
-        WriteBatch batch = engine.newWriteBatch()) {
-      batch.put(Cf.LOCK, key("a", 0), key("a", 0));
-      engine.write(batch, true);
-      writeFlushed(engine, "a");
+  void aMissingWalBeforeTheNewestIsRefused() throws IOException, RocksDBException {
+    open().close();
+    // Two WALs are live during a flush, and in a release that flushes column families singly.
+    ManifestMark mark = new ManifestMark(db(), DataFiles.PLAIN);
+    try (RocksOptions options = new RocksOptions(config, Map.of(), keys, mark);
+        FlushOptions flush = new FlushOptions()) {
+      RocksOpener.Opened opened = RocksOpener.open(db(), options, keys);
+      try (RocksDB database = opened.database()) {
+        database.put(opened.families()[Cf.LOCK.ordinal()], key("a", 0), key("a", 0));
+        database.put(key("a", 0), key("a", 0));
+        database.flush(flush);
+        NativeObjects.closeAll(List.of(opened.families()));
+      }
     }
     assertThat(files(".log")).hasSize(2);
     Files.delete(Collections.min(files(".log")));
@@ -289,7 +301,7 @@ class CorruptFilesTest {
       }
       engine.write(batch, false);
     }
-    engine.flush(Cf.DEFAULT);
+    engine.flush();
     return newestFile(engine);
   }
 

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.Numbers;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CompactionCost;
+import io.rutile.engine.api.SparseRange;
 import io.rutile.engine.api.WriteBatch;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,20 +68,20 @@ class DeletedSpaceTest {
     deleteEvery(2);
     engine.close();
     engine = RocksKvEngine.open(directory, CONFIG);
-    engine.flush(Cf.DEFAULT);
+    engine.flush();
 
-    assertThat(engine.reclaimSpace()).isTrue();
+    assertThat(reclaimSpace()).isTrue();
 
     assertThat(engine.diskUse().usedBytes()).isLessThan(fullBytes * 6 / 10);
-    assertThat(engine.reclaimSpace()).isFalse();
+    assertThat(reclaimSpace()).isFalse();
   }
 
   @Test
   void aFewTombstonesAreNotWorthACompaction() {
     deleteEvery(20);
-    engine.flush(Cf.DEFAULT);
+    engine.flush();
 
-    assertThat(engine.reclaimSpace()).isFalse();
+    assertThat(reclaimSpace()).isFalse();
   }
 
   @Test
@@ -88,10 +91,26 @@ class DeletedSpaceTest {
       engine.write(batch, false);
     }
 
-    assertThat(engine.reclaimSpace()).isTrue();
+    assertThat(reclaimSpace()).isTrue();
 
     assertThat(engine.diskUse().usedBytes()).isLessThan(fullBytes / 10);
     assertThat(engine.get(Cf.DEFAULT, Numbers.longBytes(9))).hasSize(VALUE_BYTES);
+  }
+
+  private boolean reclaimSpace() {
+    Optional<SparseRange> found = engine.findDeletedSpace();
+    found.ifPresent(sparse ->
+        engine.compactRange(sparse.cf(), sparse.range().start(), sparse.range().end(), false));
+    return found.isPresent();
+  }
+
+  @Test
+  void aCompactionCostsTheWholeFilesThatItOverlaps() {
+    CompactionCost cost =
+        engine.compactionCost(Cf.DEFAULT, Numbers.longBytes(10), Numbers.longBytes(60));
+
+    assertThat(cost.rangeBytes()).isBetween(40_000L, 70_000L);
+    assertThat(cost.fileBytes()).isBetween(500_000L, 2_000_000L);
   }
 
   private void deleteEvery(int step) {

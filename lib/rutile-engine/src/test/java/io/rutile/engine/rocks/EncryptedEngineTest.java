@@ -52,7 +52,7 @@ class EncryptedEngineTest {
         }
         engine.write(batch, true);
         if (round < 2) {
-          engine.flush(Cf.DEFAULT);
+          engine.flush();
         }
       }
       engine.compactRange(Cf.DEFAULT, new byte[0], new byte[0], true);
@@ -92,7 +92,7 @@ class EncryptedEngineTest {
     Path db = directory.resolve("db");
     try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small())) {
       put(engine, "flushed");
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
       put(engine, "logged");
     }
     FileKeys keys = keys("ab");
@@ -165,7 +165,7 @@ class EncryptedEngineTest {
       Path db = directory.resolve(keys == null ? "plain" : "encrypted");
       try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys)) {
         put(engine, "flushed");
-        engine.flush(Cf.DEFAULT);
+        engine.flush();
         put(engine, "logged");
       }
       tear(db, tear);

@@ -31,7 +31,7 @@ class Level0BacklogTest {
           batch.put(Cf.WRITE, new byte[17], new byte[1]);
           engine.write(batch, false);
         }
-        engine.flush(Cf.WRITE);
+        engine.flush();
       }
       engine.maintain();
       assertThat(engine.isLevel0Backlogged()).as("no compaction would end the wait").isFalse();

@@ -70,7 +70,7 @@ class ProcessExitTest {
       WriteBatch batch = engine.newWriteBatch();
       batch.put(Cf.DEFAULT, new byte[] {1}, new byte[] {2});
       engine.write(batch, true);
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
       System.exit(STATUS);
     }
   }

@@ -59,7 +59,7 @@ class RocksKvEngineTest {
   void readCountersFollowTheCallingThreadsReads() {
     try (RocksKvEngine engine = open(temporary.resolve("db"))) {
       fill(engine, 0, 10);
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
       ReadCounters before = engine.readCounters();
       engine.get(Cf.DEFAULT, key(5));
       ReadCounters cold = engine.readCounters().since(before);
@@ -250,7 +250,7 @@ class RocksKvEngineTest {
       batch.put(Cf.DEFAULT, key(i), value.clone());
     }
     engine.write(batch, false);
-    engine.flush(Cf.DEFAULT);
+    engine.flush();
     return engine.approximateSize(Cf.DEFAULT, key(0), key(LARGE_VALUES));
   }
 
@@ -302,7 +302,7 @@ class RocksKvEngineTest {
     Path path = temporary.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 2000);
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
     }
     Path file = sstFiles(path).getFirst();
     byte[] content = Files.readAllBytes(file);
@@ -329,7 +329,7 @@ class RocksKvEngineTest {
     Path path = temporary.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 100);
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
     }
     Path file = sstFiles(path).getFirst();
     Files.delete(file);
@@ -347,7 +347,7 @@ class RocksKvEngineTest {
       WriteBatch batch = engine.newWriteBatch();
       IntStream.range(0, 40).forEach(i -> batch.put(Cf.DEFAULT, key(i), large));
       engine.write(batch, false);
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
       WriteBatch small = engine.newWriteBatch();
       IntStream.range(10, 40).forEach(i -> small.put(Cf.DEFAULT, key(i), value(i)));
       engine.write(small, false);
@@ -375,7 +375,7 @@ class RocksKvEngineTest {
       WriteBatch batch = engine.newWriteBatch();
       batch.put(Cf.DEFAULT, key(1), new byte[64 << 10]);
       engine.write(batch, true);
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
       assertThat(engine.get(Cf.DEFAULT, key(1))).hasSize(64 << 10);
     }
     try (DirectoryStream<Path> blobs = Files.newDirectoryStream(path, "*.blob")) {

@@ -47,7 +47,7 @@ class RowFilterTest {
           }
           engine.write(batch, false);
         }
-        engine.flush(Cf.WRITE);
+        engine.flush();
       }
 
       assertThat(blocksPerLookup(engine, 0)).isBetween(0.9, 1.1);
@@ -95,7 +95,7 @@ class RowFilterTest {
         for (int step = 0; step < 3; step++) {
           change(engine, model, random);
           if (random.nextBoolean()) {
-            engine.flush(Cf.WRITE);
+            engine.flush();
           }
           compare(engine, model);
         }

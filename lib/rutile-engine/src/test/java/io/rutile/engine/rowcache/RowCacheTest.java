@@ -28,7 +28,9 @@ import org.junit.jupiter.api.Test;
 class RowCacheTest {
   private Runnable duringWrites = () -> {};
   private final KvEngine engine =
-      IndexedEngine.over(lookedAt(new MemoryKvEngine()), IndexOptions.defaults(1 << 20));
+      IndexedEngine.over(
+          lookedAt(new MemoryKvEngine()),
+          IndexOptions.defaults(1 << 20).only(true, true, true, false));
   private final RowCache rows = (RowCache) engine.cachedRows();
 
   @AfterEach
@@ -68,7 +70,7 @@ class RowCacheTest {
     }
   }
 
-  /** Offers twice: a row that is offered for the first time is not kept. */
+  /** Offers twice: a row that is offered for the first time may not be kept. */
   private static void keep(EngineSnapshot snapshot, Cf cf, String key, HotRow row) {
     snapshot.keep(cf, bytes(key), row);
     snapshot.keep(cf, bytes(key), row);

@@ -7,6 +7,8 @@ import io.netty.util.AsciiString;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.tls.TlsIdentity;
+import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,8 +19,17 @@ final class OnePortNegotiator implements InternalProtocolNegotiator.ProtocolNego
   private final HttpPipeline http;
   private final @Nullable TlsIdentity tls;
   private final ConnectionLimit limit;
+  private final Function<GrpcHttp2ConnectionHandler, List<ChannelHandler>> grpcHandlers;
 
-  OnePortNegotiator(HttpPipeline http, @Nullable TlsIdentity tls, ConnectionLimit limit) {
+  /**
+   * @param grpcHandlers what a gRPC connection gets in front of gRPC's own handler
+   */
+  OnePortNegotiator(
+      HttpPipeline http,
+      @Nullable TlsIdentity tls,
+      ConnectionLimit limit,
+      Function<GrpcHttp2ConnectionHandler, List<ChannelHandler>> grpcHandlers) {
+    this.grpcHandlers = grpcHandlers;
     this.http = http;
     this.tls = tls;
     this.limit = limit;
@@ -31,7 +42,7 @@ final class OnePortNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-    return new ProtocolSniffer(grpc, http, tls, limit);
+    return new ProtocolSniffer(grpc, grpcHandlers.apply(grpc), http, tls, limit);
   }
 
   @Override

@@ -8,9 +8,11 @@ import io.grpc.ServerCall;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.access.AccessControl;
@@ -155,6 +157,7 @@ public final class OnePortServer implements AutoCloseable {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("rpc-", 0).factory());
     private Executor executor = virtualThreads;
     private final Set<String> onEventLoop = new HashSet<>();
+    private final Set<String> direct = new HashSet<>();
     private int maxRequestBytes = Integer.MAX_VALUE;
     private int maxConnections = ConnectionLimit.shareOfOpenFiles(8);
     private boolean serving = true;
@@ -251,6 +254,18 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
+    /** Calls of this streaming method get a {@link DirectStream}. */
+    public Builder direct(MethodDescriptor<?, ?> method) {
+      direct.add(method.getFullMethodName());
+      return this;
+    }
+
+    private List<ChannelHandler> beforeGrpc(GrpcHttp2ConnectionHandler grpc) {
+      return direct.isEmpty()
+          ? List.of()
+          : List.of(new DirectStreams(grpc.connection(), config.streamWindowBytes()));
+    }
+
     private <Q, R> @Nullable Executor executorOf(ServerCall<Q, R> call, Metadata headers) {
       return onEventLoop.contains(call.getMethodDescriptor().getFullMethodName())
           ? Runnable::run
@@ -281,11 +296,15 @@ public final class OnePortServer implements AutoCloseable {
                       new HttpPipeline(
                           router, virtualThreads, HttpServer.MAX_BODY_BYTES, tls, access),
                       tls,
-                      new ConnectionLimit(maxConnections)))
+                      new ConnectionLimit(maxConnections),
+                      this::beforeGrpc))
               .executor(executor)
               .fallbackHandlerRegistry(late)
               .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));
       limits(builder, limit);
+      if (!direct.isEmpty()) {
+        builder.addStreamTracerFactory(DirectStreams.tracers(Set.copyOf(direct)));
+      }
       if (!onEventLoop.isEmpty()) {
         builder.callExecutor(this::executorOf);
       }

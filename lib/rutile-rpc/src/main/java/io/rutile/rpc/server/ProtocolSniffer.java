@@ -39,6 +39,7 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
   private static final int LOOK_AT = 3;
 
   private final GrpcHttp2ConnectionHandler grpc;
+  private final List<ChannelHandler> beforeGrpc;
   private final HttpPipeline http;
   private final @Nullable TlsIdentity tls;
   private final ConnectionLimit limit;
@@ -47,10 +48,12 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
 
   ProtocolSniffer(
       GrpcHttp2ConnectionHandler grpc,
+      List<ChannelHandler> beforeGrpc,
       HttpPipeline http,
       @Nullable TlsIdentity tls,
       ConnectionLimit limit) {
     this.grpc = grpc;
+    this.beforeGrpc = beforeGrpc;
     this.http = http;
     this.tls = tls;
     this.limit = limit;
@@ -127,6 +130,7 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
     }
     ctx.pipeline()
         .addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
+    beforeGrpc.forEach(handler -> ctx.pipeline().addAfter(ctx.name(), null, handler));
     ctx.fireUserEventTriggered(event);
   }
 

@@ -3,6 +3,7 @@ package io.rutile.coprocessor.eval;
 import java.time.ZoneId;
 import java.time.zone.ZoneRulesProvider;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The time zone that a request names. */
 public final class TimeZones {
@@ -18,6 +19,9 @@ public final class TimeZones {
           "GMT-0", "Etc/GMT",
           "ROC", "Asia/Taipei",
           "US/Pacific-New", "America/Los_Angeles");
+
+  /** Valid names only, so a few hundred at most. */
+  private static final Map<String, Zone> BY_NAME = new ConcurrentHashMap<>();
 
   private TimeZones() {}
 
@@ -35,6 +39,10 @@ public final class TimeZones {
     if (name.equalsIgnoreCase("System")) {
       return Zone.of(ZoneId.systemDefault());
     }
+    return BY_NAME.computeIfAbsent(name, TimeZones::named);
+  }
+
+  private static Zone named(String name) {
     String id = ALIASES.getOrDefault(name, name);
     if (!ZoneRulesProvider.getAvailableZoneIds().contains(id)) {
       throw unknown(name);

@@ -7,6 +7,7 @@ import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.Expr;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -59,7 +60,8 @@ abstract class Aggregation extends Executor {
       arguments[i] = new Term(calls[i].argument());
     }
     this.output = new Batch(schema());
-    this.results = schema().stream().map(t -> Column.of(t.evalType())).toArray(Column[]::new);
+    this.results = new Column[schema().size()];
+    Arrays.setAll(results, i -> Column.of(schema().get(i).evalType()));
   }
 
   /** Makes room for the groups of so many rows. */

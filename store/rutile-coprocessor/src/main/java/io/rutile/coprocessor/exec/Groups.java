@@ -36,7 +36,8 @@ final class Groups {
       all.add(new ValueOrder(type));
     }
     this.orders = all.toArray(ValueOrder[]::new);
-    this.keys = types.stream().map(type -> Column.retained(type.evalType())).toArray(Column[]::new);
+    this.keys = new Column[types.size()];
+    Arrays.setAll(keys, i -> Column.retained(types.get(i).evalType()));
     this.numbers =
         types.size() == 1 && types.getFirst().evalType() == EvalType.INT ? new NumberTable() : null;
   }

@@ -2,7 +2,6 @@ package io.rutile.coprocessor.exec;
 
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.Expr;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -17,7 +16,7 @@ final class HashAggregation extends Aggregation {
 
   HashAggregation(Execution execution, Executor source, List<Expr> groupBy, List<Expr> functions) {
     super(execution, source, Parts.of(execution, source, groupBy, functions));
-    this.table = new Groups(Arrays.stream(keys).map(Term::type).toList());
+    this.table = new Groups(Term.types(keys));
   }
 
   @Override

@@ -41,8 +41,13 @@ final class Output {
                 + ")");
       }
     }
-    this.offsets = wanted.stream().mapToInt(Integer::intValue).toArray();
-    this.chunks = chunks && wanted.stream().allMatch(offset -> schema.get(offset).hasEvalType());
+    this.offsets = new int[wanted.size()];
+    boolean typed = true;
+    for (int i = 0; i < offsets.length; i++) {
+      offsets[i] = wanted.get(i);
+      typed &= schema.get(offsets[i]).hasEvalType();
+    }
+    this.chunks = chunks && typed;
   }
 
   EncodeType encoding() {

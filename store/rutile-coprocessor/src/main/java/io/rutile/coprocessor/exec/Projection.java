@@ -4,7 +4,6 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.expr.Expression;
 import io.rutile.proto.tipb.Expr;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 
@@ -43,7 +42,7 @@ final class Projection extends Executor {
 
   static Projection of(Execution execution, Executor source, List<Expr> expressions) {
     Term[] terms = execution.terms(expressions, source.schema());
-    return new Projection(execution, source, terms, Arrays.stream(terms).map(Term::type).toList());
+    return new Projection(execution, source, terms, Term.types(terms));
   }
 
   @Override

@@ -1,10 +1,13 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.collect.Lists;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.expr.Expression;
 import io.rutile.coprocessor.vector.Column;
+import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
 
 /** An expression over the columns of batches, which are decoded as far as it needs them. */
 final class Term {
@@ -15,7 +18,14 @@ final class Term {
     this.expression = expression;
     BitSet references = new BitSet();
     expression.references(references);
-    this.columns = references.stream().toArray();
+    this.columns = new int[references.cardinality()];
+    for (int i = 0; i < columns.length; i++) {
+      columns[i] = references.nextSetBit(i == 0 ? 0 : columns[i - 1] + 1);
+    }
+  }
+
+  static List<FieldType> types(Term[] terms) {
+    return Lists.map(Arrays.asList(terms), Term::type);
   }
 
   Expression expression() {

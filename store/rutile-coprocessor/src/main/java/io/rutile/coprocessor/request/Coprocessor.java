@@ -8,6 +8,7 @@ import com.google.protobuf.Parser;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
+import io.rutile.base.collect.Lists;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
@@ -119,7 +120,7 @@ public final class Coprocessor {
 
   private CompletionStage<Response> read(
       Request request, long fallbackTs, Function<List<KeyRange>, Work> work) {
-    List<KeyRange> ranges = request.getRangesList().stream().map(TableRanges::fromProto).toList();
+    List<KeyRange> ranges = Lists.map(request.getRangesList(), TableRanges::fromProto);
     long startTs = request.getStartTs() == 0 ? fallbackTs : request.getStartTs();
     return storage.query(
         new RegionRead(request, startTs, ranges, work.apply(ranges), further, clock, settings));

@@ -4,6 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.collect.Lists;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
@@ -59,7 +60,7 @@ final class RegionRead implements ReadCommand<Response> {
     this.request = request;
     this.context = request.getContext();
     this.startTs = startTs;
-    this.ranges = ranges.stream().map(RegionRead::encode).toList();
+    this.ranges = Lists.map(ranges, RegionRead::encode);
     this.spec = ReadSpec.of(startTs, context, false);
     this.work = work;
     this.further = further;

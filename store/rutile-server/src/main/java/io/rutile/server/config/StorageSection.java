@@ -60,7 +60,15 @@ public record StorageSection(
             byDefault = "0",
             bytes = true,
             online = true)
-        long ioBytesPerSecond) {
+        long ioBytesPerSecond,
+    @Setting(
+            key = "background-min-bytes-per-sec",
+            about =
+                "Least rate to which compactions and snapshots slow down while requests are slower than usual; 0 never slows them down.",
+            byDefault = "8MB",
+            bytes = true,
+            online = true)
+        long backgroundMinBytesPerSecond) {
 
   /** The stored format. */
   public APIVersion api() {

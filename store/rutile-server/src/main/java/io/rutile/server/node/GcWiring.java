@@ -62,7 +62,10 @@ final class GcWiring {
         .start();
     live.onChange(config -> worker.setSettings(config.gc()));
     storage
-        .startTtlChecker(() -> local(store), live.current().storage().ttlCheckPollInterval())
+        .startTtlChecker(
+            () -> local(store),
+            worker.runtime().compactions(),
+            live.current().storage().ttlCheckPollInterval())
         .ifPresent(checker ->
             live.onChange(config -> checker.setInterval(config.storage().ttlCheckPollInterval())));
     return worker;
@@ -104,11 +107,7 @@ final class GcWiring {
   private static List<LocalRegions.LocalRegion> local(Store store) {
     return store.regions().stream()
         .map(region ->
-            new LocalRegions.LocalRegion(
-                region.region().getId(),
-                region.region().getStartKey().toByteArray(),
-                region.region().getEndKey().toByteArray(),
-                region.appliedIndex()))
+            LocalRegions.LocalRegion.of(region.region(), store.storeId(), region.appliedIndex()))
         .toList();
   }
 

@@ -16,6 +16,7 @@ import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;
 import io.rutile.coprocessor.request.Coprocessor;
 import io.rutile.proto.metapb.StoreLabel;
+import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.channel.ChannelOptions;
@@ -201,8 +202,8 @@ public final class StoreNode implements AutoCloseable {
     DataMovement movement = new DataMovement(live);
     List<RegionObserver> observers =
         List.of(leadership, movement.feeds(), movement.log(), resolvedTs);
-    Store store =
-        openStore(data, gateway, transport(wire, gateway), hooks, observers, membership.fatal());
+    GrpcRaftTransport transport = transport(wire, gateway);
+    Store store = openStore(data, gateway, transport, hooks, observers, membership.fatal());
     if (storeId == 0) {
       storeId = store.storeId();
       membership.onFirstStart(storeId, address);
@@ -258,6 +259,7 @@ public final class StoreNode implements AutoCloseable {
     var safePoints = GcWiring.forCollection(pd, config.storage().api(), pdMemory.kept());
     hooks.bindCollection(GcWiring.start(storage, store, data.filter(), imports, safePoints, live));
     serve(server, store, storage, data, wire, movement);
+    opened(new BackgroundPacing(metrics, live, data.engine(), transport).start(clock));
     dashboard.bind(activity(store, movement));
     knownStores.bind(gateway::allStores);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
@@ -394,6 +396,7 @@ public final class StoreNode implements AutoCloseable {
             .config(config.grpc())
             .memoryQuota(memory)
             .onEventLoop()
+            .direct(TikvGrpc.getBatchCommandsMethod())
             .notServingYet()
             .interceptor(new ClusterIdHeader(() -> clusterId))
             .interceptor(

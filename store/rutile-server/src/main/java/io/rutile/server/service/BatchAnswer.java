@@ -19,6 +19,14 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
   /** Stands for the kind of answers that are whole items already. */
   static final int ITEMS = 0;
 
+  byte[] toByteArray() {
+    try {
+      return new OutgoingMessage(size, encoder).toByteArray();
+    } catch (IOException e) {
+      throw new IllegalStateException("a message does not have the size that it declared", e);
+    }
+  }
+
   /** Answers of one kind, each to be an item. */
   private record Part(int field, List<? extends MessageLite> answers) {
     int itemSize(MessageLite answer) {

@@ -20,12 +20,14 @@ import io.rutile.region.RegionErrors;
 import io.rutile.rpc.access.AccessDeniedException;
 import io.rutile.rpc.access.Caller;
 import io.rutile.rpc.access.Right;
+import io.rutile.rpc.server.DirectStream;
 import io.rutile.server.access.TenantKeys;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.raw.RawPoint;
 import io.rutile.txn.raw.RawPut;
 import io.rutile.txn.read.Asker;
 import io.rutile.txn.storage.BatchSink;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -34,6 +36,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The read side of one BatchCommands stream: a multiplexer of independent requests, each answered
@@ -61,6 +65,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: each request id of a frame is answered exactly once, unless the stream ends.
  */
 final class BatchCommandsStream implements StreamObserver<BatchFrame> {
+  private static final Logger LOG = LoggerFactory.getLogger(BatchCommandsStream.class);
+
   /** Requests that may be unanswered before the stream is not read any more. */
   static final int IN_FLIGHT_MAX = 1 << 15;
 
@@ -73,6 +79,11 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final AtomicBoolean paused = new AtomicBoolean();
   private final Runnable gone;
   private final @Nullable Caller caller = Caller.ofStream();
+
+  /** Not for a caller under access control, whose every message an interceptor has to see. */
+  private final @Nullable DirectStream direct =
+      caller == null ? DirectStream.ofCurrentCall() : null;
+
   private volatile boolean halfClosed;
   private boolean refused;
 
@@ -85,10 +96,13 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     this.storage = storage;
     this.commands = commands;
     this.context = context;
-    this.writer = new BatchWriter(call, context, this::onWritten);
+    this.writer = new BatchWriter(call, direct, context, this::onWritten);
     call.disableAutoRequest();
     call.request(1);
     this.gone = context.streams().add(this::end);
+    if (direct != null) {
+      direct.receiveWith(this::receive);
+    }
   }
 
   /** Reads no more, and ends the stream when all that was read is answered. */
@@ -102,17 +116,43 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     if (refused) {
       return;
     }
+    take(frame);
+    if (!refused) {
+      readOn();
+    }
+    if (direct != null) {
+      direct.onDelivered();
+    }
+  }
+
+  /** Takes a frame past gRPC, which remains in charge of backpressure and of malformed frames. */
+  private boolean receive(byte[] message) {
+    if (refused || halfClosed || paused.get() || inFlight.get() >= IN_FLIGHT_MAX / 2) {
+      return false;
+    }
+    try {
+      take(BatchFrame.decode(message, context.memory().messageLimitBytes()));
+    } catch (IOException e) {
+      return false;
+    } catch (RuntimeException e) {
+      LOG.error("failed to serve a BatchCommands message", e);
+      refused = true;
+      writer.fail(Status.INTERNAL.withCause(e));
+    }
+    return true;
+  }
+
+  private void take(BatchFrame frame) {
     int count = frame.count();
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
     if (context.memory().tryAcquire(work.memoryBytes)) {
-      Asker.askInline(call::isCancelled, () -> serve(work, count));
+      Asker.askInline(call::isCancelled, writer.eventLoop(), () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }
     if (!refused) {
       context.metrics().requestFrame(count);
-      readOn();
     }
   }
 
@@ -357,7 +397,11 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
           .start(request)
           .whenComplete((response, failure) -> {
             command.metrics().served(beginNanos, of, failure);
-            writer.add(id, failure == null ? command.item(response) : command.failedItem(failure));
+            if (failure == null) {
+              command.answer(writer, id, response);
+            } else {
+              writer.add(id, command.failedItem(failure));
+            }
             answered(1);
           });
     }

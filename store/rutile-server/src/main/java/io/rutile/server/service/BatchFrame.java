@@ -4,7 +4,12 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
+import io.rutile.proto.kvrpcpb.BatchGetRequest;
+import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
@@ -27,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A raw get or put costs less to serve than the objects that describe it in protobuf: request,
  * context, epoch, peer. So those of a frame are read straight off the wire, and the context, which
  * is the same bytes for all requests of a client in one region, once for each run of equal ones.
- * Every other item is parsed as protobuf does it.
+ * The contexts of frequent requests come from a {@link ContextCache}, without the fields that it
+ * drops.
  *
  * <p>What is accepted and what it means is protobuf's encoding: unknown fields are passed over,
  * repeated occurrences of a context are merged, the last one of a key counts. Immutable once
@@ -51,7 +57,11 @@ final class BatchFrame {
   private static final int PUT_FAMILY_TAG = lengthDelimited(RawPutRequest.CF_FIELD_NUMBER);
   private static final int PUT_TTL_TAG = varint(RawPutRequest.TTL_FIELD_NUMBER);
   private static final int PUT_FOR_CAS_TAG = varint(RawPutRequest.FOR_CAS_FIELD_NUMBER);
-  private static final int ITEMS_EXPECTED = 32;
+  private static final int SEND_TIME_TAG =
+      varint(BatchCommandsRequest.CLIENT_SEND_TIME_NS_FIELD_NUMBER);
+  private static final int ITEMS_EXPECTED = 4;
+
+  private static final ContextCache CONTEXTS = new ContextCache();
   private static final byte[] NO_BYTES = {};
 
   /** Clients send about a hundred; each item needs an answer, even if it is refused. */
@@ -145,6 +155,8 @@ final class BatchFrame {
         in.popLimit(outer);
       } else if (tag == ID_TAG) {
         addId(in.readUInt64());
+      } else if (tag == SEND_TIME_TAG) {
+        in.readUInt64();
       } else {
         passOver(in, tag);
       }
@@ -186,9 +198,49 @@ final class BatchFrame {
       }
     }
     points.add(null);
-    requests.add(Request.parser().parseFrom(encoded, from, length));
+    Request frequent = tag == RAW_GET_TAG || tag == RAW_PUT_TAG ? null : readFrequent(in, tag);
+    requests.add(frequent != null ? frequent : Request.parser().parseFrom(encoded, from, length));
     in.skipRawBytes(from + length - in.getTotalBytesRead());
     in.popLimit(outer);
+  }
+
+  /** Reads an item that is one of TiDB's usual requests, context first; null for any other. */
+  private @Nullable Request readFrequent(CodedInputStream in, int tag) throws IOException {
+    if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED
+        || in.readRawVarint32() != in.getBytesUntilLimit()
+        || in.readTag() != CONTEXT_TAG) {
+      return null;
+    }
+    int length = in.readRawVarint32();
+    Request.Builder item = Request.newBuilder();
+    switch (WireFormat.getTagFieldNumber(tag)) {
+      case Request.GET_FIELD_NUMBER ->
+          item.setGet(GetRequest.newBuilder().setContext(readContext(in, length)).mergeFrom(in));
+      case Request.BATCHGET_FIELD_NUMBER ->
+          item.setBatchGet(
+              BatchGetRequest.newBuilder().setContext(readContext(in, length)).mergeFrom(in));
+      case Request.COPROCESSOR_FIELD_NUMBER ->
+          item.setCoprocessor(
+              io.rutile.proto.coprocessor.Request.newBuilder()
+                  .setContext(readContext(in, length))
+                  .mergeFrom(in));
+      case Request.PESSIMISTICLOCK_FIELD_NUMBER ->
+          item.setPessimisticLock(
+              PessimisticLockRequest.newBuilder()
+                  .setContext(readContext(in, length))
+                  .mergeFrom(in));
+      case Request.PREWRITE_FIELD_NUMBER ->
+          item.setPrewrite(
+              PrewriteRequest.newBuilder().setContext(readContext(in, length)).mergeFrom(in));
+      case Request.COMMIT_FIELD_NUMBER ->
+          item.setCommit(
+              CommitRequest.newBuilder().setContext(readContext(in, length)).mergeFrom(in));
+      default -> {
+        return null;
+      }
+    }
+    in.checkLastTagWas(0);
+    return item.build();
   }
 
   /** Counts the next item against the limit, or notes it as skipped. */
@@ -262,7 +314,7 @@ final class BatchFrame {
     in.skipRawBytes(length);
     int to = from + length;
     if (!Arrays.equals(encoded, from, to, encoded, contextFrom, contextTo)) {
-      context = Context.parser().parseFrom(encoded, from, length);
+      context = CONTEXTS.decode(encoded, from, length);
       contextFrom = from;
       contextTo = to;
     }

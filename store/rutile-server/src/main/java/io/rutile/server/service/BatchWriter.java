@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
+import io.rutile.rpc.server.DirectStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
@@ -67,6 +68,7 @@ final class BatchWriter {
   }
 
   private final ServerCallStreamObserver<BatchAnswer> call;
+  private final @Nullable DirectStream direct;
   private final Executor eventLoop;
   private final Clock clock;
   private final LongSupplier transportLoad;
@@ -91,7 +93,11 @@ final class BatchWriter {
    * @param written told after each turn how many answers left
    */
   BatchWriter(
-      ServerCallStreamObserver<BatchAnswer> call, ServiceContext context, IntConsumer written) {
+      ServerCallStreamObserver<BatchAnswer> call,
+      @Nullable DirectStream direct,
+      ServiceContext context,
+      IntConsumer written) {
+    this.direct = direct;
     this.call = call;
     this.eventLoop = context.eventLoop().get();
     this.clock = context.clock();
@@ -104,6 +110,10 @@ final class BatchWriter {
     this.feedbackDueNanos = clock.monotonicNanos();
     call.setOnReadyHandler(this::startTurn);
     call.setOnCancelHandler(this::cancel);
+  }
+
+  Executor eventLoop() {
+    return eventLoop;
   }
 
   void add(long id, BatchCommandsResponse.Response response) {
@@ -237,7 +247,10 @@ final class BatchWriter {
     rest.setTransportLayerLoad(transportLoad.getAsLong())
         .setTikvSendTimeNs(TimeUnit.MILLISECONDS.toNanos(clock.wallMillis()));
     metrics.responseFrame(count);
-    call.onNext(frame.build());
+    BatchAnswer answer = frame.build();
+    if (direct == null || !direct.trySend(answer.size(), answer::toByteArray)) {
+      call.onNext(answer);
+    }
     return count;
   }
 

@@ -41,7 +41,9 @@ final class Command<Q extends Message, R> {
   private final Function<Q, CompletionStage<R>> serve;
   private final ResponseForm<R> form;
   private final Message noResponse;
-  private final FieldDescriptor context;
+  private final Getter<Context> context;
+  private final @Nullable Getter<Error> error;
+  private final @Nullable Getter<Message> request;
   private final @Nullable FieldDescriptor regionError;
   private final @Nullable FieldDescriptor requestItem;
   private final @Nullable FieldDescriptor responseItem;
@@ -65,11 +67,19 @@ final class Command<Q extends Message, R> {
     this.writes = writes;
     this.serve = serve;
     this.noResponse = prototype(method.getResponseMarshaller());
-    Descriptor request = prototype(method.getRequestMarshaller()).getDescriptorForType();
+    Message noRequest = prototype(method.getRequestMarshaller());
     Descriptor response = noResponse.getDescriptorForType();
-    this.context = Objects.requireNonNull(request.findFieldByName("context"));
+    this.context = new Getter<>(noRequest.getClass(), "Context", Context.class);
     this.regionError = response.findFieldByName("region_error");
-    this.requestItem = place(Request.getDescriptor(), request);
+    this.requestItem = place(Request.getDescriptor(), noRequest.getDescriptorForType());
+    this.request =
+        requestItem == null
+            ? null
+            : new Getter<>(Request.class, requestItem.getName(), noRequest.getClass());
+    this.error =
+        writes && regionError != null
+            ? new Getter<>(noResponse.getClass(), "RegionError", Error.class)
+            : null;
     this.responseItem = place(Response.getDescriptor(), response);
   }
 
@@ -104,7 +114,7 @@ final class Command<Q extends Message, R> {
   }
 
   Context contextOf(Q request) {
-    return (Context) request.getField(context);
+    return context.of(request);
   }
 
   /** The number of the command in the frame's items, 0 when it cannot be one. */
@@ -114,7 +124,17 @@ final class Command<Q extends Message, R> {
 
   @SuppressWarnings("unchecked") // The field was found by this type.
   Q requestOf(Request item) {
-    return (Q) item.getField(Objects.requireNonNull(requestItem));
+    return (Q) Objects.requireNonNull(request).of(item);
+  }
+
+  /** Answers an item of a frame, if possible without wrapping the response in an item. */
+  void answer(BatchWriter writer, long id, R response) {
+    if (response instanceof Message message && transportError(response) == null) {
+      int field = Objects.requireNonNull(responseItem).getNumber();
+      writer.addAll(new long[] {id}, field, List.of(message), false);
+    } else {
+      writer.add(id, item(response));
+    }
   }
 
   Response item(R response) {
@@ -125,12 +145,9 @@ final class Command<Q extends Message, R> {
 
   /** The status that replaces the response to an undetermined write; null for any other. */
   @Nullable Status transportError(R response) {
-    return writes
-            && regionError != null
-            && response instanceof Message message
-            && message.getField(regionError) instanceof Error error
-            && error.hasUndeterminedResult()
-        ? Status.UNAVAILABLE.withDescription("result undetermined: " + error.getMessage())
+    Error refusal = error != null && response instanceof Message ? error.of(response) : null;
+    return refusal != null && refusal.hasUndeterminedResult()
+        ? Status.UNAVAILABLE.withDescription("result undetermined: " + refusal.getMessage())
         : null;
   }
 

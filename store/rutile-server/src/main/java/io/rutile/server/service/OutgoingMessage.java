@@ -37,7 +37,7 @@ final class OutgoingMessage extends InputStream implements KnownLength, Drainabl
     this.encoder = encoder;
   }
 
-  private byte[] toByteArray() throws IOException {
+  byte[] toByteArray() throws IOException {
     byte[] encoded = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(encoded);
     encoder.writeTo(out);

@@ -150,7 +150,10 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     ServerCallStreamObserver<R> client = (ServerCallStreamObserver<R>) call;
     // Without this the observer throws when the client has gone; with it late answers are dropped.
     client.setOnCancelHandler(() -> {});
-    Asker.askInline(client::isCancelled, () -> serve(command, request, call, beginNanos));
+    Asker.askInline(
+        client::isCancelled,
+        context.eventLoop().get(),
+        () -> serve(command, request, call, beginNanos));
   }
 
   private <Q extends Message, R> void serve(

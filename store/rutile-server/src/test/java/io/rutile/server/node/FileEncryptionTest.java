@@ -211,7 +211,7 @@ class FileEncryptionTest {
         batch.put(cf, COMMITTED, bytes(VALUE));
         engine.write(batch, true);
       }
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
       RaftLogBatch state = log.newBatch();
       state.putState(1, bytes(VALUE));
       log.write(state, true);

@@ -213,7 +213,14 @@ class BatchFrameTest {
       Request.Builder item = Request.newBuilder();
       byte[] key = new byte[random.nextInt(40)];
       random.nextBytes(key);
-      switch (random.nextInt(12)) {
+      switch (random.nextInt(15)) {
+        case 12 ->
+            item.getGetBuilder()
+                .setContext(context(random.nextInt(3)))
+                .setVersion(random.nextLong());
+        case 13 -> item.getCommitBuilder().setContext(context(1)).addKeys(ByteString.copyFrom(key));
+        case 14 ->
+            item.getCoprocessorBuilder().setContext(context(2)).setData(ByteString.copyFrom(key));
         case 0 -> item.setGet(GetRequest.newBuilder().setKey(ByteString.copyFrom(key)));
         case 1 -> item.setRawPut(RawPutRequest.newBuilder().setKey(ByteString.copyFrom(key)));
         case 2 -> item.setRawGet(RawGetRequest.newBuilder().setCf("write"));

@@ -7,6 +7,9 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.store.disk.DiskActivity.Io;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /**
  * The data engine as the store's own threads use it: a change that finds no room on the disk waits
@@ -35,13 +38,20 @@ public final class PatientEngine extends ForwardingEngine {
   }
 
   @Override
-  public void syncWal() {
-    disk.persist(() -> activity.run(Io.DATA_SYNC, super::syncWal));
+  public void sync() {
+    disk.persist(() -> activity.run(Io.DATA_SYNC, super::sync));
   }
 
   @Override
-  public void flush(Cf cf) {
-    disk.persist(() -> super.flush(cf));
+  public BooleanSupplier syncLazily() {
+    AtomicReference<BooleanSupplier> durable = new AtomicReference<>();
+    disk.persist(() -> activity.run(Io.DATA_SYNC, () -> durable.set(engine.syncLazily())));
+    return Objects.requireNonNull(durable.get());
+  }
+
+  @Override
+  public void flush() {
+    disk.persist(() -> super.flush());
   }
 
   @Override

@@ -256,7 +256,7 @@ public final class Healer implements Agent {
 
   private void drop(Corruption.OfFile corruption) {
     CorruptFile file = corruption.file();
-    engine.syncWal(); // no crash may bring a replica back without its data
+    engine.sync(); // no crash may bring a replica back without its data
     FileIntegrity.Drop outcome = engine.integrity().drop(file);
     if (outcome == FileIntegrity.Drop.LATER) {
       return;

@@ -125,7 +125,7 @@ final class HealthWatch implements Agent {
       store
           .workers()
           .background(() -> {
-            store.engine().syncWal();
+            store.engine().syncLazily();
             probingData.set(false);
           });
     }

@@ -244,7 +244,7 @@ public final class StoreAgents implements AutoCloseable {
   private void onTick(int loopIndex, LogCuts cuts, ConsistencyRounds checks) {
     if (loopIndex == 0) {
       cuts.tick();
-      context.snapshots().trim();
+
       reporter.tick();
       checks.tick();
     }
@@ -346,6 +346,5 @@ public final class StoreAgents implements AutoCloseable {
     }
     crews.forEach(crew -> crew.stop(STOP_PATIENCE));
     transport.close();
-    context.snapshots().close();
   }
 }

@@ -345,7 +345,7 @@ public final class StoreLoop implements Agent, PeerHost {
       store
           .workers()
           .background(() -> {
-            store.engine().syncWal();
+            store.engine().sync();
             dropLog(regionId);
           });
       return;
@@ -511,7 +511,7 @@ public final class StoreLoop implements Agent, PeerHost {
   /** The log goes only when the write that gave the data to another region is on disk. */
   @Override
   public void retire(Peer peer) {
-    forget(peer, store.engine()::syncWal);
+    forget(peer, store.engine()::sync);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.rutile.store.peer;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.kvrpcpb.LockInfo;
@@ -14,7 +15,6 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.store.apply.WriteFlags;
 import io.rutile.store.read.ClampedSnapshot;
-import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.transport.ReadIndexContext;
@@ -212,8 +212,8 @@ final class PeerRequests {
       request.fail(RegionErrors.regionNotFound(replica.regionId()));
     } else {
       long version = replica.handle().appliedIndex();
-      SharedSnapshots.Shared shared = replica.store().snapshots().acquire();
-      request.done().complete(new ClampedSnapshot(shared, replica.handle(), view, version));
+      EngineSnapshot data = replica.store().engine().snapshot();
+      request.done().complete(new ClampedSnapshot(data, replica.handle(), view, version));
     }
   }
 

@@ -17,7 +17,7 @@ public final class SplitParts {
     store
         .workers()
         .background(() -> {
-          store.engine().syncWal();
+          store.engine().sync();
           for (Region part : parts) {
             host.post(part.getId(), new StoreCommand.Found(part, leads));
           }

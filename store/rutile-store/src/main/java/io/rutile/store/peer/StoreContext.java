@@ -13,7 +13,6 @@ import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.Quarantine;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.pd.PdGateway;
-import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.settings.StoreMetrics;
@@ -39,7 +38,6 @@ public record StoreContext(
     RaftLog raftLog,
     RegionDirectory directory,
     Quarantine quarantine,
-    SharedSnapshots snapshots,
     PdGateway pd,
     GlobalReplicationState replication,
     StoreDisk disk,

@@ -5,6 +5,7 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Any thread may read; the counts may miss a few reads made by several threads at once.
  */
 public final class ClampedSnapshot implements RegionSnapshot {
-  private final SharedSnapshots.Shared shared;
+  private final EngineSnapshot data;
   private final RegionHandle handle;
   private final RegionImage image;
   private final long term;
@@ -47,8 +48,8 @@ public final class ClampedSnapshot implements RegionSnapshot {
   private byte[] to = Bytes.EMPTY;
 
   public ClampedSnapshot(
-      SharedSnapshots.Shared shared, RegionHandle handle, ReadView view, long dataVersion) {
-    this.shared = shared;
+      EngineSnapshot data, RegionHandle handle, ReadView view, long dataVersion) {
+    this.data = data;
     this.handle = handle;
     this.image = view.image();
     this.term = view.term();
@@ -62,7 +63,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
     if (!image.contains(key)) {
       throw RegionErrors.keyNotInRegion(key, image.id(), image.start(), image.end());
     }
-    byte[] value = shared.snapshot().get(cf, DataKeys.of(key));
+    byte[] value = data.get(cf, DataKeys.of(key));
     onKey(key);
     readKeys++;
     readBytes += key.length + (value == null ? 0 : value.length);
@@ -81,7 +82,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
       onKey(key);
       readBytes += key.length;
     }
-    byte[] @Nullable [] values = shared.snapshot().multiGet(cf, dataKeys);
+    byte[] @Nullable [] values = data.multiGet(cf, dataKeys);
     for (byte @Nullable [] value : values) {
       readBytes += value == null ? 0 : value.length;
     }
@@ -93,9 +94,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
   public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     DataRange range = clamp(lower, upper);
     return new Cursor(
-        shared.snapshot().iterator(cf, range.lower, range.upper, options),
-        range.lower,
-        range.upper);
+        data.iterator(cf, range.lower, range.upper, options), range.lower, range.upper);
   }
 
   @Override
@@ -106,8 +105,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
             ? options
             : options.withAround(
                 new KeyRange(DataKeys.of(image.start()), DataKeys.endOf(image.end())));
-    return new RegionCursor(
-        shared.snapshot().inPlace(cf, range.lower, range.upper, how), this::onEntries);
+    return new RegionCursor(data.inPlace(cf, range.lower, range.upper, how), this::onEntries);
   }
 
   private void onEntries(long entries, long bytes) {
@@ -140,17 +138,17 @@ public final class ClampedSnapshot implements RegionSnapshot {
 
   @Override
   public EngineIterator nearby(Cf cf) {
-    return clamped(shared.snapshot().nearby(cf));
+    return clamped(data.nearby(cf));
   }
 
   @Override
   public EngineIterator versions() {
-    return clamped(shared.snapshot().versions());
+    return clamped(data.versions());
   }
 
   @Override
   public DeadRanges deadRanges() {
-    return shared.snapshot().deadRanges().from(image.start());
+    return data.deadRanges().from(image.start());
   }
 
   private Cursor clamped(EngineIterator unbounded) {
@@ -159,7 +157,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
 
   @Override
   public void keep(Cf cf, byte[] key, HotRow row) {
-    shared.snapshot().keep(cf, key, row);
+    data.keep(cf, key, row);
   }
 
   @Override
@@ -189,7 +187,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
 
   @Override
   public long lastIndex() {
-    RaftApplyState state = LocalRecords.applyState(shared.snapshot(), image.id());
+    RaftApplyState state = LocalRecords.applyState(data, image.id());
     return state == null ? dataVersion : state.getAppliedIndex();
   }
 
@@ -212,7 +210,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      shared.release();
+      data.close();
       if (from != null) {
         count(handle.load(), from);
       }

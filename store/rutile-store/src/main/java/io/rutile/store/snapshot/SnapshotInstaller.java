@@ -128,8 +128,7 @@ public final class SnapshotInstaller {
       if (batch.count() > 0) {
         engine.write(batch, true);
         // Left to the ingest, this flush would run while RocksDB blocks all writes.
-        engine.flush(Cf.DEFAULT);
-        engine.flush(Cf.WRITE);
+        engine.flush();
       }
     }
   }

@@ -43,6 +43,7 @@ public final class GrpcRaftTransport implements RaftTransport {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("snap-send-", 0).factory());
   private final RateLimiter snapshotRate;
   private volatile long snapshotBytesPerSecond;
+  private volatile long snapshotPace;
   private volatile int frameMessagesMax = 256;
 
   /**
@@ -60,13 +61,24 @@ public final class GrpcRaftTransport implements RaftTransport {
       Listener listener) {
     this.dialer = new StoreStream.Dialer(channels, pd, timers);
     this.snapshotBytesPerSecond = snapshotBytesPerSecond;
-    this.snapshotRate = new RateLimiter(() -> this.snapshotBytesPerSecond, clock);
+    this.snapshotRate = new RateLimiter(this::snapshotLimit, clock);
     this.listener = listener;
   }
 
   /** Changes the limit for all snapshots that are sent together; 0 for none. */
   public void setSnapshotBytesPerSecond(long changed) {
     snapshotBytesPerSecond = changed;
+  }
+
+  /** Holds snapshots to a lower rate than their limit for the time being; 0 for none. */
+  public void paceSnapshots(long bytesPerSecond) {
+    snapshotPace = bytesPerSecond;
+  }
+
+  private long snapshotLimit() {
+    long limit = snapshotBytesPerSecond;
+    long pace = snapshotPace;
+    return limit == 0 || (pace != 0 && pace < limit) ? pace : limit;
   }
 
   /** Changes how many messages are sent to a store together. */

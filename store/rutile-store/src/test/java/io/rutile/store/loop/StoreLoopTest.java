@@ -36,7 +36,6 @@ import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
-import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
@@ -88,7 +87,6 @@ class StoreLoopTest {
         log,
         regions,
         new Quarantine(regions),
-        new SharedSnapshots(engine),
         pd,
         new GlobalReplicationState(pd),
         new StoreDisk(new SimDisk()),

@@ -36,7 +36,7 @@ class RegionCursorTest {
         batch.put(Cf.WRITE, DataKeys.of(key(i)), new byte[] {(byte) i});
       }
       engine.write(batch, false);
-      engine.flush(Cf.WRITE);
+      engine.flush();
       int skipped = 0;
       try (EngineSnapshot snapshot = engine.snapshot();
           RegionCursor cursor =

@@ -391,6 +391,7 @@ public final class SimCluster implements AutoCloseable {
       node.running = null;
       node.upper = Upper.NONE;
       node.paused = false;
+      node.engine.sync();
       node.reopen(node.data.restart());
       node.log = node.log.restart();
     }

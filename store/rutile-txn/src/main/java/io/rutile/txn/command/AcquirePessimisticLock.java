@@ -89,7 +89,9 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
         }
       }
     }
+    boolean amendable = true;
     for (int i = 0; i < acquired.size(); i++) {
+      amendable &= acquired.get(i).amendable();
       LockRecord changed = acquired.get(i).changedRecord();
       if (changed != null) {
         changes.acquire(latchKeys().get(i), changed);
@@ -97,7 +99,7 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
     }
     return WriteResult.<PessimisticLockResponse>builder()
         .changes(changes)
-        .amendable(acquired.stream().allMatch(Acquired::amendable))
+        .amendable(amendable)
         .build(response(acquired));
   }
 

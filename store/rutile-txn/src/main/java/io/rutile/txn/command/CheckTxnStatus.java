@@ -50,6 +50,11 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
   }
 
   @Override
+  public boolean mayRunInline() {
+    return true;
+  }
+
+  @Override
   public WriteResult<CheckTxnStatusResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getLockTs());
     raiseMaxTs(env.concurrency());

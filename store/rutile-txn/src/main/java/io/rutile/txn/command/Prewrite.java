@@ -1,6 +1,8 @@
 package io.rutile.txn.command;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.Lists;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.Mutation;
@@ -22,6 +24,7 @@ import io.rutile.txn.command.action.TxnChanges;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
+import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,7 +140,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
         request.getLockTtl(),
         request.getTxnSize(),
         request.getMinCommitTs(),
-        request.getSecondariesList().stream().map(key -> key.toByteArray()).toList(),
+        Lists.map(request.getSecondariesList(), ByteString::toByteArray),
         maxCommitTs(env),
         request.getAssertionLevel(),
         retry,

@@ -36,6 +36,11 @@ public final class TxnHeartBeat extends Command<TxnHeartBeatResponse> {
   }
 
   @Override
+  public boolean mayRunInline() {
+    return true;
+  }
+
+  @Override
   public WriteResult<TxnHeartBeatResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getStartVersion());
     byte[] rawKey = request.getPrimaryLock().toByteArray();

@@ -1,13 +1,13 @@
 package io.rutile.txn.gc;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The ranges that several regions want compacted. A compaction rewrites whole SST files, and small
@@ -18,32 +18,53 @@ final class CompactionPlan {
   /** Uncompressed bytes of about two SST files, which two compactions would rewrite anyway. */
   static final long MAX_JOINED_BYTES = 256L << 20;
 
-  record Span(Cf cf, byte[] start, byte[] end) {}
+  private final KvEngine engine;
+  private final List<Compaction> wanted = new ArrayList<>();
 
-  private final List<Span> wanted = new ArrayList<>();
+  CompactionPlan(KvEngine engine) {
+    this.engine = engine;
+  }
 
   /** Adds a range that overlaps no other one of its column family. */
-  void add(Cf cf, byte[] start, byte[] end) {
-    wanted.add(new Span(cf, start, end));
+  void add(Compaction compaction) {
+    wanted.add(compaction);
   }
 
   /** The compactions to run, in key order within each column family. */
-  Deque<Span> joined(KvEngine engine, long maxJoinedBytes) {
+  List<Compaction> joined(long maxJoinedBytes) {
     wanted.sort(
-        Comparator.comparing((Span span) -> span.cf() != Cf.WRITE)
-            .thenComparing(Span::start, Bytes.ORDER));
-    Deque<Span> joined = new ArrayDeque<>();
-    for (Span span : wanted) {
-      Span last = joined.peekLast();
-      if (last != null
-          && last.cf() == span.cf()
-          && engine.approximateSize(span.cf(), last.start(), span.end()) <= maxJoinedBytes) {
+        Comparator.comparing((Compaction compaction) -> compaction.cf() != Cf.WRITE)
+            .thenComparing(compaction -> compaction.range().start(), Bytes.ORDER));
+    List<Compaction> joined = new ArrayList<>();
+    for (Compaction next : wanted) {
+      Compaction both = joined.isEmpty() ? null : join(joined.getLast(), next, maxJoinedBytes);
+      if (both != null) {
         joined.removeLast();
-        joined.add(new Span(span.cf(), last.start(), span.end()));
-      } else {
-        joined.add(span);
       }
+      joined.add(both != null ? both : next);
     }
     return joined;
+  }
+
+  private @Nullable Compaction join(Compaction first, Compaction second, long maxBytes) {
+    if (first.cf() != second.cf()) {
+      return null;
+    }
+    KeyRange range = new KeyRange(first.range().start(), second.range().end());
+    long bytes = size(first.cf(), range);
+    if (bytes > maxBytes) {
+      return null;
+    }
+    double share = (garbageBytes(first) + garbageBytes(second)) / Math.max(1, bytes);
+    return new Compaction(
+        first.cf(), range, share, first.filters(), first.overdue() || second.overdue());
+  }
+
+  private double garbageBytes(Compaction compaction) {
+    return compaction.garbageShare() * size(compaction.cf(), compaction.range());
+  }
+
+  private long size(Cf cf, KeyRange range) {
+    return engine.approximateSize(cf, range.start(), range.end());
   }
 }

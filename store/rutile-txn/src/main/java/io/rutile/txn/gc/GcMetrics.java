@@ -28,7 +28,6 @@ public final class GcMetrics {
   final CompatCounter.Child reportedRowsWasted;
   public final CompatCounter.Child orphansFound;
   public final CompatCounter.Child orphansCleaned;
-  final Histogram.Child compactions;
 
   GcMetrics(MetricRegistry registry) {
     safePoint = registry.gauge("tikv_gcworker_autogc_safe_point", "Safe point used for auto GC");
@@ -106,14 +105,6 @@ public final class GcMetrics {
             "tag");
     orphansFound = orphans.labels(MODE, "generated");
     orphansCleaned = orphans.labels(MODE, "cleaned");
-    compactions =
-        registry
-            .histogram(
-                "tikv_auto_compaction_duration_seconds",
-                "Time to compact a region because of its garbage",
-                SECONDS,
-                "type")
-            .labels("compact");
   }
 
   private static CompatCounter.Child ofMode(MetricRegistry registry, String name, String help) {

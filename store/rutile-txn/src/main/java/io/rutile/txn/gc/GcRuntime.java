@@ -15,6 +15,7 @@ public record GcRuntime(
     KvEngine engine,
     SafePoints.Source safePoints,
     LocalRemover remover,
+    CompactionScheduler compactions,
     GcMetrics metrics,
     Clock clock,
     Supplier<GcSettings> settings,

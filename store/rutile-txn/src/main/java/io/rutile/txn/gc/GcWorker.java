@@ -53,6 +53,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   private final BooleanSupplier restoring;
   private final GcMetrics metrics;
   private final LocalRemover remover;
+  private final CompactionScheduler compactions;
   private final LocalCollection local;
   private final AtomicInteger foreignData = new AtomicInteger();
   private volatile @Nullable Collected collected;
@@ -75,9 +76,16 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
         new RateLimiter(() -> this.settings.maxWriteBytesPerSecond(), parts.clock());
     this.metrics = new GcMetrics(parts.metrics());
     this.remover = new LocalRemover(parts.engine(), parts.worker(), limiter, parts.timers());
-    this.local =
-        new LocalCollection(
-            parts.engine(), remover, parts.clock(), metrics, () -> this.settings, this::isStopped);
+    this.compactions =
+        new CompactionScheduler(
+            new CompactionScheduler.Parts(
+                parts.engine(),
+                parts.local(),
+                parts.worker(),
+                parts.clock(),
+                parts.timers(),
+                parts.metrics()));
+    this.local = new LocalCollection(runtime());
     parts.filter().bind(parts.engine(), local.reportedRows(), metrics);
     parts.filter().setOn(settings.compactionFilter() && !settings.isPaused());
   }
@@ -97,6 +105,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
         parts.engine(),
         parts.safePoints(),
         remover,
+        compactions,
         metrics,
         parts.clock(),
         () -> settings,

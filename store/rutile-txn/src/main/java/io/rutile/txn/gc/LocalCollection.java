@@ -1,20 +1,25 @@
 package io.rutile.txn.gc;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.SparseRange;
 import io.rutile.region.Modify;
-import io.rutile.txn.gc.CompactionPlan.Span;
+import io.rutile.txn.gc.CompactionScheduler.Outcome;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
+import io.rutile.txn.gc.SurveySchedule.Declined;
 import io.rutile.txn.gc.SurveySchedule.History;
 import io.rutile.txn.gc.SurveySchedule.Mark;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -32,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * compacts the default CF to free the space of the deleted values. Smaller amounts wait for the
  * engine's own compactions. Without the filter, a region is swept ({@link VersionSweep}) and all
  * its garbage deleted; the default CF is then compacted by the same rule. The compactions of
- * several regions are gathered in a {@link CompactionPlan}.
+ * several regions are gathered in a {@link CompactionPlan}, and run by the {@link
+ * CompactionScheduler}.
  *
  * <p>Threads: rounds and their steps are tasks of the worker, one after the other; a step blocks it
  * for one batch or one compaction.
@@ -46,11 +52,18 @@ final class LocalCollection {
 
   private static final int RECLAIM_RANGES = 256;
 
+  /** A region whose compaction was declined is surveyed again after this long. */
+  private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  /** And compacted after this long, whatever it costs: old versions also slow down scans. */
+  private static final long OVERDUE_NANOS = TimeUnit.MINUTES.toNanos(30);
+
   /** Regions whose compactions are planned together. */
   private static final int PLANNED_REGIONS = 64;
 
   private final KvEngine engine;
   private final LocalRemover remover;
+  private final CompactionScheduler compactions;
   private final Clock clock;
   private final GcMetrics metrics;
   private final Supplier<GcSettings> settings;
@@ -59,24 +72,16 @@ final class LocalCollection {
   private final ReportedRows reportedRows;
   private long reclaimedNanos;
 
-  /**
-   * @param stopped whether GC is paused or closed
-   */
-  LocalCollection(
-      KvEngine engine,
-      LocalRemover remover,
-      Clock clock,
-      GcMetrics metrics,
-      Supplier<GcSettings> settings,
-      BooleanSupplier stopped) {
-    this.engine = engine;
+  LocalCollection(GcRuntime runtime) {
+    this.engine = runtime.engine();
     this.schedule = new SurveySchedule(engine);
+    this.remover = runtime.remover();
+    this.compactions = runtime.compactions();
+    this.clock = runtime.clock();
     this.reclaimedNanos = clock.monotonicNanos();
-    this.remover = remover;
-    this.clock = clock;
-    this.metrics = metrics;
-    this.settings = settings;
-    this.stopped = stopped;
+    this.metrics = runtime.metrics();
+    this.settings = runtime.settings();
+    this.stopped = runtime.stopped();
     this.reportedRows =
         new ReportedRows(remover, metrics, stopped, this::onRemoved, ReportedRows.MAX_QUEUED_BYTES);
   }
@@ -93,6 +98,9 @@ final class LocalCollection {
     try {
       schedule.update(regions, reportedRows.takeMissed());
       due.addAll(schedule.due(safePoints, current));
+      due.removeIf(history ->
+          history.declined != null
+              && clock.monotonicNanos() - history.declined.lastNanos() < RETRY_NANOS);
     } catch (RuntimeException e) {
       metrics.failures.increment();
       LOG.warn("failed to plan a GC round, will retry", e);
@@ -108,19 +116,21 @@ final class LocalCollection {
    * Compacts what tombstones have made sparse, whether RawKV, GC or a replica's removal wrote them.
    */
   private void reclaimSpace(int ranges, Runnable done) {
-    boolean reclaimed = false;
-    try {
-      reclaimed = ranges > 0 && !stopped.getAsBoolean() && engine.reclaimSpace();
-    } catch (RuntimeException e) {
-      metrics.failures.increment();
-      LOG.warn("failed to compact deleted data, will retry", e);
-    }
     reclaimedNanos = clock.monotonicNanos();
-    if (reclaimed) {
-      remover.after(0, () -> reclaimSpace(ranges - 1, done));
-    } else {
-      done.run();
-    }
+    Runnable step =
+        () -> {
+          SparseRange sparse = ranges == 0 ? null : engine.findDeletedSpace().orElse(null);
+          if (sparse == null) {
+            done.run();
+            return;
+          }
+          // The engine reports a deleted range only once, so it must not be declined.
+          compactions.submit(
+              new Compaction(sparse.cf(), sparse.range(), sparse.deletedShare(), false, true),
+              stopped,
+              outcome -> reclaimSpace(outcome == Outcome.DONE ? ranges - 1 : 0, done));
+        };
+    guarded(step, e -> LOG.warn("failed to look for deleted data, will retry", e), done).run();
   }
 
   /** Runs {@code step}, and {@code giveUp} if it fails or GC has stopped by then. */
@@ -158,7 +168,12 @@ final class LocalCollection {
   /** Scans due regions until enough of them want compactions, and then runs those. */
   private final class Batch {
     private final Round round;
-    private final CompactionPlan plan = new CompactionPlan();
+    private final CompactionPlan plan = new CompactionPlan(engine);
+
+    /** The compactions that did not run, and why. */
+    private final Map<Compaction, Outcome> skipped = new HashMap<>();
+
+    private int pending;
 
     /** Records the results that hold only after the compactions. */
     private final List<Runnable> afterCompactions = new ArrayList<>();
@@ -172,31 +187,65 @@ final class LocalCollection {
       if (stopped.getAsBoolean() || (due.isEmpty() && afterCompactions.isEmpty())) {
         round.done().run();
       } else if (due.isEmpty() || afterCompactions.size() == PLANNED_REGIONS) {
-        step(() -> compactNext(plan.joined(engine, CompactionPlan.MAX_JOINED_BYTES)));
+        compact();
       } else {
         metrics.tasks.increment();
         new Task(due.remove(), this).begin();
       }
     }
 
-    private void compactNext(Deque<Span> spans) {
-      Span span = spans.poll();
-      if (span == null) {
-        afterCompactions.forEach(Runnable::run);
-        nextBatch();
-        return;
-      }
-      long began = clock.monotonicNanos();
-      // Only the filter needs the last level rewritten; deletions are merged into it anyway.
-      engine.compactRange(span.cf(), span.start(), span.end(), span.cf() == Cf.WRITE);
-      metrics.compactions.observeNanos(clock.monotonicNanos() - began);
-      step(() -> compactNext(spans));
+    private void compact() {
+      pending = 1;
+      Runnable submitAll =
+          () -> {
+            for (Compaction compaction : plan.joined(CompactionPlan.MAX_JOINED_BYTES)) {
+              compactions.submit(compaction, stopped, outcome -> onCompacted(compaction, outcome));
+              pending++;
+            }
+            countDown();
+          };
+      // If that fails or GC stops, the regions of this batch are due again in the next round.
+      Runnable giveUp =
+          () -> {
+            afterCompactions.clear();
+            countDown();
+          };
+      remover.after(
+          0,
+          guarded(
+              submitAll, e -> LOG.warn("failed to plan GC compactions, will retry", e), giveUp));
     }
 
-    /** If a step fails or GC stops, the regions of this batch are due again in the next round. */
-    private void step(Runnable step) {
-      remover.after(
-          0, guarded(step, e -> LOG.warn("GC compaction failed, will retry", e), this::nextBatch));
+    private void onCompacted(Compaction compaction, Outcome outcome) {
+      if (outcome != Outcome.DONE) {
+        skipped.put(compaction, outcome);
+      }
+      countDown();
+    }
+
+    private void countDown() {
+      if (--pending == 0) {
+        Runnable record =
+            () -> {
+              afterCompactions.forEach(Runnable::run);
+              nextBatch();
+            };
+        remover.after(
+            0,
+            guarded(
+                record,
+                e -> LOG.warn("failed to save GC results, will retry", e),
+                this::nextBatch));
+      }
+    }
+
+    /** What became of the compaction of a range; {@code DONE} if it had none. */
+    Outcome outcome(Cf cf, KeyRange range) {
+      return skipped.entrySet().stream()
+          .filter(entry -> entry.getKey().cf() == cf && entry.getKey().range().overlaps(range))
+          .map(Map.Entry::getValue)
+          .findAny()
+          .orElse(Outcome.DONE);
     }
 
     private void nextBatch() {
@@ -324,16 +373,34 @@ final class LocalCollection {
     }
 
     private void finish(boolean compactsWrites, boolean compactsValues, Supplier<Mark> mark) {
-      if (compactsWrites) {
-        batch.plan.add(Cf.WRITE, start, end);
+      KeyRange range = new KeyRange(start, end);
+      Declined declined = history.declined;
+      boolean overdue =
+          declined != null && clock.monotonicNanos() - declined.firstNanos() >= OVERDUE_NANOS;
+      if (compactsWrites && survey != null) {
+        double share = survey.garbage() / (double) survey.records();
+        batch.plan.add(new Compaction(Cf.WRITE, range, share, true, overdue));
       }
       if (compactsValues) {
-        batch.plan.add(Cf.DEFAULT, start, end);
+        double share =
+            history.deletedValues / (double) (history.deletedValues + history.liveValues);
+        batch.plan.add(new Compaction(Cf.DEFAULT, range, share, false, overdue));
       }
       Runnable record =
           () -> {
-            history.deletedValues = compactsValues ? 0 : history.deletedValues;
-            schedule.onScanned(history, mark.get());
+            Outcome writes = compactsWrites ? batch.outcome(Cf.WRITE, range) : Outcome.DONE;
+            Outcome values = compactsValues ? batch.outcome(Cf.DEFAULT, range) : Outcome.DONE;
+            if (compactsValues && values == Outcome.DONE) {
+              history.deletedValues = 0;
+            }
+            if (writes == Outcome.DONE) {
+              schedule.onScanned(history, mark.get());
+            }
+            long now = clock.monotonicNanos();
+            history.declined =
+                writes == Outcome.DECLINED || values == Outcome.DECLINED
+                    ? new Declined(declined == null ? now : declined.firstNanos(), now)
+                    : null;
             metrics.processed.add(1);
           };
       if (compactsWrites || compactsValues) {

@@ -53,6 +53,8 @@ final class SurveySchedule {
   record Mark(
       boolean surveyed, long safePoint, long index, long records, long dueAt, long estimate) {}
 
+  record Declined(long firstNanos, long lastNanos) {}
+
   /** What is known about one region. */
   static final class History {
     private LocalRegion region;
@@ -62,6 +64,9 @@ final class SurveySchedule {
 
     /** Whether rows that a compaction reported here are still uncollected. */
     boolean missedRows;
+
+    /** When a compaction of the region was first and last declined; null if none is outstanding. */
+    @Nullable Declined declined;
 
     /** Values that GC deleted since the default CF was last compacted here. */
     long deletedValues;

@@ -1,5 +1,6 @@
 package io.rutile.txn.raw;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.KeyCodec;
@@ -11,6 +12,8 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.txn.gc.Compaction;
+import io.rutile.txn.gc.CompactionScheduler;
 import io.rutile.txn.gc.LocalRegions;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.pool.Priority;
@@ -48,6 +51,7 @@ public final class TtlChecker implements AutoCloseable {
       KvEngine engine,
       LocalRegions regions,
       TaskPool worker,
+      CompactionScheduler compactions,
       Clock clock,
       Timers timers,
       MetricRegistry metrics) {}
@@ -140,10 +144,11 @@ public final class TtlChecker implements AutoCloseable {
         parts.worker().resume(Priority.LOW, () -> step(check, rest));
         return;
       }
-      if (!closed) {
-        check.compactIfWorthIt();
-      }
       processed.add(1);
+      if (!closed && check.isWorthCompacting()) {
+        check.compact(() -> nextRegion(rest));
+        return;
+      }
     } catch (RuntimeException e) {
       LOG.atWarn()
           .addKeyValue("region_id", check.regionId)
@@ -188,13 +193,26 @@ public final class TtlChecker implements AutoCloseable {
       return false;
     }
 
-    void compactIfWorthIt() {
-      if (expiredBytes > 0 && expiredBytes >= Math.min(EXPIRED_BYTES, EXPIRED_SHARE * bytes)) {
-        long began = parts.clock().monotonicNanos();
-        parts.engine().compactRange(Cf.DEFAULT, start, end, true);
-        seconds.observeNanos(parts.clock().monotonicNanos() - began);
-        compacted.increment();
-      }
+    boolean isWorthCompacting() {
+      return expiredBytes > 0 && expiredBytes >= Math.min(EXPIRED_BYTES, EXPIRED_SHARE * bytes);
+    }
+
+    /** The next check is hours away, so the compaction must not be declined. */
+    void compact(Runnable then) {
+      long began = parts.clock().monotonicNanos();
+      double share = expiredBytes / (double) bytes;
+      parts
+          .compactions()
+          .submit(
+              new Compaction(Cf.DEFAULT, new KeyRange(start, end), share, true, true),
+              () -> closed,
+              outcome -> {
+                if (outcome == CompactionScheduler.Outcome.DONE) {
+                  seconds.observeNanos(parts.clock().monotonicNanos() - began);
+                  compacted.increment();
+                }
+                then.run();
+              });
     }
   }
 

@@ -1,7 +1,10 @@
 package io.rutile.txn.read;
 
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client on whose behalf requests are being submitted. A read whose client is gone ends early,
@@ -14,14 +17,16 @@ public final class Asker {
   static final long INLINE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final ScopedValue<Asker> CURRENT = ScopedValue.newInstance();
-  private static final Asker NONE = new Asker(() -> false, 0);
+  private static final Asker NONE = new Asker(() -> false, null);
 
   private final BooleanSupplier gone;
+  private final @Nullable Executor eventLoop;
   private long inlineNanos;
 
-  private Asker(BooleanSupplier gone, long inlineNanos) {
+  private Asker(BooleanSupplier gone, @Nullable Executor eventLoop) {
     this.gone = gone;
-    this.inlineNanos = inlineNanos;
+    this.eventLoop = eventLoop;
+    this.inlineNanos = eventLoop == null ? 0 : INLINE_NANOS;
   }
 
   /**
@@ -30,12 +35,29 @@ public final class Asker {
    * @param gone whether the client has stopped waiting; called often, by any thread
    */
   public static void ask(BooleanSupplier gone, Runnable requests) {
-    ScopedValue.where(CURRENT, new Asker(gone, 0)).run(requests);
+    ScopedValue.where(CURRENT, new Asker(gone, null)).run(requests);
   }
 
-  /** Like {@link #ask}, but short reads may run {@linkplain InlineReads on the calling thread}. */
-  public static void askInline(BooleanSupplier gone, Runnable requests) {
-    ScopedValue.where(CURRENT, new Asker(gone, INLINE_NANOS)).run(requests);
+  /**
+   * Like {@link #ask}, but short requests may run {@linkplain InlineReads on the calling thread}.
+   *
+   * @param eventLoop the calling thread, on which short commands also resume after a wait
+   */
+  public static void askInline(BooleanSupplier gone, Executor eventLoop, Runnable requests) {
+    ScopedValue.where(CURRENT, new Asker(gone, eventLoop)).run(requests);
+  }
+
+  /** Has the client's event loop run a task with a new inline budget; false if there is none. */
+  public boolean resumeInline(Runnable task) {
+    if (eventLoop == null) {
+      return false;
+    }
+    try {
+      eventLoop.execute(() -> askInline(gone, eventLoop, task));
+      return true;
+    } catch (RejectedExecutionException e) {
+      return false;
+    }
   }
 
   public static Asker current() {

@@ -55,6 +55,7 @@ final class CommandRun<R extends Message> {
   private final CompletableFuture<R> reply;
   private final RegionContext context;
   private final Turn turn;
+  private final Asker asker;
   private final Priority priority;
   private final TaskPool pool;
   private final int keys;
@@ -73,8 +74,10 @@ final class CommandRun<R extends Message> {
       Work<R> work,
       CompletableFuture<R> reply,
       RegionContext context,
-      Turn turn) {
+      Turn turn,
+      Asker asker) {
     this.scheduler = scheduler;
+    this.asker = asker;
     this.work = work;
     this.reply = reply;
     this.context = context;
@@ -95,10 +98,9 @@ final class CommandRun<R extends Message> {
       watchWait();
     } else if (admittedBefore) {
       latched();
-    } else if (work.isShort() && scheduler.parts().inline().admits(turn, Asker.current())) {
+    } else if (work.isShort() && scheduler.parts().inline().admits(turn, asker)) {
       begin(true);
-      Asker.current()
-          .chargeInline(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());
+      asker.chargeInline(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());
     } else if (!pool.offer(priority, () -> begin(false))) {
       fail(RegionErrors.serverIsBusy("scheduler is busy"));
     }
@@ -158,7 +160,18 @@ final class CommandRun<R extends Message> {
 
   /** Runs on the thread that gave the last latch. */
   private void latched() {
-    pool.resume(priority, () -> begin(false));
+    // The event loop is about to wake up for the response of the command that held the latch.
+    if (!work.isShort() || !asker.resumeInline(this::resumeOnEventLoop)) {
+      pool.resume(priority, () -> begin(false));
+    }
+  }
+
+  private void resumeOnEventLoop() {
+    if (scheduler.parts().inline().admits(turn, Asker.current())) {
+      begin(true);
+    } else {
+      pool.resume(priority, () -> begin(false));
+    }
   }
 
   private void begin(boolean inline) {
@@ -263,7 +276,7 @@ final class CommandRun<R extends Message> {
     WriteResult<R> result = processed.result;
     LockWait wait = result.lockWait();
     if (wait != null) {
-      work.waitForLock(wait, reply, () -> scheduler.resume(work, reply, context));
+      work.waitForLock(wait, reply, () -> scheduler.resume(work, reply, context, asker));
       leave();
     } else if (processed.inMemory) {
       applied(result, null);
@@ -354,7 +367,7 @@ final class CommandRun<R extends Message> {
     Command<R> next = result.next();
     if (next != null && work instanceof CommandWork<R> command) {
       leave();
-      scheduler.resume(command.continuedBy(next), reply, context);
+      scheduler.resume(command.continuedBy(next), reply, context, asker);
     } else {
       answer(withDetails(result, timeline), null);
     }

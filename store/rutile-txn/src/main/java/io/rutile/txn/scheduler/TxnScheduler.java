@@ -16,6 +16,7 @@ import io.rutile.txn.groups.Turn;
 import io.rutile.txn.latch.Latches;
 import io.rutile.txn.locktable.LockTables;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.read.Asker;
 import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.usage.Trackers;
@@ -30,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The way of a command: admission and latches on the calling thread; snapshot and {@code
  * process} in one task on the pool, or {@linkplain InlineReads on the calling thread}; the
  * proposal; then, on the thread that completes it, memory locks are taken back, waiters for
- * released locks are found, latches are given back (which passes the next commands to the pool) and
- * the reply completes. The snapshot's term is fixed in the proposal, so that a change of leader in
- * between fails it.
+ * released locks are found, latches are given back (which passes the next commands to their event
+ * loops or the pool) and the reply completes. The snapshot's term is fixed in the proposal, so that
+ * a change of leader in between fails it.
  *
  * <p>All runs that one request needs, because it goes on in batches or had to wait for a lock, have
  * its one deadline. Who waits for latches when it comes is answered then, and so is who waits in a
@@ -151,7 +152,7 @@ public final class TxnScheduler {
         enter(work.tag(), work.context(), work.writeBytes(), work.isSystem());
     if (busy == null) {
       RegionContext context = ReadExecutor.withDeadline(work.context(), parts.clock());
-      new CommandRun<>(this, work, reply, context, turn).start(false);
+      new CommandRun<>(this, work, reply, context, turn, Asker.current()).start(false);
     } else {
       reply.complete(work.regionError(busy.error()));
     }
@@ -194,9 +195,10 @@ public final class TxnScheduler {
   }
 
   /** Runs work that follows from work admitted before; it is not refused for lack of room. */
-  <R extends Message> void resume(Work<R> work, CompletableFuture<R> reply, RegionContext context) {
+  <R extends Message> void resume(
+      Work<R> work, CompletableFuture<R> reply, RegionContext context, Asker asker) {
     admission.enter(work.writeBytes(), true);
-    new CommandRun<>(this, work, reply, context, turn(work)).start(true);
+    new CommandRun<>(this, work, reply, context, turn(work), asker).start(true);
   }
 
   Parts parts() {

@@ -74,7 +74,7 @@ final class GetGroups {
     Group<R> last = null;
     for (int i = 0; i < reads.size(); i++) {
       Context context = reads.get(i).context();
-      if (context.getReplicaRead() || context.getStaleRead()) {
+      if (reads.size() == 1 || context.getReplicaRead() || context.getStaleRead()) {
         Group<R> group = new Group<>(context, sink, broken);
         group.add(indexes[i], reads.get(i));
         alone.add(group);

@@ -12,6 +12,7 @@ import io.rutile.region.observe.TxnHooks;
 import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.concurrency.ConcurrencyManager;
 import io.rutile.txn.deadlock.DeadlockDetector;
+import io.rutile.txn.gc.CompactionScheduler;
 import io.rutile.txn.gc.GcJob;
 import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.gc.GcWorker;
@@ -394,7 +395,8 @@ public final class TxnStorage implements AutoCloseable {
    *
    * @return the checker, for changes of its interval; it ends with this layer
    */
-  public Optional<TtlChecker> startTtlChecker(LocalRegions regions, Duration interval) {
+  public Optional<TtlChecker> startTtlChecker(
+      LocalRegions regions, CompactionScheduler compactions, Duration interval) {
     if (options.settings().apiVersion() != APIVersion.V1TTL) {
       return Optional.empty();
     }
@@ -404,6 +406,7 @@ public final class TxnStorage implements AutoCloseable {
                 options.engine(),
                 regions,
                 gcWorker,
+                compactions,
                 options.clock(),
                 options.timers(),
                 options.metrics()),
@@ -442,7 +445,7 @@ public final class TxnStorage implements AutoCloseable {
 
   private void lookAtEngine() {
     try {
-      flow.observe(options.engine().statistics());
+      flow.observe(options.engine().basicStatistics());
       options.engine().maintain();
     } finally {
       lookAtEngineLater();

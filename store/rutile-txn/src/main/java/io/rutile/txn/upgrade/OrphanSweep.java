@@ -1,6 +1,7 @@
 package io.rutile.txn.upgrade;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.codec.TimeStamp;
@@ -9,6 +10,8 @@ import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.txn.gc.Compaction;
+import io.rutile.txn.gc.CompactionScheduler;
 import io.rutile.txn.gc.GcMetrics;
 import io.rutile.txn.gc.GcRuntime;
 import io.rutile.txn.gc.GcSettings;
@@ -85,6 +88,7 @@ public final class OrphanSweep {
   }
 
   private final KvEngine engine;
+  private final CompactionScheduler compactions;
   private final SafePoints.Source safePoints;
   private final Host host;
   private final LocalRemover remover;
@@ -101,6 +105,7 @@ public final class OrphanSweep {
 
   public OrphanSweep(GcRuntime gc, Host host) {
     this.engine = gc.engine();
+    this.compactions = gc.compactions();
     this.safePoints = gc.safePoints();
     this.host = host;
     this.remover = gc.remover();
@@ -223,7 +228,9 @@ public final class OrphanSweep {
   private void advance(Checkpoint last) {
     GcSettings.CompactAt thresholds = settings.get().compactAt();
     if (thresholds.isReachedByBytes(deletedBytes, readBytes)) {
-      engine.compactRange(Cf.DEFAULT, last.next(), position, false);
+      KeyRange swept = new KeyRange(last.next(), position);
+      double share = deletedBytes / (double) readBytes;
+      compactions.submit(new Compaction(Cf.DEFAULT, swept, share, false, true), stopped, _ -> {});
     }
     Checkpoint reached = new Checkpoint(last.horizon(), position);
     save(reached);

@@ -5,15 +5,18 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Measures the CPU time of one thread's tasks. Reading the thread's CPU clock is a system call, too
- * slow for every point get, so it is read at most once per {@link #RESOLUTION_NANOS}. A shorter
- * task is charged its elapsed time. A longer one is charged the CPU time since the last reading
- * before it. Either way the error is below the resolution. Owned by that thread.
+ * slow for every point get. So a task shorter than {@link #SHORT_NANOS} is charged its elapsed
+ * time. A longer one is charged, up to its elapsed time, what no task has been charged since the
+ * last reading, which is at most {@link #READING_NANOS} older than the task. Owned by that thread.
  */
 final class CpuMeter {
-  static final long RESOLUTION_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
+  private static final long SHORT_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
+  static final long READING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Clock clock;
   private long readAtNanos;
+
+  /** The last reading, plus the short tasks since. */
   private long cpuNanos;
 
   CpuMeter(Clock clock) {
@@ -23,7 +26,7 @@ final class CpuMeter {
 
   /** A task starts; returns its mark for {@link #stop}. */
   long start(long nowNanos) {
-    if (nowNanos - readAtNanos >= RESOLUTION_NANOS) {
+    if (nowNanos - readAtNanos >= READING_NANOS) {
       read(nowNanos);
     }
     return cpuNanos;
@@ -32,7 +35,8 @@ final class CpuMeter {
   /** The CPU time of the task that has just ended. */
   long stop(long mark, long startNanos, long nowNanos) {
     long elapsed = nowNanos - startNanos;
-    if (elapsed < RESOLUTION_NANOS) {
+    if (elapsed < SHORT_NANOS) {
+      cpuNanos += elapsed;
       return elapsed;
     }
     read(nowNanos);

@@ -101,6 +101,25 @@ class LocalCollectionTest {
     worker.close();
   }
 
+  @Test
+  void aWastefulCompactionWaitsHalfAnHourAndItsRegionIsRarelySurveyed() {
+    history.addKeys(new Random(1), 30);
+    engine.setNeighborBytes(1 << 30);
+    GcWorker worker = start(settings(true, SOON));
+    for (int poll = 0; poll < Duration.ofMinutes(29).dividedBy(POLL); poll++) {
+      poll(150);
+    }
+    assertThat(engine.compactions()).isZero();
+    assertThat(sample("tikv_gcworker_gc_tasks_vec", "gc")).isBetween(5.0, 7.0);
+
+    for (int poll = 0; poll < Duration.ofMinutes(7).dividedBy(POLL); poll++) {
+      poll(150);
+    }
+    assertThat(engine.compactions()).isOne();
+    assertThat(history.garbageAt(150)).isZero();
+    worker.close();
+  }
+
   @Seeds(10)
   void withTheFilterARegionIsCompactedOnceEnoughIsGarbage(long seed) {
     history.addKeys(new Random(seed), 30);

@@ -173,8 +173,7 @@ class SpaceReclaimTest {
       }
       engine.write(batch, false);
     }
-    engine.flush(Cf.DEFAULT);
-    engine.flush(Cf.WRITE);
+    engine.flush();
   }
 
   private static byte[] row(int i) {

@@ -200,7 +200,7 @@ class VersionFilterTest {
       filter.bind(engine, reports, counts);
       filter.setOn(true);
       history.addKeys(random, 200);
-      engine.flush(Cf.WRITE);
+      engine.flush();
       history.addKeys(random, 200);
       Set<List<TreeMap<String, String>>> views = new HashSet<>();
       views.add(history.readFrom(200));

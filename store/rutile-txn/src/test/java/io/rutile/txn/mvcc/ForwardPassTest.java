@@ -95,8 +95,7 @@ class ForwardPassTest {
         engine.write(batch, false);
       }
       if (key == KEYS / 2) {
-        engine.flush(Cf.WRITE);
-        engine.flush(Cf.LOCK);
+        engine.flush();
       }
     }
   }

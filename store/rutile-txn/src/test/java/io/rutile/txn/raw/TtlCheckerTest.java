@@ -11,6 +11,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.txn.gc.CompactionScheduler;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.testing.QueuePool;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TtlCheckerTest {
   private static final long START_SECONDS = 1_700_000_000;
   private static final Duration INTERVAL = Duration.ofHours(12);
+  private final QueuePool pool = new QueuePool();
   private static final int KEYS = 1000;
 
   @TempDir Path directory;
@@ -45,7 +47,16 @@ class TtlCheckerTest {
             null);
     List<LocalRegion> regions = List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, 0));
     new TtlChecker(
-            new TtlChecker.Parts(engine, () -> regions, new QueuePool(), clock, clock, metrics),
+            new TtlChecker.Parts(
+                engine,
+                () -> regions,
+                pool,
+                new CompactionScheduler(
+                    new CompactionScheduler.Parts(
+                        engine, () -> regions, pool, clock, clock, new MetricRegistry())),
+                clock,
+                clock,
+                metrics),
             INTERVAL)
         .start();
   }
@@ -74,7 +85,7 @@ class TtlCheckerTest {
     engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
     put(0, 10);
     put(1, 10);
-    engine.flush(Cf.DEFAULT);
+    engine.flush();
     put(1, 0);
 
     clock.advanceNanos(INTERVAL.toNanos());

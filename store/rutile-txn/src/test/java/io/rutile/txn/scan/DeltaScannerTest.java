@@ -85,7 +85,7 @@ class DeltaScannerTest {
       batch.put(Cf.WRITE, KeyCodec.encode(Numbers.longBytes(row), commitTs), record);
     }
     engine.write(batch, false);
-    engine.flush(Cf.WRITE);
+    engine.flush();
   }
 
   private static int changesAfter(EngineSnapshot snapshot, long afterTs) {
@@ -118,8 +118,7 @@ class DeltaScannerTest {
     for (int key = 0; key < KEYS; key++) {
       writeHistory(engine, random, key);
       if (key == KEYS / 2) {
-        engine.flush(Cf.WRITE);
-        engine.flush(Cf.DEFAULT);
+        engine.flush();
       }
     }
     try (EngineSnapshot snapshot = engine.snapshot()) {

@@ -73,7 +73,7 @@ class NewestRowsTest {
           writeKey(engine, random, key);
         }
         if (random.nextInt(20) == 0) {
-          engine.flush(Cf.WRITE);
+          engine.flush();
         }
       }
       for (int scan = 0; scan < 200; scan++) {
@@ -95,7 +95,7 @@ class NewestRowsTest {
         keys.add(key);
         writeKey(engine, random, key);
         if (i % 1300 == 0) {
-          engine.flush(Cf.WRITE);
+          engine.flush();
           engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, random.nextBoolean());
         }
       }

@@ -152,6 +152,7 @@ class InlineReadTest {
           clock.advanceNanos(1_000_000); // The executor asks this while it runs a read.
           return false;
         },
+        Runnable::run,
         () -> {
           responses.add(get(CONTEXT, 0).toCompletableFuture());
           responses.add(get(CONTEXT, 1).toCompletableFuture());
@@ -216,7 +217,7 @@ class InlineReadTest {
 
   /** A flush alone is not enough: RocksDB rewrites that file later, which makes it cold again. */
   private void moveToDisk(Cf cf) {
-    engine.flush(cf);
+    engine.flush();
     engine.compactRange(cf, Bytes.EMPTY, Bytes.EMPTY, true);
   }
 
@@ -241,7 +242,7 @@ class InlineReadTest {
   private <R> CompletableFuture<R> submit(Supplier<CompletionStage<R>> read) {
     List<CompletionStage<R>> response = new ArrayList<>();
     long blockReads = engine.readCounters().blockReads();
-    Asker.askInline(() -> false, () -> response.add(read.get()));
+    Asker.askInline(() -> false, Runnable::run, () -> response.add(read.get()));
     assertThat(engine.readCounters().blockReads()).isEqualTo(blockReads);
     return response.getFirst().toCompletableFuture();
   }

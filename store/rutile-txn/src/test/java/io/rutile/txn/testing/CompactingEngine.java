@@ -3,6 +3,7 @@ package io.rutile.txn.testing;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ForwardingEngine;
@@ -18,11 +19,23 @@ public final class CompactingEngine extends ForwardingEngine {
   private final KvEngine engine;
   private final CompactionFilter filter;
   private int compactions;
+  private long neighborBytes;
 
   public CompactingEngine(KvEngine engine, CompactionFilter filter) {
     super(engine);
     this.engine = engine;
     this.filter = filter;
+  }
+
+  /** From now on every range shares its files with so many bytes of others. */
+  public void setNeighborBytes(long bytes) {
+    neighborBytes = bytes;
+  }
+
+  @Override
+  public CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
+    CompactionCost own = super.compactionCost(cf, start, end);
+    return new CompactionCost(own.rangeBytes(), own.fileBytes() + neighborBytes);
   }
 
   /** Ranges of the write CF that were compacted on demand. */

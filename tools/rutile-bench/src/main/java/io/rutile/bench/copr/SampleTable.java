@@ -133,10 +133,10 @@ enum SampleTable {
   static void fill(KvEngine engine, int rows) {
     PLAIN.write(engine, rows, 1, FIRST_TS);
     LINEITEM.write(engine, rows, 1, FIRST_TS);
-    engine.flush(Cf.WRITE);
+    engine.flush();
     engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
     LINEITEM.write(engine, rows, 4, UPDATE_TS);
-    engine.flush(Cf.WRITE);
+    engine.flush();
     LINEITEM.write(engine, rows, 20, UPDATE_TS + 1);
   }
 

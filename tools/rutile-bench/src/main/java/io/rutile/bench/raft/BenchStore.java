@@ -62,6 +62,7 @@ final class BenchStore implements AutoCloseable {
             .eventLoops(loops)
             .service(new Inbox(opened))
             .onEventLoop()
+            .direct(TikvGrpc.getBatchCommandsMethod())
             .start();
     engine = machine.open(directory.resolve("db"));
     log = SegmentRaftLog.open(directory.resolve("raft"), RaftLogConfig.defaults());

@@ -78,7 +78,7 @@ public class EngineBenchmark {
       database.put(keys[i], value);
     }
     engine.write(batch, true);
-    engine.flush(Cf.DEFAULT);
+    engine.flush();
     engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
     database.compactRange();
     snapshot = engine.snapshot();

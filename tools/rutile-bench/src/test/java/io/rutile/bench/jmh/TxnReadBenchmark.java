@@ -94,7 +94,7 @@ public class TxnReadBenchmark {
       database.put(versionedKeys[i], record);
     }
     engine.write(batch, true);
-    engine.flush(Cf.WRITE);
+    engine.flush();
     engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
     database.compactRange();
     snapshot = engine.snapshot();

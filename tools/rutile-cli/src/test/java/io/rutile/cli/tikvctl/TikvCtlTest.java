@@ -207,7 +207,7 @@ class TikvCtlTest {
   @Test
   void aDamagedDataFileIsNamed() throws IOException {
     try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks())) {
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
     }
     assertThat(done("bad-ssts")).isEqualTo("no corrupt SST files found\n");
     try (DirectoryStream<Path> files = Files.newDirectoryStream(config().engineDir(), "*.sst")) {

@@ -80,7 +80,10 @@ public final class ClusterMutants {
             "log cut before the engine is synced",
             STORE + "loop.LogCuts",
             "cut",
-            insteadOfCall("KvEngine", "syncWal", CodeBuilder::pop)),
+            insteadOfCall("KvEngine", "syncLazily", code -> code.pop().aconst_null())
+                .andThen(
+                    insteadOfCall(
+                        "BooleanSupplier", "getAsBoolean", code -> code.pop().iconst_1()))),
         new Mutant(
             "log not restarted behind what its leader had applied",
             STORE + "SnapshotRecovery",

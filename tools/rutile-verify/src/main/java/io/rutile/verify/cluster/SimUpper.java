@@ -32,6 +32,7 @@ import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -168,11 +169,8 @@ final class SimUpper implements SimCluster.Upper {
   private static List<LocalRegions.LocalRegion> local(Store store) {
     return store.regions().stream()
         .map(region ->
-            new LocalRegions.LocalRegion(
-                region.region().getId(),
-                region.region().getStartKey().toByteArray(),
-                region.region().getEndKey().toByteArray(),
-                region.appliedIndex()))
+            LocalRegions.LocalRegion.of(
+                region.region(), region.peer().getStoreId(), region.appliedIndex()))
         .toList();
   }
 
@@ -247,6 +245,12 @@ final class SimUpper implements SimCluster.Upper {
   /** Unwinds the fibers of a store that has stopped. */
   void abandon() {
     fibers.abandon();
+  }
+
+  /** The event loop shares the queue of the pools. */
+  Executor eventLoop() {
+    Pool pool = new Pool();
+    return task -> pool.resume(Priority.NORMAL, task);
   }
 
   /** All pools of a store are one queue here. */

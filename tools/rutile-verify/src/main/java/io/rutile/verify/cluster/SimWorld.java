@@ -209,7 +209,9 @@ final class SimWorld {
             .build();
     List<CompletionStage<A>> submitted = new ArrayList<>(1);
     Asker.askInline(
-        () -> false, () -> submitted.add(request.apply(uppers[store].storage(), context)));
+        () -> false,
+        uppers[store].eventLoop(),
+        () -> submitted.add(request.apply(uppers[store].storage(), context)));
     CompletableFuture<A> answer = submitted.getFirst().toCompletableFuture();
     self.awaitAtMost(
         () -> answer.isDone() || !cluster.isUp(store) || cluster.starts(store) != life,

@@ -25,7 +25,7 @@ public final class TxnMutants {
   private static final String COMMAND = "io.rutile.txn.command.";
   private static final String ACTION = COMMAND + "action.";
   private static final String RECORD = "io.rutile.txn.record.";
-  private static final String INDEX = "io.rutile.engine.locks.";
+  private static final String STAGING = "io.rutile.engine.staging.";
   private static final String CONCURRENCY = "io.rutile.txn.concurrency.ConcurrencyManager";
   private static final ClassDesc GUARD =
       ClassDesc.of("io.rutile.txn.concurrency.ConcurrencyView$Guard");
@@ -182,15 +182,15 @@ public final class TxnMutants {
             insteadOfCall("TxnChanges", "putLock", code -> code.pop2().pop())));
   }
 
-  /** Of the engine's index of locks. */
+  /** Of write staging. */
   private static List<Mutant> index() {
     return List.of(
-        mutant("lock not in the index", INDEX + "LockIndex$Change", "put", doNothing()),
+        mutant("lock not in the index", STAGING + "StoredLocks$Replay", "put", doNothing()),
         mutant(
-            "rewritten lock struck off the index",
-            INDEX + "Place$OneLock",
-            "endWrite",
-            returnBoolean(true)));
+            "release of a stored lock is dropped",
+            STAGING + "StagedChanges$1",
+            "delete",
+            insteadOfCall("StoredLocks", "mayContain", code -> code.pop2().iconst_0())));
   }
 
   private static List<Mutant> locks() {

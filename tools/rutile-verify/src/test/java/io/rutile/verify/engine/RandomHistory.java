@@ -65,7 +65,7 @@ final class RandomHistory implements AutoCloseable {
     add("backup", 3, this::backUp);
     add("restore", 4, this::restore);
     add("GC", 5, this::collect);
-    add("flush", 4, () -> stack.engine.flush(anyCf()));
+    add("flush", 4, () -> stack.engine.flush());
     add("compact", 4, this::compact);
     add("maintain", 4, () -> stack.engine.maintain());
     add("pin a snapshot", 2, this::togglePin);

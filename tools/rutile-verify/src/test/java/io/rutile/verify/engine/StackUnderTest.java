@@ -22,7 +22,6 @@ import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
 import io.rutile.store.read.ClampedSnapshot;
-import io.rutile.store.read.SharedSnapshots;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
@@ -32,6 +31,7 @@ import io.rutile.txn.gc.GcSettings;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
+import io.rutile.txn.pool.Priority;
 import io.rutile.txn.read.Asker;
 import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.StorageOptions;
@@ -55,7 +55,7 @@ final class StackUnderTest implements AutoCloseable {
   final KvEngine engine;
   private final ManualTimers timers = new ManualTimers(StoreModel.START_MILLIS);
   private final DeferredPool pool = new DeferredPool();
-  private final SharedSnapshots snapshots;
+
   private final SingleEngineGate writes;
   private final TxnStorage storage;
   private final String options;
@@ -64,8 +64,9 @@ final class StackUnderTest implements AutoCloseable {
   StackUnderTest(Path directory, StoreModel model, SplittableRandom random) {
     Map<String, String> rocks = rocksSettings(random);
     IndexOptions indexes =
-        new IndexOptions(32 << 10, 1 + random.nextInt(8), 2 << random.nextInt(6))
-            .only(mostly(random), mostly(random), mostly(random));
+        new IndexOptions(
+                32 << 10, 1 + random.nextInt(8), 2 << random.nextInt(6), 8 << random.nextInt(8))
+            .only(mostly(random), mostly(random), mostly(random), mostly(random));
     Map<String, String> gc =
         Map.of(
             "gc.enable-compaction-filter", "" + mostly(random),
@@ -78,7 +79,7 @@ final class StackUnderTest implements AutoCloseable {
     engine =
         IndexedEngine.over(
             RocksKvEngine.open(directory, RocksConfig.small().with(rocks), filter), indexes);
-    snapshots = new SharedSnapshots(engine);
+
     writes = new SingleEngineGate(engine);
     storage =
         TxnStorage.start(
@@ -105,6 +106,7 @@ final class StackUnderTest implements AutoCloseable {
   private static Map<String, String> rocksSettings(SplittableRandom random) {
     Map<String, String> settings = new HashMap<>();
     settings.put("rocksdb.enable-block-reader", "" + mostly(random));
+    settings.put("rocksdb.wal-bypass-bytes-per-sec", random.nextBoolean() ? "1" : "0");
     settings.put("rocksdb.point-deletes-max", random.nextInt(4) == 0 ? "4096" : "4");
     for (String cf : List.of("rocksdb.defaultcf.", "rocksdb.writecf.", "rocksdb.lockcf.")) {
       settings.put(cf + "block-size", "1KB");
@@ -122,7 +124,7 @@ final class StackUnderTest implements AutoCloseable {
   /** Runs code that sends requests, as an event loop does if inline requests are on. */
   void asClient(Runnable requests) {
     if (inline) {
-      Asker.askInline(() -> false, requests);
+      Asker.askInline(() -> false, task -> pool.resume(Priority.NORMAL, task), requests);
     } else {
       requests.run();
     }
@@ -155,7 +157,7 @@ final class StackUnderTest implements AutoCloseable {
 
   /** Stops pinning the last shared snapshot, as a store's timer does. */
   void releaseSnapshot() {
-    snapshots.trim();
+    engine.maintain();
   }
 
   @Override
@@ -167,7 +169,7 @@ final class StackUnderTest implements AutoCloseable {
   public void close() {
     pool.drain();
     storage.close();
-    snapshots.close();
+
     engine.close();
   }
 
@@ -193,7 +195,7 @@ final class StackUnderTest implements AutoCloseable {
               new LeaderLease(0, 0),
               new SafeTs(handle::appliedIndex));
       return CompletableFuture.completedFuture(
-          new ClampedSnapshot(snapshots.acquire(), handle, view, engine.changes()));
+          new ClampedSnapshot(engine.snapshot(), handle, view, engine.changes()));
     }
 
     @Override

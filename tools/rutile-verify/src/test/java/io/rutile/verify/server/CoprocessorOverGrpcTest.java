@@ -71,6 +71,8 @@ class CoprocessorOverGrpcTest {
         OneNode.start(
             directory,
             Map.of(
+                "rocksdb.enable-write-staging", // so that the few rows show in RocksDB's counters
+                "false",
                 "resource-metering.precision",
                 "100ms",
                 "resource-metering.report-receiver-interval",

@@ -224,7 +224,7 @@ class DamagedDataTest {
 
   private void flush() {
     try (RocksKvEngine engine = engine()) {
-      engine.flush(Cf.DEFAULT);
+      engine.flush();
     }
   }
 

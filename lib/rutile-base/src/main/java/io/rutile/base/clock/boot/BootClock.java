@@ -27,8 +27,20 @@ public final class BootClock implements Clock {
 
   @Override
   public long monotonicNanos() {
-    MethodHandle clock = SINCE_BOOT;
-    return clock == null ? System.nanoTime() : read(clock);
+    if (SINCE_BOOT == null) {
+      return System.nanoTime();
+    }
+    long[] time = new long[2];
+    int failure;
+    try { // Only a call on the constant itself is certain to be compiled into a direct one.
+      failure = (int) SINCE_BOOT.invokeExact(CLOCK_BOOTTIME, MemorySegment.ofArray(time));
+    } catch (Throwable e) {
+      throw new IllegalStateException("failed to read the time since boot", e);
+    }
+    if (failure != 0) {
+      throw new IllegalStateException("failed to read the time since boot");
+    }
+    return TimeUnit.SECONDS.toNanos(time[0]) + time[1];
   }
 
   @Override
@@ -40,20 +52,6 @@ public final class BootClock implements Clock {
   /** Loads JMX on first use, which most commands never get to. */
   private static final class Threads {
     static final ThreadMXBean BEAN = ManagementFactory.getThreadMXBean();
-  }
-
-  private static long read(MethodHandle clock) {
-    long[] time = new long[2];
-    int failure;
-    try {
-      failure = (int) clock.invokeExact(CLOCK_BOOTTIME, MemorySegment.ofArray(time));
-    } catch (Throwable e) {
-      throw new IllegalStateException("failed to read the time since boot", e);
-    }
-    if (failure != 0) {
-      throw new IllegalStateException("failed to read the time since boot");
-    }
-    return TimeUnit.SECONDS.toNanos(time[0]) + time[1];
   }
 
   /** Null where there is no such clock: the choice is made once, as the two count differently. */
@@ -70,9 +68,10 @@ public final class BootClock implements Clock {
                   FunctionDescriptor.of(
                       ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS),
                   Linker.Option.critical(true));
-      read(clock);
-      return clock;
-    } catch (RuntimeException e) {
+      return (int) clock.invokeExact(CLOCK_BOOTTIME, MemorySegment.ofArray(new long[2])) == 0
+          ? clock
+          : null;
+    } catch (Throwable e) {
       return null;
     }
   }

@@ -50,7 +50,7 @@ class MergingIteratorTest {
       for (int step = 0; step < STEPS; step++) {
         String at = "seed " + seed + " step " + step;
         switch (random.nextInt(24)) {
-          case 0 -> engine.flush(Cf.WRITE);
+          case 0 -> engine.flush();
           case 1 -> engine.compactRange(Cf.WRITE, key(random), key(random), random.nextBoolean());
           case 2 -> engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
           case 3 -> snapshots.add(engine.snapshot());
@@ -84,7 +84,7 @@ class MergingIteratorTest {
     int entries = 5000;
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       writeSmall(engine, IntStream.range(0, entries));
-      engine.flush(Cf.WRITE);
+      engine.flush();
       int shown = 0;
       try (EngineSnapshot snapshot = engine.snapshot();
           EntriesAhead ahead = new EntriesAhead();
@@ -104,7 +104,7 @@ class MergingIteratorTest {
     SplittableRandom random = new SplittableRandom(1);
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       writeSmall(engine, IntStream.range(0, entries));
-      engine.flush(Cf.WRITE);
+      engine.flush();
       writeSmall(engine, random.ints(entries / 1000, 0, entries));
       int read = 0;
       try (EngineSnapshot snapshot = engine.snapshot();
@@ -295,13 +295,13 @@ class MergingIteratorTest {
   void whatIsDeletedInMemoryDoesNotComeBackFromFiles() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       fill(engine, 1);
-      engine.flush(Cf.WRITE);
+      engine.flush();
       assertThat(isScannedPastIterators(engine)).isTrue();
       WriteBatch batch = engine.newWriteBatch();
       batch.deleteRange(Cf.WRITE, new byte[] {1, 0, 5}, new byte[] {2});
       engine.write(batch, false);
       assertThat(isScannedPastIterators(engine)).as("a range deletion in a memtable").isFalse();
-      engine.flush(Cf.WRITE);
+      engine.flush();
       assertThat(isScannedPastIterators(engine)).as("a range deletion in a file").isFalse();
       engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
       assertThat(isScannedPastIterators(engine)).isTrue();
@@ -313,7 +313,7 @@ class MergingIteratorTest {
     RocksConfig off = RocksConfig.small().with(Map.of("rocksdb.enable-block-reader", false));
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), off)) {
       fill(engine, 1);
-      engine.flush(Cf.WRITE);
+      engine.flush();
       assertThat(isScannedPastIterators(engine)).isFalse();
       engine.configure(RocksConfig.small());
       assertThat(isScannedPastIterators(engine)).isTrue();
@@ -327,7 +327,7 @@ class MergingIteratorTest {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small());
         ExecutorService virtual = Executors.newVirtualThreadPerTaskExecutor()) {
       writeSmall(engine, IntStream.range(0, 1000));
-      engine.flush(Cf.WRITE);
+      engine.flush();
       writeSmall(engine, IntStream.of(100, 200));
       assertThat(virtual.submit(() -> isScannedPastIterators(engine)).get()).isFalse();
       ReadOptions how = ReadOptions.DEFAULT.withEntries(1000);
@@ -381,7 +381,7 @@ class MergingIteratorTest {
     for (int version = 1; !stop.get(); version++) {
       fill(engine, version);
       if (version % 5 == 0) {
-        engine.flush(Cf.WRITE);
+        engine.flush();
       }
       if (version % 11 == 0) {
         engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, false);

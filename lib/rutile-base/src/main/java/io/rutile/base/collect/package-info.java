@@ -1,0 +1,5 @@
+/** Helpers for collections. */
+@NullMarked
+package io.rutile.base.collect;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,64 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.engine.api.CacheOnlyReads;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.rocks.ffi.RocksErrors;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Point lookups in the database. Called within the engine's gate or a snapshot's, by any thread.
+ */
+final class KeyLookups {
+  private final String name;
+  private final RocksDB database;
+  private final ColumnFamilyHandle[] families;
+
+  KeyLookups(String name, RocksDB database, ColumnFamilyHandle[] families) {
+    this.name = name;
+    this.database = database;
+    this.families = families;
+  }
+
+  byte @Nullable [] read(Cf cf, PointReads how, byte[] key) {
+    try {
+      return database.get(families[cf.ordinal()], how.options(), key);
+    } catch (RocksDBException e) {
+      if (RocksErrors.isIncomplete(e) && CacheOnlyReads.isActive()) {
+        throw CacheOnlyReads.abandon();
+      }
+      throw RocksErrors.translate(name + ": read failed", e);
+    }
+  }
+
+  /**
+   * Reads several keys with one crossing into native code. RocksJava gives null for a key that
+   * could not be read, or that RocksDB skipped because the values passed the size limit, as for one
+   * that is absent; so what comes back null is read again alone, which tells them apart.
+   */
+  byte[] @Nullable [] readAll(Cf cf, PointReads how, List<byte[]> keys) {
+    if (keys.isEmpty()) {
+      return new byte[0][];
+    }
+    if (CacheOnlyReads.isActive()) {
+      // RocksDB's MultiGet reads blocks from files even in the cache-only tier.
+      return EngineReader.readMissing(
+          new byte[keys.size()] @Nullable [], i -> read(cf, how, keys.get(i)));
+    }
+    List<byte[]> found;
+    try {
+      found =
+          database.multiGetAsList(
+              how.options(), Collections.nCopies(keys.size(), families[cf.ordinal()]), keys);
+    } catch (RocksDBException e) {
+      throw RocksErrors.translate(name + ": read failed", e);
+    }
+    return EngineReader.readMissing(
+        found.toArray(new byte[keys.size()] @Nullable []), i -> read(cf, how, keys.get(i)));
+  }
+}

@@ -1,0 +1,171 @@
+package io.rutile.engine.staging;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.staging.StagedChanges.Change;
+import io.rutile.engine.tree.SortedTree;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The position of a cursor over staged changes and the engine's entries beneath them. While a
+ * staged value is current, the engine's cursor stands beyond its key. Owned by one thread.
+ */
+final class Merge {
+  /** The engine's cursor, which has the same bounds. */
+  interface Stored {
+    boolean seek(byte[] key);
+
+    boolean seekForPrev(byte[] key);
+
+    boolean step(boolean forward);
+
+    /** Compares the current key with another. */
+    int compareTo(byte[] key);
+
+    byte[] key();
+  }
+
+  private final SortedTree<Change> changes;
+  private final Stored stored;
+  private final byte[] lower;
+  private final byte[] upper;
+
+  /** The last seek's target, and how much of it the engine's cursor is certain to cover. */
+  private byte[] target = Bytes.EMPTY;
+
+  private int prefix;
+
+  private boolean forward;
+  private boolean storedValid;
+  private boolean valid;
+
+  /** The current change, or the next one in the cursor's direction. */
+  private SortedTree.@Nullable Node<Change> change;
+
+  /** The current entry's value, if it is staged. */
+  private byte @Nullable [] stagedValue;
+
+  Merge(SortedTree<Change> changes, Stored stored, byte[] lower, byte[] upper) {
+    this.changes = changes;
+    this.stored = stored;
+    this.lower = lower;
+    this.upper = upper;
+  }
+
+  /** Follows the engine's cursor, which has just sought the first entry at or after the key. */
+  boolean ascendFrom(byte[] key, boolean found) {
+    return ascendFrom(key, 0, found);
+  }
+
+  /** The same after a prefix seek, which lets the engine's cursor end anywhere past the prefix. */
+  boolean ascendFrom(byte[] key, int prefixLength, boolean found) {
+    target = key;
+    prefix = prefixLength;
+    return start(true, found, changes.atOrAfter(Bytes.compare(key, lower) < 0 ? lower : key));
+  }
+
+  /** Follows the engine's cursor, which has just sought the last entry before {@code end}. */
+  boolean descendFrom(byte[] end, boolean found) {
+    prefix = 0;
+    byte[] bound = Bytes.smallerEnd(end, upper);
+    return start(false, found, bound.length == 0 ? changes.last() : changes.before(bound));
+  }
+
+  private boolean start(boolean ascends, boolean found, SortedTree.@Nullable Node<Change> first) {
+    forward = ascends;
+    storedValid = found;
+    change = inBounds(first);
+    return settle();
+  }
+
+  boolean step(boolean ascends) {
+    requireValid();
+    if (ascends != forward) {
+      turnAround();
+    }
+    if (stagedValue != null) {
+      stepChange();
+    } else {
+      storedValid = stored.step(forward);
+    }
+    return settle();
+  }
+
+  private void turnAround() {
+    byte[] key = stagedValue != null ? nextStagedKey() : stored.key();
+    if (forward) {
+      descendFrom(Bytes.next(key), stored.seekForPrev(key));
+    } else {
+      ascendFrom(key, stored.seek(key));
+    }
+  }
+
+  private boolean settle() {
+    stagedValue = null;
+    valid = false;
+    while (change != null && stagedValue == null) {
+      if (!storedValid && !hasPrefix(change.key)) {
+        change = null; // Going on could skip entries that the engine's cursor did not reach.
+        break;
+      }
+      int order = storedValid ? stored.compareTo(change.key) : 0;
+      if (forward ? order < 0 : order > 0) {
+        break;
+      }
+      if (storedValid && order == 0) {
+        storedValid = stored.step(forward);
+      }
+      stagedValue = change.value.value();
+      if (stagedValue == null) {
+        stepChange();
+      }
+    }
+    valid = stagedValue != null || storedValid;
+    return valid;
+  }
+
+  private boolean hasPrefix(byte[] key) {
+    return key.length >= prefix && Arrays.equals(key, 0, prefix, target, 0, prefix);
+  }
+
+  private void stepChange() {
+    byte[] key = nextStagedKey();
+    change = inBounds(forward ? changes.after(key) : changes.before(key));
+  }
+
+  private SortedTree.@Nullable Node<Change> inBounds(SortedTree.@Nullable Node<Change> node) {
+    return node != null && Bytes.inRange(node.key, lower, upper) ? node : null;
+  }
+
+  boolean isValid() {
+    return valid;
+  }
+
+  boolean isAscending() {
+    return forward;
+  }
+
+  /** The current entry's value if it is staged, and null if it is the engine's. */
+  byte @Nullable [] stagedValue() {
+    requireValid();
+    return stagedValue;
+  }
+
+  boolean hasStagedKey() {
+    return change != null;
+  }
+
+  /** The current key if it is staged, or else the next one that is. */
+  byte[] nextStagedKey() {
+    return Objects.requireNonNull(change).key;
+  }
+
+  private void requireValid() {
+    if (!valid) {
+      throw new EngineException(
+          EngineException.Kind.INVALID_ARGUMENT, "the cursor is not on an entry");
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package io.rutile.engine.staging;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.staging.StagedChanges.Change;
+import io.rutile.engine.tree.SortedTree;
+import org.jspecify.annotations.Nullable;
+
+/** An engine's iterator with staged changes on top. Owned by one thread. */
+final class MergedIterator implements EngineIterator {
+  private final EngineIterator stored;
+  private final Merge merge;
+
+  /** The engine's current key, once a comparison has copied it. */
+  private byte @Nullable [] storedKey;
+
+  MergedIterator(SortedTree<Change> changes, EngineIterator stored, byte[] lower, byte[] upper) {
+    this.stored = stored;
+    this.merge = new Merge(changes, new Beneath(), lower, upper);
+  }
+
+  @Override
+  public boolean valid() {
+    stored.valid(); // throws once closed
+    return merge.isValid();
+  }
+
+  @Override
+  public boolean seek(byte[] key) {
+    return merge.ascendFrom(key, moved(stored.seek(key)));
+  }
+
+  @Override
+  public boolean seek(byte[] key, int prefix) {
+    return merge.ascendFrom(key, prefix, moved(stored.seek(key, prefix)));
+  }
+
+  @Override
+  public boolean seekForPrev(byte[] key) {
+    return merge.descendFrom(Bytes.next(key), moved(stored.seekForPrev(key)));
+  }
+
+  @Override
+  public boolean seekToFirst() {
+    return merge.ascendFrom(Bytes.EMPTY, moved(stored.seekToFirst()));
+  }
+
+  @Override
+  public boolean seekToLast() {
+    return merge.descendFrom(Bytes.EMPTY, moved(stored.seekToLast()));
+  }
+
+  @Override
+  public boolean next() {
+    stagedValue();
+    return merge.step(true);
+  }
+
+  @Override
+  public boolean prev() {
+    stagedValue();
+    return merge.step(false);
+  }
+
+  private boolean moved(boolean valid) {
+    storedKey = null;
+    return valid;
+  }
+
+  @Override
+  public byte[] key() {
+    if (stagedValue() != null) {
+      return merge.nextStagedKey().clone();
+    }
+    byte[] copied = storedKey;
+    storedKey = null;
+    return copied != null ? copied : stored.key();
+  }
+
+  @Override
+  public byte[] value() {
+    byte[] staged = stagedValue();
+    return staged != null ? staged.clone() : stored.value();
+  }
+
+  /** Throws unless the cursor is open and on an entry. */
+  private byte @Nullable [] stagedValue() {
+    byte[] staged = merge.stagedValue();
+    if (staged != null) {
+      stored.valid();
+    }
+    return staged;
+  }
+
+  @Override
+  public void close() {
+    storedKey = null;
+    stored.close();
+  }
+
+  private final class Beneath implements Merge.Stored {
+    @Override
+    public boolean seek(byte[] key) {
+      return moved(stored.seek(key));
+    }
+
+    @Override
+    public boolean seekForPrev(byte[] key) {
+      return moved(stored.seekForPrev(key));
+    }
+
+    @Override
+    public boolean step(boolean forward) {
+      return moved(forward ? stored.next() : stored.prev());
+    }
+
+    @Override
+    public int compareTo(byte[] key) {
+      return Bytes.compare(key(), key);
+    }
+
+    @Override
+    public byte[] key() {
+      if (storedKey == null) {
+        storedKey = stored.key();
+      }
+      return storedKey;
+    }
+  }
+}

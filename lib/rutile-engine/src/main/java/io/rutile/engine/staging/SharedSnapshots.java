@@ -1,0 +1,89 @@
+package io.rutile.engine.staging;
+
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.KvEngine;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shares one snapshot of an engine, and the cursors that it pools, until the engine {@linkplain
+ * KvEngine#changes changes}. Thread-safe and lock-free.
+ */
+final class SharedSnapshots {
+  private final KvEngine engine;
+  private final AtomicReference<@Nullable Shared> current = new AtomicReference<>();
+
+  SharedSnapshots(KvEngine engine) {
+    this.engine = engine;
+  }
+
+  /** A snapshot with every finished write, which the caller releases. */
+  Shared acquire() {
+    while (true) {
+      Shared held = current.get();
+      long changes = engine.changes();
+      if (held != null && held.changes == changes && held.retain()) {
+        return held;
+      }
+      Shared fresh = new Shared(engine.snapshot(), changes);
+      if (current.compareAndSet(held, fresh)) {
+        if (held != null) {
+          held.retire();
+        }
+        return fresh;
+      }
+      // Only one may be used: it may have a write in flight that the other lacks, and a reader who
+      // has seen that write must not be followed by one who does not.
+      fresh.snapshot.close();
+    }
+  }
+
+  /** Lets go of the shared snapshot, whose cursors pin memtables and files. */
+  void trim() {
+    Shared held = current.get();
+    if (held != null) {
+      held.retire();
+    }
+  }
+
+  /** A snapshot that its last user closes. */
+  static final class Shared {
+    final EngineSnapshot snapshot;
+
+    /** The engine's count from before the snapshot was taken. */
+    final long changes;
+
+    /** Its first reader, and one for being shared. */
+    private final AtomicInteger users = new AtomicInteger(2);
+
+    private final AtomicBoolean retired = new AtomicBoolean();
+
+    private Shared(EngineSnapshot snapshot, long changes) {
+      this.snapshot = snapshot;
+      this.changes = changes;
+    }
+
+    private boolean retain() {
+      for (int held = users.get(); held > 0 && !retired.get(); held = users.get()) {
+        if (users.compareAndSet(held, held + 1)) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    private void retire() {
+      if (retired.compareAndSet(false, true)) {
+        release();
+      }
+    }
+
+    void release() {
+      if (users.decrementAndGet() == 0) {
+        snapshot.close();
+      }
+    }
+  }
+}

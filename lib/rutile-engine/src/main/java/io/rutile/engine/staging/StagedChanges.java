@@ -1,0 +1,120 @@
+package io.rutile.engine.staging;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.tree.SortedTree;
+import java.util.Arrays;
+import java.util.function.ToIntBiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The writes that the engine does not have yet: the last change to each key. Immutable. */
+final class StagedChanges {
+  /**
+   * The last change to a key.
+   *
+   * @param value null for a deletion
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Change(byte @Nullable [] value) {
+    static final Change DELETION = new Change(null);
+
+    /** The value, for a caller who may modify it. */
+    byte @Nullable [] copy() {
+      return value == null ? null : value.clone();
+    }
+  }
+
+  private static final Cf[] FAMILIES = Cf.values();
+
+  static final StagedChanges NONE = new StagedChanges(emptyTrees(), 0);
+
+  private final SortedTree<Change>[] trees;
+  private final long writtenBytes;
+
+  private StagedChanges(SortedTree<Change>[] trees, long writtenBytes) {
+    this.trees = trees;
+    this.writtenBytes = writtenBytes;
+  }
+
+  @SuppressWarnings("unchecked") // The array holds only empty trees.
+  private static SortedTree<Change>[] emptyTrees() {
+    SortedTree<?>[] trees = new SortedTree<?>[FAMILIES.length];
+    Arrays.fill(trees, SortedTree.empty());
+    return (SortedTree<Change>[]) trees;
+  }
+
+  SortedTree<Change> of(Cf cf) {
+    return trees[cf.ordinal()];
+  }
+
+  int keys() {
+    int keys = 0;
+    for (SortedTree<Change> tree : trees) {
+      keys += tree.size();
+    }
+    return keys;
+  }
+
+  /** The size of all batches that were staged, including what has been overwritten since. */
+  long writtenBytes() {
+    return writtenBytes;
+  }
+
+  /**
+   * These changes and then a batch without range deletions. Deleting a lock that the engine does
+   * not have leaves no trace.
+   */
+  StagedChanges with(EncodedBatch batch, StoredLocks stored) {
+    SortedTree<Change>[] next = trees.clone();
+    batch.forEach(
+        new EncodedBatch.Visitor() {
+          @Override
+          public void put(Cf cf, byte[] key, byte[] value) {
+            next[cf.ordinal()] = next[cf.ordinal()].put(key, new Change(value));
+          }
+
+          @Override
+          public void delete(Cf cf, byte[] key) {
+            SortedTree<Change> tree = next[cf.ordinal()];
+            boolean cancels = cf == Cf.LOCK && !stored.mayContain(key);
+            next[cf.ordinal()] = cancels ? tree.remove(key) : tree.put(key, Change.DELETION);
+          }
+
+          @Override
+          public void deleteRange(Cf cf, byte[] start, byte[] end) {
+            throw new IllegalArgumentException("a range deletion cannot be staged");
+          }
+        });
+    return new StagedChanges(next, writtenBytes + batch.sizeBytes());
+  }
+
+  /** All changes as one batch, in key order, which is the cheapest for a memtable. */
+  EncodedBatch toBatch() {
+    EncodedBatch batch = new EncodedBatch();
+    for (Cf cf : FAMILIES) {
+      of(cf)
+          .forEach((key, change) -> {
+            if (change.value == null) {
+              batch.delete(cf, key);
+            } else {
+              batch.put(cf, key, change.value);
+            }
+          });
+    }
+    return batch;
+  }
+
+  /** The sum of a measure over the staged puts in [start, end). */
+  long sum(Cf cf, byte[] start, byte[] end, ToIntBiFunction<byte[], byte[]> measure) {
+    SortedTree<Change> tree = of(cf);
+    long sum = 0;
+    for (SortedTree.Node<Change> at = tree.atOrAfter(start);
+        at != null && Bytes.inRange(at.key, start, end);
+        at = tree.after(at.key)) {
+      byte[] value = at.value.value;
+      sum += value == null ? 0 : measure.applyAsInt(at.key, value);
+    }
+    return sum;
+  }
+}

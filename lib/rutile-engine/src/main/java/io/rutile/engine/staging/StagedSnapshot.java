@@ -1,0 +1,127 @@
+package io.rutile.engine.staging;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CopyingCursor;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.staging.StagedChanges.Change;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** A shared snapshot of the engine, with the changes that were staged. Any thread may read it. */
+final class StagedSnapshot implements EngineSnapshot {
+  private final StagedEngine owner;
+  private final SharedSnapshots.Shared shared;
+  private final EngineSnapshot stored;
+  private final StagedChanges staged;
+  private final StoredLocks locks;
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  StagedSnapshot(
+      StagedEngine owner, SharedSnapshots.Shared shared, StagedChanges staged, StoredLocks locks) {
+    this.owner = owner;
+    this.shared = shared;
+    this.stored = shared.snapshot;
+    this.staged = staged;
+    this.locks = locks;
+  }
+
+  @Override
+  public byte @Nullable [] get(Cf cf, byte[] key) {
+    requireOpen();
+    Change change = staged.of(cf).get(key);
+    if (change != null) {
+      return change.copy();
+    }
+    return cf == Cf.LOCK && !locks.mayContain(key) ? null : stored.get(cf, key);
+  }
+
+  @Override
+  public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
+    requireOpen();
+    for (byte[] key : keys) {
+      if (staged.of(cf).get(key) != null || (cf == Cf.LOCK && !locks.mayContain(key))) {
+        return EngineSnapshot.super.multiGet(cf, keys);
+      }
+    }
+    return stored.multiGet(cf, keys);
+  }
+
+  @Override
+  public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    return knowsLocks(cf, lower, upper)
+        ? knownLocks(lower, upper)
+        : lastingIterator(cf, lower, upper, options);
+  }
+
+  /** An iterator that may outlive this snapshot. */
+  EngineIterator lastingIterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    requireOpen();
+    return merged(cf, stored.iterator(cf, lower, upper, options), lower, upper);
+  }
+
+  @Override
+  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    if (knowsLocks(cf, lower, upper)) {
+      return new CopyingCursor(knownLocks(lower, upper));
+    }
+    return lastingCursor(cf, lower, upper, options);
+  }
+
+  /** An in-place cursor that may outlive this snapshot. */
+  InPlaceCursor lastingCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    requireOpen();
+    InPlaceCursor beneath = stored.inPlace(cf, lower, upper, options);
+    return staged.of(cf).hasKeyIn(lower, upper)
+        ? new MergedCursor(staged.of(cf), beneath, lower, upper)
+        : beneath;
+  }
+
+  @Override
+  public EngineIterator nearby(Cf cf) {
+    return knowsLocks(cf, Bytes.EMPTY, Bytes.EMPTY)
+        ? knownLocks(Bytes.EMPTY, Bytes.EMPTY)
+        : merged(cf, stored.nearby(cf), Bytes.EMPTY, Bytes.EMPTY);
+  }
+
+  @Override
+  public EngineIterator versions() {
+    requireOpen();
+    return merged(Cf.WRITE, stored.versions(), Bytes.EMPTY, Bytes.EMPTY);
+  }
+
+  private boolean knowsLocks(Cf cf, byte[] lower, byte[] upper) {
+    requireOpen();
+    return cf == Cf.LOCK && locks.knows(lower, upper);
+  }
+
+  private EngineIterator knownLocks(byte[] lower, byte[] upper) {
+    EngineIterator beneath =
+        new StoredLockIterator(locks.keys(), stored, this::requireOpen, lower, upper);
+    return merged(Cf.LOCK, beneath, lower, upper);
+  }
+
+  private EngineIterator merged(Cf cf, EngineIterator beneath, byte[] lower, byte[] upper) {
+    return staged.of(cf).hasKeyIn(lower, upper)
+        ? new MergedIterator(staged.of(cf), beneath, lower, upper)
+        : beneath;
+  }
+
+  private void requireOpen() {
+    if (closed.get() || owner.isClosed()) {
+      throw new EngineException(EngineException.Kind.CLOSED, "the snapshot is closed");
+    }
+  }
+
+  @Override
+  public void close() {
+    if (closed.compareAndSet(false, true)) {
+      shared.release();
+    }
+  }
+}

@@ -1,0 +1,127 @@
+package io.rutile.engine.staging;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.NeighborLookup;
+import io.rutile.engine.tree.SortedTree;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The engine's locks in a range where all their keys are known. It looks each one up, and so never
+ * meets the tombstones between them. Owned by one thread.
+ */
+final class StoredLockIterator implements EngineIterator {
+  private final SortedTree<Boolean> keys;
+  private final NeighborLookup lookup;
+  private final Runnable requireSnapshot;
+  private final byte[] lower;
+  private final byte[] upper;
+  private byte @Nullable [] key;
+  private byte[] value = Bytes.EMPTY;
+  private boolean closed;
+
+  /**
+   * @param requireSnapshot throws once the engine's snapshot must not be read any more
+   */
+  StoredLockIterator(
+      SortedTree<Boolean> keys,
+      EngineReader engine,
+      Runnable requireSnapshot,
+      byte[] lower,
+      byte[] upper) {
+    this.keys = keys;
+    this.lookup = new NeighborLookup(engine, Cf.LOCK);
+    this.requireSnapshot = requireSnapshot;
+    this.lower = lower;
+    this.upper = upper;
+  }
+
+  @Override
+  public boolean valid() {
+    requireOpen();
+    return key != null;
+  }
+
+  @Override
+  public boolean seek(byte[] target) {
+    return settle(keys.atOrAfter(Bytes.compare(target, lower) < 0 ? lower : target), true);
+  }
+
+  @Override
+  public boolean seekForPrev(byte[] target) {
+    return settle(keys.before(Bytes.smallerEnd(Bytes.next(target), upper)), false);
+  }
+
+  @Override
+  public boolean seekToFirst() {
+    return seek(lower);
+  }
+
+  @Override
+  public boolean seekToLast() {
+    return settle(upper.length == 0 ? keys.last() : keys.before(upper), false);
+  }
+
+  @Override
+  public boolean next() {
+    return settle(keys.after(current()), true);
+  }
+
+  @Override
+  public boolean prev() {
+    return settle(keys.before(current()), false);
+  }
+
+  /** A key may lack its lock, if a write was in flight or has failed. */
+  private boolean settle(SortedTree.@Nullable Node<Boolean> first, boolean forward) {
+    requireOpen();
+    key = null;
+    for (SortedTree.Node<Boolean> at = first;
+        at != null && Bytes.inRange(at.key, lower, upper);
+        at = forward ? keys.after(at.key) : keys.before(at.key)) {
+      byte[] found = lookup.get(at.key);
+      if (found != null) {
+        key = at.key;
+        value = found;
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public byte[] key() {
+    return current().clone();
+  }
+
+  @Override
+  public byte[] value() {
+    current();
+    return value.clone();
+  }
+
+  private byte[] current() {
+    requireOpen();
+    if (key == null) {
+      throw new EngineException(
+          EngineException.Kind.INVALID_ARGUMENT, "the cursor is not on an entry");
+    }
+    return key;
+  }
+
+  private void requireOpen() {
+    if (closed) {
+      throw new EngineException(EngineException.Kind.CLOSED, "the cursor is closed");
+    }
+    requireSnapshot.run();
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    lookup.close();
+  }
+}

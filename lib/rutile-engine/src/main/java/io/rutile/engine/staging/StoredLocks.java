@@ -1,0 +1,237 @@
+package io.rutile.engine.staging;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.tree.SortedTree;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the engine's lock CF may have entries, so that reads neither look up absent locks nor step
+ * over their tombstones. Immutable.
+ *
+ * <p>Invariant: each lock in the engine is among the keys, or lies in an unknown range. Every put
+ * enters the keys, even in such a range, so a scan of the range finds all that is missing.
+ */
+final class StoredLocks {
+  /** This share of the keys is folded into one range when there are too many. */
+  private static final int FOLDED_SHARE = 32;
+
+  /** A range that may hold any locks. Its identity tells a scan whether it was replaced since. */
+  static final class Unknown {
+    private static final int MAX_BACKOFF = 64;
+
+    final byte[] start;
+
+    /** Empty for no bound. */
+    final byte[] end;
+
+    /** Owned by the thread that scans. */
+    private int backoff;
+
+    private int skips;
+
+    private Unknown(byte[] start, byte[] end) {
+      this.start = start;
+      this.end = end;
+    }
+
+    /** Whether to scan it in this round. */
+    boolean isDue() {
+      skips = Math.max(-1, skips - 1);
+      return skips < 0;
+    }
+
+    /** A scan was in vain, so the next one waits twice as long. */
+    void postpone() {
+      backoff = Math.min(2 * backoff + 1, MAX_BACKOFF);
+      skips = backoff;
+    }
+  }
+
+  private final int maxKeys;
+  private final SortedTree<Boolean> keys;
+
+  /** Disjoint, by start key. */
+  private final SortedTree<Unknown> unknown;
+
+  private StoredLocks(int maxKeys, SortedTree<Boolean> keys, SortedTree<Unknown> unknown) {
+    this.maxKeys = maxKeys;
+    this.keys = keys;
+    this.unknown = unknown;
+  }
+
+  /**
+   * Knows nothing yet.
+   *
+   * @param maxKeys 0 to never know anything
+   */
+  static StoredLocks unknown(int maxKeys) {
+    return new StoredLocks(maxKeys, SortedTree.empty(), SortedTree.empty())
+        .forgetting(Bytes.EMPTY, Bytes.EMPTY);
+  }
+
+  SortedTree<Boolean> keys() {
+    return keys;
+  }
+
+  /** How many more keys fit. */
+  int room() {
+    return maxKeys - keys.size();
+  }
+
+  List<Unknown> unknownRanges() {
+    List<Unknown> ranges = new ArrayList<>();
+    unknown.forEach((_, range) -> ranges.add(range));
+    return ranges;
+  }
+
+  boolean mayContain(byte[] key) {
+    return keys.get(key) != null || rangeAt(key) != null;
+  }
+
+  /** Whether {@link #keys} has every lock of [lower, upper). */
+  boolean knows(byte[] lower, byte[] upper) {
+    return rangeAt(lower) == null && !unknown.hasKeyIn(lower, upper);
+  }
+
+  private @Nullable Unknown rangeAt(byte[] key) {
+    SortedTree.Node<Unknown> at = unknown.atOrBefore(key);
+    return at != null && Bytes.inRange(key, at.key, at.value.end) ? at.value : null;
+  }
+
+  /** What holds while a batch is being written, and if that fails: its puts, but no deletions. */
+  StoredLocks during(EncodedBatch batch) {
+    return maxKeys == 0 ? this : withKeys(new Replay(keys, null).of(batch).keys);
+  }
+
+  /**
+   * What holds once a batch is written.
+   *
+   * @param gone whether a key that the batch deleted is still absent
+   */
+  StoredLocks after(EncodedBatch batch, Predicate<byte[]> gone) {
+    if (maxKeys == 0) {
+      return this;
+    }
+    Replay replay = new Replay(keys, gone).of(batch);
+    StoredLocks next = withKeys(replay.keys);
+    while (next.room() < 0) {
+      next = next.foldedAround(replay.lastPut);
+    }
+    return next;
+  }
+
+  /** Whether the batch writes a lock. */
+  static boolean addsLocks(EncodedBatch batch) {
+    boolean[] adds = {false};
+    batch.forEachInPlace((cf, _, _, _, _, _) -> adds[0] |= cf == Cf.LOCK);
+    return adds[0];
+  }
+
+  private StoredLocks withKeys(SortedTree<Boolean> changed) {
+    return new StoredLocks(maxKeys, changed, unknown);
+  }
+
+  /** Replaces a run of keys by a range. The last put is where a large transaction is writing. */
+  private StoredLocks foldedAround(byte[] key) {
+    int count = Math.max(2, maxKeys / FOLDED_SHARE);
+    byte[] start = key;
+    for (int i = 0; i < count; i++) {
+      SortedTree.Node<Boolean> before = keys.before(start);
+      start = before == null ? start : before.key;
+    }
+    byte[] end = start;
+    for (int i = 0; i <= count; i++) {
+      SortedTree.Node<Boolean> next = keys.atOrAfter(end);
+      end = next == null ? end : Bytes.next(next.key);
+    }
+    return withKeys(keys.removeRange(start, end)).forgetting(start, end);
+  }
+
+  /** The same, but [start, end) may hold any locks. */
+  StoredLocks forgetting(byte[] start, byte[] end) {
+    if (new KeyRange(start, end).isEmpty()) {
+      return this;
+    }
+    byte[] from = start;
+    byte[] to = end;
+    SortedTree.Node<Unknown> before = unknown.atOrBefore(start);
+    if (unknown.size() > maxKeys / FOLDED_SHARE) { // too many, so it joins a neighbor
+      from = before == null ? from : before.key;
+      to = before == null ? largerEnd(to, Objects.requireNonNull(unknown.first()).value.end) : to;
+    } else if (before != null && rangeAt(start) != null) {
+      from = before.key;
+    }
+    SortedTree.Node<Unknown> last = to.length == 0 ? null : unknown.before(to);
+    to = last == null ? to : largerEnd(to, last.value.end);
+    return new StoredLocks(
+        maxKeys, keys, unknown.removeRange(from, to).put(from, new Unknown(from, to)));
+  }
+
+  private static byte[] largerEnd(byte[] one, byte[] other) {
+    return Arrays.equals(Bytes.smallerEnd(one, other), one) ? other : one;
+  }
+
+  /**
+   * The same with a range resolved, unless it has been replaced or its locks do not fit.
+   *
+   * @param found by a scan that began after the range was created
+   */
+  StoredLocks resolving(Unknown range, List<byte[]> found) {
+    if (unknown.get(range.start) != range || found.size() > room()) {
+      return this;
+    }
+    SortedTree<Boolean> known = keys;
+    for (byte[] key : found) {
+      known = known.put(key, true);
+    }
+    return new StoredLocks(maxKeys, known, unknown.remove(range.start));
+  }
+
+  private static final class Replay implements EncodedBatch.KeyVisitor {
+    /** Null to ignore deletions. */
+    private final @Nullable Predicate<byte[]> gone;
+
+    private SortedTree<Boolean> keys;
+    private byte[] lastPut = Bytes.EMPTY;
+
+    Replay(SortedTree<Boolean> keys, @Nullable Predicate<byte[]> gone) {
+      this.keys = keys;
+      this.gone = gone;
+    }
+
+    Replay of(EncodedBatch batch) {
+      batch.forEachKey(Cf.LOCK, this);
+      return this;
+    }
+
+    @Override
+    public void put(byte[] key) {
+      lastPut = key;
+      keys = keys.get(key) == null ? keys.put(key, true) : keys;
+    }
+
+    @Override
+    public void delete(byte[] key) {
+      if (gone != null && keys.get(key) != null && gone.test(key)) {
+        keys = keys.remove(key);
+      }
+    }
+
+    @Override
+    public void deleteRange(byte[] start, byte[] end) {
+      for (SortedTree.Node<Boolean> at = keys.atOrAfter(start);
+          at != null && Bytes.compare(at.key, end) < 0;
+          at = keys.after(at.key)) {
+        delete(at.key);
+      }
+    }
+  }
+}

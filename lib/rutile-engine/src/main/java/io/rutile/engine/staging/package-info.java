@@ -1,0 +1,9 @@
+/**
+ * Small writes wait on the heap and reach the engine in sorted batches. Invariant: the engine
+ * always holds a prefix of the writes, so a crash loses only the newest ones, which the Raft log
+ * replays.
+ */
+@NullMarked
+package io.rutile.engine.staging;
+
+import org.jspecify.annotations.NullMarked;

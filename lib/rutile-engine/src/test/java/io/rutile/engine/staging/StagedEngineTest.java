@@ -1,0 +1,417 @@
+package io.rutile.engine.staging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
+import io.rutile.base.testing.Seeds;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.ForwardingEngine;
+import io.rutile.engine.api.ForwardingReader;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.memory.MemoryKvEngine;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Staging against an engine that gets every write at once. */
+class StagedEngineTest {
+  private static final int STAGED_KEYS = 24;
+  private static final int STORED_LOCKS = 12;
+  private static final int KEYS = 60;
+  private static final List<Cf> FAMILIES = List.of(Cf.LOCK, Cf.LOCK, Cf.DEFAULT);
+
+  private final MemoryKvEngine stored = new MemoryKvEngine();
+  private final MemoryKvEngine model = new MemoryKvEngine();
+  private final AtomicInteger reads = new AtomicInteger();
+  private final AtomicInteger snapshots = new AtomicInteger();
+  private boolean diskFull;
+
+  /** Changes by a compaction filter, which the engine does not count. */
+  private int filtered;
+
+  /** What the next ingest changes. */
+  private EncodedBatch ingested = new EncodedBatch();
+
+  private final StagedEngine engine = new StagedEngine(new Watched(), STAGED_KEYS, STORED_LOCKS);
+
+  private final class Watched extends ForwardingEngine {
+    Watched() {
+      super(stored);
+    }
+
+    @Override
+    public long changes() {
+      return super.changes() - filtered;
+    }
+
+    @Override
+    public EngineSnapshot snapshot() {
+      snapshots.incrementAndGet();
+      return new CountedSnapshot(super.snapshot());
+    }
+
+    @Override
+    public void write(WriteBatch batch, boolean sync) {
+      if (diskFull) {
+        throw new EngineException(EngineException.Kind.NO_SPACE, "the disk is full");
+      }
+      super.write(batch, sync);
+    }
+
+    @Override
+    public void ingest(Cf cf, List<Path> files, boolean move) {
+      super.write(ingested, false);
+    }
+  }
+
+  private final class CountedSnapshot extends ForwardingReader implements EngineSnapshot {
+    private final EngineSnapshot snapshot;
+
+    CountedSnapshot(EngineSnapshot snapshot) {
+      super(snapshot);
+      this.snapshot = snapshot;
+    }
+
+    @Override
+    public byte[] get(Cf cf, byte[] key) {
+      reads.incrementAndGet();
+      return super.get(cf, key);
+    }
+
+    @Override
+    public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+      reads.incrementAndGet();
+      return super.iterator(cf, lower, upper, options);
+    }
+
+    @Override
+    public void close() {
+      snapshot.close();
+    }
+  }
+
+  private record Held(EngineSnapshot actual, EngineSnapshot expected) {}
+
+  @Seeds(40)
+  void readsAgreeWithTheModel(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<Held> held = new ArrayList<>();
+    for (int step = 0; step < 300; step++) {
+      String at = "seed " + seed + " step " + step;
+      switch (random.nextInt(12)) {
+        case 0 -> engine.maintain();
+        case 1 -> held.add(new Held(engine.snapshot(), model.snapshot()));
+        case 2 -> {
+          if (!held.isEmpty()) {
+            Held oldest = held.removeFirst();
+            compare(at, random, oldest.actual, oldest.expected);
+            oldest.actual.close();
+          }
+        }
+        case 3 -> writeToFullDisk(batch(random));
+        default -> write(random);
+      }
+      try (EngineSnapshot now = engine.snapshot()) {
+        compare(at, random, now, model);
+      }
+      compare(at, random, engine, model);
+    }
+    write(random);
+    engine.sync();
+    assertThat(contents(stored)).isEqualTo(contents(model));
+    assertThat(engine.storedLocks()).isLessThanOrEqualTo(STORED_LOCKS);
+  }
+
+  @Seeds(40)
+  void theEngineAlwaysHasAPrefixOfTheWrites(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<List<String>> states = new ArrayList<>(List.of(contents(model)));
+    for (int step = 0; step < 200; step++) {
+      write(random);
+      engine.maintain();
+      states.add(contents(model));
+      int reached = states.indexOf(contents(stored));
+      assertThat(reached).as("seed %d step %d", seed, step).isNotNegative();
+      states.subList(0, reached).clear();
+    }
+  }
+
+  private void write(SplittableRandom random) {
+    EncodedBatch batch = batch(random);
+    if (random.nextInt(50) == 0) {
+      ingested = batch;
+      engine.ingest(Cf.LOCK, List.of(), false);
+    } else {
+      engine.write(batch, random.nextInt(30) == 0);
+    }
+    model.write(batch, false);
+  }
+
+  /** A write either succeeds or changes nothing. */
+  private void writeToFullDisk(EncodedBatch batch) {
+    diskFull = true;
+    try {
+      engine.write(batch, false);
+      model.write(batch, false);
+    } catch (EngineException e) {
+      assertThat(e.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
+    } finally {
+      diskFull = false;
+    }
+  }
+
+  private static EncodedBatch batch(SplittableRandom random) {
+    EncodedBatch batch = new EncodedBatch();
+    for (int i = random.nextInt(random.nextInt(10) == 0 ? 20 : 5); i >= 0; i--) {
+      Cf cf = FAMILIES.get(random.nextInt(FAMILIES.size()));
+      byte[] key = key(random);
+      if (random.nextInt(60) == 0) {
+        batch.deleteRange(cf, key, new byte[] {(byte) (key[0] + 1 + random.nextInt(20))});
+      } else if (random.nextInt(3) > 0) {
+        batch.delete(cf, key);
+      } else {
+        batch.put(cf, key, new byte[random.nextInt(30)]);
+      }
+    }
+    return batch;
+  }
+
+  private static byte[] key(SplittableRandom random) {
+    int number = random.nextInt(KEYS);
+    return number % 4 == 0 ? new byte[] {(byte) number} : new byte[] {(byte) number, 7};
+  }
+
+  private static void compare(
+      String at, SplittableRandom random, EngineReader actual, EngineReader expected) {
+    Cf cf = FAMILIES.get(random.nextInt(FAMILIES.size()));
+    List<byte[]> keys = List.of(key(random), key(random));
+    assertThat(actual.get(cf, keys.getFirst())).as(at).isEqualTo(expected.get(cf, keys.getFirst()));
+    assertThat(actual.multiGet(cf, keys)).as(at).isDeepEqualTo(expected.multiGet(cf, keys));
+    byte[] lower = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
+    byte[] upper = random.nextInt(3) == 0 ? Bytes.EMPTY : key(random);
+    try (EngineIterator iterator = actual.iterator(cf, lower, upper, ReadOptions.DEFAULT);
+        InPlaceCursor cursor = actual.inPlace(cf, lower, upper, ReadOptions.DEFAULT);
+        EngineIterator wanted = expected.iterator(cf, lower, upper, ReadOptions.DEFAULT)) {
+      cursor.hold();
+      for (int move = 0; move < 12; move++) {
+        int kind = random.nextInt(wanted.valid() ? 10 : 4);
+        byte[] target = key(random);
+        boolean valid = move(wanted, kind, target);
+        assertThat(
+                List.of(move(iterator, kind, target), iterator.valid(), move(cursor, kind, target)))
+            .as(at)
+            .containsOnly(valid);
+        if (valid) {
+          assertThat(iterator.key()).as(at).isEqualTo(cursor.key()).isEqualTo(wanted.key());
+          assertThat(iterator.value()).as(at).isEqualTo(cursor.value()).isEqualTo(wanted.value());
+        }
+      }
+      cursor.release();
+    }
+  }
+
+  private static boolean move(EngineIterator cursor, int kind, byte[] target) {
+    return switch (kind) {
+      case 0 -> cursor.seek(target);
+      case 1 -> cursor.seekForPrev(target);
+      case 2 -> cursor.seekToFirst();
+      case 3 -> cursor.seekToLast();
+      default -> kind % 2 == 0 ? cursor.next() : cursor.prev();
+    };
+  }
+
+  private static boolean move(InPlaceCursor cursor, int kind, byte[] target) {
+    return switch (kind) {
+      case 0 -> cursor.seek(target);
+      case 1 -> cursor.seekForPrev(target);
+      case 2 -> cursor.seekToFirst();
+      case 3 -> cursor.seekToLast();
+      default -> kind % 2 == 0 ? cursor.next() : cursor.prev();
+    };
+  }
+
+  private static List<String> contents(EngineReader reader) {
+    List<String> entries = new ArrayList<>();
+    for (Cf cf : Cf.values()) {
+      try (EngineIterator at = reader.iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        for (boolean valid = at.seekToFirst(); valid; valid = at.next()) {
+          entries.add(cf + " " + Bytes.hex(at.key()) + " " + Bytes.hex(at.value()));
+        }
+      }
+    }
+    return entries;
+  }
+
+  @Test
+  void shortLivedLocksNeverReachTheEngine() {
+    for (int i = 0; i < 100; i++) {
+      byte[] key = {(byte) i};
+      write(batch -> batch.put(Cf.LOCK, key, key));
+      write(batch -> batch.delete(Cf.LOCK, key));
+    }
+    engine.sync();
+
+    assertThat(stored.changes()).isZero();
+  }
+
+  @Test
+  void releasedLocksCostReadsNothing() {
+    for (int i = 0; i < 100; i++) {
+      byte[] key = {(byte) i};
+      write(batch -> batch.put(Cf.LOCK, key, key));
+      engine.sync();
+      write(batch -> batch.delete(Cf.LOCK, key));
+    }
+    engine.sync();
+
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      assertThat(snapshot.get(Cf.LOCK, new byte[] {1})).isNull();
+      try (EngineIterator locks =
+          snapshot.iterator(Cf.LOCK, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        assertThat(locks.seekToFirst()).isFalse();
+      }
+    }
+    assertThat(reads).hasValue(0);
+  }
+
+  @Test
+  void readsSkipTheEngineAgainAfterALargeTransaction() {
+    write(batch ->
+        IntStream.range(0, 100)
+            .forEach(i -> batch.put(Cf.LOCK, new byte[] {(byte) i}, Bytes.EMPTY)));
+    assertThat(engine.storedLocks()).isLessThanOrEqualTo(STORED_LOCKS);
+    write(batch ->
+        IntStream.range(0, 100).forEach(i -> batch.delete(Cf.LOCK, new byte[] {(byte) i})));
+
+    engine.maintain();
+
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      IntStream.range(0, 100).forEach(i -> snapshot.get(Cf.LOCK, new byte[] {(byte) i}));
+    }
+    assertThat(reads).hasValue(0);
+  }
+
+  @Test
+  void readersShareOneEngineSnapshotBetweenDrains() {
+    for (int i = 0; i < STAGED_KEYS; i++) {
+      byte[] key = {(byte) i};
+      write(batch -> batch.put(Cf.WRITE, key, key));
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        assertThat(snapshot.get(Cf.WRITE, key)).isEqualTo(key);
+      }
+    }
+
+    assertThat(snapshots).hasValue(1);
+  }
+
+  @Test
+  void removingADeleteDoesNotExposeAVersionThatTheFilterDropped() {
+    byte[] delete = {1};
+    byte[] put = {2};
+    write(batch -> List.of(delete, put).forEach(key -> batch.put(Cf.WRITE, key, key)));
+    engine.sync();
+    engine.snapshot().close();
+    EncodedBatch compaction = new EncodedBatch();
+    compaction.delete(Cf.WRITE, put);
+    stored.write(compaction, false);
+    filtered++;
+
+    write(batch -> batch.delete(Cf.WRITE, delete));
+
+    try (EngineSnapshot snapshot = engine.snapshot();
+        EngineIterator versions = snapshot.versions()) {
+      assertThat(versions.seek(delete)).isFalse();
+    }
+  }
+
+  private void write(Consumer<WriteBatch> changes) {
+    EncodedBatch batch = new EncodedBatch();
+    changes.accept(batch);
+    engine.write(batch, false);
+  }
+
+  /** Each batch moves a writer's lock and counts in the write CF, so a torn snapshot shows. */
+  @Test
+  void snapshotsAreAtomicAndMonotonicWhileOthersWrite() throws Exception {
+    int writers = 3;
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      List<Future<?>> running = new ArrayList<>();
+      for (int i = 0; i < writers; i++) {
+        byte writer = (byte) i;
+        running.add(threads.submit(() -> moveLock(writer)));
+      }
+      BooleanSupplier done = () -> running.stream().allMatch(Future::isDone);
+      Future<?> maintenance =
+          threads.submit(() -> {
+            while (!done.getAsBoolean()) {
+              engine.maintain();
+              Thread.yield();
+            }
+          });
+      long[] seen = new long[writers];
+      do {
+        try (EngineSnapshot snapshot = engine.snapshot()) {
+          for (byte writer = 0; writer < writers; writer++) {
+            long count = checkedCount(snapshot, writer);
+            assertThat(count).isGreaterThanOrEqualTo(seen[writer]);
+            seen[writer] = count;
+          }
+        }
+      } while (!done.getAsBoolean());
+      maintenance.get();
+      for (Future<?> writer : running) {
+        writer.get();
+      }
+    }
+  }
+
+  private void moveLock(byte writer) {
+    SplittableRandom random = new SplittableRandom(writer);
+    for (long count = 1; count <= 20_000; count++) {
+      EncodedBatch batch = new EncodedBatch();
+      if (random.nextInt(20) == 0) {
+        batch.deleteRange(Cf.LOCK, new byte[] {writer}, new byte[] {(byte) (writer + 1)});
+      } else {
+        batch.delete(Cf.LOCK, new byte[] {writer, (byte) (count - 1)});
+      }
+      batch.put(Cf.LOCK, new byte[] {writer, (byte) count}, Bytes.EMPTY);
+      batch.put(Cf.WRITE, new byte[] {writer}, Numbers.longBytes(count));
+      batch.put(Cf.DEFAULT, new byte[] {writer, (byte) count}, Bytes.EMPTY);
+      engine.write(batch, false);
+    }
+  }
+
+  private static long checkedCount(EngineSnapshot snapshot, byte writer) {
+    byte[] value = snapshot.get(Cf.WRITE, new byte[] {writer});
+    if (value == null) {
+      return 0;
+    }
+    long count = ByteBuffer.wrap(value).getLong();
+    byte[] end = {(byte) (writer + 1)};
+    try (EngineIterator locks =
+        snapshot.iterator(Cf.LOCK, new byte[] {writer}, end, ReadOptions.DEFAULT)) {
+      assertThat(locks.seekToFirst()).isTrue();
+      assertThat(locks.key()).containsExactly(writer, (byte) count);
+      assertThat(locks.next()).isFalse();
+    }
+    return count;
+  }
+}

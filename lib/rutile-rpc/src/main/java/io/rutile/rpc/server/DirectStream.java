@@ -1,0 +1,140 @@
+package io.rutile.rpc.server;
+
+import io.grpc.Context;
+import io.grpc.ServerStreamTracer;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a streaming call exchange small messages with the socket directly, past gRPC's and Netty's
+ * HTTP/2 layers. With cold CPU caches, those layers cost as much as serving a point get.
+ *
+ * <p>It is only a shortcut: gRPC still opens and ends the call, and carries every message that the
+ * shortcut declines. A message takes it only while gRPC has none of this call in flight in that
+ * direction, which is decided by counting bytes on both sides of gRPC. Interceptors do not see such
+ * messages.
+ *
+ * <p>Owned by the connection's event loop, except where a method says otherwise.
+ */
+public final class DirectStream {
+  /** The compression flag and the length. */
+  static final int PREFIX_BYTES = 5;
+
+  private static final Context.Key<DirectStream> KEY = Context.key("rutile-direct-stream");
+
+  /** Takes messages in place of the call's listener. */
+  @FunctionalInterface
+  public interface Receiver {
+    /** Returns false, having done nothing, to leave the message to gRPC. Must not throw. */
+    boolean receive(byte[] message);
+  }
+
+  private final DirectStreams connection;
+  private final Http2Stream stream;
+  private volatile @Nullable Receiver receiver;
+
+  /** What the socket has passed to gRPC, and gRPC to the socket. */
+  private long bytesToGrpc;
+
+  private long bytesFromGrpc;
+
+  /** What gRPC has deframed and framed. Each is written by one thread at a time. */
+  private volatile long deframedBytes;
+
+  private volatile long framedBytes;
+  private final AtomicInteger undelivered = new AtomicInteger();
+  private volatile boolean compresses;
+
+  /** Bytes that were received directly and are not yet back in the client's window. */
+  private int owedBytes;
+
+  DirectStream(DirectStreams connection, Http2Stream stream) {
+    this.connection = connection;
+    this.stream = stream;
+  }
+
+  /** Null unless the method is {@linkplain OnePortServer.Builder#direct direct}. */
+  public static @Nullable DirectStream ofCurrentCall() {
+    return KEY.get();
+  }
+
+  /** Any thread. */
+  public void receiveWith(Receiver direct) {
+    receiver = direct;
+  }
+
+  /** The call's listener is done with a message. Any thread. */
+  public void onDelivered() {
+    undelivered.decrementAndGet();
+  }
+
+  /**
+   * Sends and flushes a message, or returns false if gRPC has to. Any thread, but never at the same
+   * time as a send through gRPC.
+   */
+  public boolean trySend(int size, Supplier<byte[]> message) {
+    if (!connection.isEventLoop()
+        || compresses
+        || framedBytes == 0 // gRPC sends the headers with the first message
+        || framedBytes != bytesFromGrpc
+        || !connection.reserve(stream, PREFIX_BYTES + (long) size)) {
+      return false;
+    }
+    connection.send(stream, message.get());
+    return true;
+  }
+
+  /** Offers the payload of a DATA frame to the receiver. */
+  boolean tryReceive(ByteBuf bytes, int from, int length) {
+    Receiver direct = receiver;
+    if (direct == null
+        || bytesToGrpc != deframedBytes
+        || undelivered.get() != 0
+        || stream.state() != Http2Stream.State.OPEN
+        || length < PREFIX_BYTES
+        || bytes.getByte(from) != 0
+        || bytes.getInt(from + 1) != length - PREFIX_BYTES) {
+      return false;
+    }
+    byte[] message = new byte[length - PREFIX_BYTES];
+    bytes.getBytes(from + PREFIX_BYTES, message);
+    if (!direct.receive(message)) {
+      return false;
+    }
+    owedBytes = connection.repay(stream.id(), owedBytes + length);
+    return true;
+  }
+
+  void onPassedToGrpc(int bytes) {
+    bytesToGrpc += bytes;
+  }
+
+  void onWrittenByGrpc(int bytes) {
+    bytesFromGrpc += bytes;
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // gRPC frames and deframes one message at a time.
+  ServerStreamTracer tracer() {
+    return new ServerStreamTracer() {
+      @Override
+      public Context filterContext(Context context) {
+        return context.withValue(KEY, DirectStream.this);
+      }
+
+      @Override
+      public void inboundMessageRead(int number, long wireSize, long uncompressedSize) {
+        undelivered.incrementAndGet();
+        deframedBytes += PREFIX_BYTES + wireSize;
+      }
+
+      @Override
+      public void outboundMessageSent(int number, long wireSize, long uncompressedSize) {
+        compresses |= wireSize != uncompressedSize;
+        framedBytes += PREFIX_BYTES + wireSize;
+      }
+    };
+  }
+}

@@ -1,0 +1,233 @@
+package io.rutile.rpc.server;
+
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.concurrent.FastThreadLocal;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sits between the socket and gRPC's HTTP/2 handler, and carries the DATA frames of a connection's
+ * {@link DirectStream}s. All other bytes pass unchanged.
+ *
+ * <p><b>Flow control.</b> Netty never sees what is received here, so this handler sends the window
+ * updates for it. What is sent here is taken from Netty's windows first.
+ *
+ * <p><b>Pings.</b> gRPC judges pings by the data around them: it closes a connection that pings
+ * often without being sent data, and takes received data as the answer to its own ping. So after
+ * any ping, one frame in each direction goes through gRPC.
+ *
+ * <p>Owned by the connection's event loop.
+ */
+final class DirectStreams extends ChannelDuplexHandler {
+  /** Every HTTP/2 peer accepts frames of this size. */
+  private static final int MAX_FRAME_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
+
+  /** Received bytes are returned to a window when they reach this share of it. */
+  private static final int REPAID_SHARE = 8;
+
+  /** The handler whose frames gRPC is reading on this thread. */
+  private static final FastThreadLocal<@Nullable DirectStreams> READING = new FastThreadLocal<>();
+
+  private static final ServerStreamTracer NO_TRACER = new ServerStreamTracer() {};
+
+  private final Http2Connection connection;
+  private final Http2Connection.PropertyKey directKey;
+  private final FrameScanner inbound =
+      new FrameScanner(Http2CodecUtil.connectionPrefaceBuf().readableBytes());
+  private final FrameScanner outbound = new FrameScanner(0);
+  private final int repaidAt;
+  private @Nullable ChannelHandlerContext context;
+  private int owedBytes;
+  private boolean grpcHasRead;
+  private boolean grpcMustRead;
+  private boolean grpcMustWrite;
+
+  DirectStreams(Http2Connection connection, int windowBytes) {
+    this.connection = connection;
+    this.directKey = connection.newKey();
+    this.repaidAt = windowBytes / REPAID_SHARE;
+  }
+
+  /** Makes the calls of these methods direct. gRPC asks it while it reads a call's headers. */
+  static ServerStreamTracer.Factory tracers(Set<String> methods) {
+    return new ServerStreamTracer.Factory() {
+      @Override
+      public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        DirectStreams reading = READING.get();
+        return reading != null && methods.contains(method) ? reading.adoptNewest() : NO_TRACER;
+      }
+    };
+  }
+
+  private ServerStreamTracer adoptNewest() {
+    Http2Stream stream = connection.stream(connection.remote().lastStreamCreated());
+    DirectStream direct = new DirectStream(this, stream);
+    stream.setProperty(directKey, direct);
+    return direct.tracer();
+  }
+
+  private @Nullable DirectStream directOf(FrameScanner frame) {
+    Http2Stream stream = connection.stream(frame.streamId());
+    return stream == null ? null : stream.getProperty(directKey);
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext added) {
+    context = added;
+  }
+
+  private ChannelHandlerContext context() {
+    return Objects.requireNonNull(context);
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    ByteBuf bytes = (ByteBuf) message;
+    try {
+      int at = bytes.readerIndex();
+      while ((at = inbound.nextHeader(bytes, at)) >= 0) {
+        if (inbound.type() == Http2FrameTypes.DATA) {
+          onData(bytes, at);
+        } else {
+          notePing(inbound);
+        }
+      }
+      passOn(bytes, bytes.writerIndex());
+    } finally {
+      bytes.release();
+    }
+  }
+
+  private void onData(ByteBuf bytes, int payload) {
+    int start = payload - FrameScanner.HEADER_BYTES;
+    int length = inbound.length();
+    boolean whole = start >= bytes.readerIndex() && length <= bytes.writerIndex() - payload;
+    passOn(bytes, start); // Earlier frames may open or close the stream.
+    DirectStream direct = directOf(inbound);
+    if (direct == null) {
+      return;
+    }
+    if (whole
+        && !grpcMustRead
+        && !inbound.hasFlags()
+        && length <= MAX_FRAME_BYTES
+        && direct.tryReceive(bytes, payload, length)) {
+      bytes.readerIndex(payload + length);
+      owedBytes = repay(Http2CodecUtil.CONNECTION_STREAM_ID, owedBytes + length);
+    } else {
+      grpcMustRead = false;
+      direct.onPassedToGrpc(length);
+    }
+  }
+
+  /** Gives gRPC the unread bytes before an index. */
+  private void passOn(ByteBuf bytes, int end) {
+    if (end > bytes.readerIndex()) {
+      grpcHasRead = true;
+      READING.set(this);
+      try {
+        context().fireChannelRead(bytes.readRetainedSlice(end - bytes.readerIndex()));
+      } finally {
+        READING.set(null);
+      }
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    if (grpcHasRead) {
+      grpcHasRead = false;
+      ctx.fireChannelReadComplete();
+    }
+  }
+
+  @Override
+  public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+    ByteBuf bytes = (ByteBuf) message;
+    int at = bytes.readerIndex();
+    while ((at = outbound.nextHeader(bytes, at)) >= 0) {
+      DirectStream direct = outbound.type() == Http2FrameTypes.DATA ? directOf(outbound) : null;
+      if (direct != null) {
+        grpcMustWrite = false;
+        direct.onWrittenByGrpc(outbound.length());
+      }
+      notePing(outbound);
+    }
+    ctx.write(message, promise);
+  }
+
+  private void notePing(FrameScanner frame) {
+    if (frame.type() == Http2FrameTypes.PING) {
+      grpcMustRead = true;
+      grpcMustWrite = true;
+    }
+  }
+
+  /** Any thread. */
+  boolean isEventLoop() {
+    return context().executor().inEventLoop();
+  }
+
+  /** Takes room for a DATA frame from the flow-control windows, if it can be sent at once. */
+  boolean reserve(Http2Stream stream, long length) {
+    Http2RemoteFlowController windows = connection.remote().flowController();
+    if (grpcMustWrite
+        || length > MAX_FRAME_BYTES
+        || !stream.state().localSideOpen()
+        || !context().channel().isWritable()
+        || length > windows.windowSize(stream)
+        || length > windows.windowSize(connection.connectionStream())) {
+      return false;
+    }
+    try {
+      windows.incrementWindowSize(stream, (int) -length);
+      windows.incrementWindowSize(connection.connectionStream(), (int) -length);
+    } catch (Http2Exception e) {
+      throw new IllegalStateException("failed to shrink a flow-control window", e);
+    }
+    return true;
+  }
+
+  /** Sends a message for which room is reserved. */
+  void send(Http2Stream stream, byte[] message) {
+    ByteBuf frame =
+        frame(Http2FrameTypes.DATA, stream.id(), DirectStream.PREFIX_BYTES + message.length);
+    send(frame.writeByte(0).writeInt(message.length).writeBytes(message));
+  }
+
+  /** Returns received bytes to the client's window if they are many; the result is still owed. */
+  int repay(int streamId, int owed) {
+    if (owed < repaidAt) {
+      return owed;
+    }
+    send(frame(Http2FrameTypes.WINDOW_UPDATE, streamId, Integer.BYTES).writeInt(owed));
+    return 0;
+  }
+
+  private ByteBuf frame(byte type, int streamId, int length) {
+    return context()
+        .alloc()
+        .ioBuffer(FrameScanner.HEADER_BYTES + length)
+        .writeMedium(length)
+        .writeByte(type)
+        .writeByte(0)
+        .writeInt(streamId);
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel.
+  private void send(ByteBuf frame) {
+    context().writeAndFlush(frame, context().voidPromise());
+  }
+}

@@ -1,0 +1,65 @@
+package io.rutile.rpc.server;
+
+import io.netty.buffer.ByteBuf;
+
+/**
+ * Follows the frame boundaries in one direction of an HTTP/2 connection. Owned by its event loop.
+ */
+final class FrameScanner {
+  static final int HEADER_BYTES = 9;
+
+  /** The length, type and flags of the last header, in its first five bytes. */
+  private long head;
+
+  private int streamId;
+  private int headerBytes;
+  private int payloadLeft;
+
+  /**
+   * @param prefaceBytes what precedes the first frame
+   */
+  FrameScanner(int prefaceBytes) {
+    payloadLeft = prefaceBytes;
+  }
+
+  /**
+   * Consumes the rest of the current frame and the header of the next one.
+   *
+   * @return the index after that header, or -1 if the buffer ends first
+   */
+  int nextHeader(ByteBuf bytes, int from) {
+    int end = bytes.writerIndex();
+    int skipped = Math.min(payloadLeft, end - from);
+    payloadLeft -= skipped;
+    for (int at = from + skipped; at < end; at++) {
+      int next = bytes.getUnsignedByte(at);
+      if (headerBytes < HEADER_BYTES - Integer.BYTES) {
+        head = head << 8 | next;
+      } else {
+        streamId = streamId << 8 | next;
+      }
+      if (++headerBytes == HEADER_BYTES) {
+        headerBytes = 0;
+        payloadLeft = length();
+        return at + 1;
+      }
+    }
+    return -1;
+  }
+
+  int length() {
+    return (int) (head >>> 16) & 0xFFFFFF;
+  }
+
+  byte type() {
+    return (byte) (head >>> 8);
+  }
+
+  boolean hasFlags() {
+    return (byte) head != 0;
+  }
+
+  int streamId() {
+    return streamId & Integer.MAX_VALUE;
+  }
+}

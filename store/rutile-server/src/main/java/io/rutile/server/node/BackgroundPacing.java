@@ -1,0 +1,87 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.metric.Gauge;
+import io.rutile.base.metric.Histogram;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.server.config.LiveConfig;
+import io.rutile.store.transport.GrpcRaftTransport;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Set;
+
+/** Holds compactions and outgoing snapshots to a {@link BackgroundBudget}. Owned by its thread. */
+final class BackgroundPacing {
+  /** Requests whose latency says how the store is doing: they are short, and wait for no lock. */
+  private static final Set<String> FOREGROUND =
+      Set.of("kv_get", "kv_batch_get", "kv_prewrite", "kv_commit", "raw_get", "raw_put");
+
+  private final MetricRegistry metrics;
+  private final LiveConfig live;
+  private final KvEngine engine;
+  private final GrpcRaftTransport transport;
+  private final BackgroundBudget budget = new BackgroundBudget();
+  private final Gauge gauge;
+  private long[] countsBefore = {};
+
+  BackgroundPacing(
+      MetricRegistry metrics, LiveConfig live, KvEngine engine, GrpcRaftTransport transport) {
+    this.metrics = metrics;
+    this.live = live;
+    this.engine = engine;
+    this.transport = transport;
+    this.gauge =
+        metrics.gauge(
+            "rutile_background_budget_bytes",
+            "Bytes per second to which compactions and snapshots are each held; 0 for no limit.");
+  }
+
+  Repeating start(Clock clock) {
+    return new Repeating(
+        "pacing", "failed to pace background work", Duration.ofSeconds(1), clock, _ -> review());
+  }
+
+  private void review() {
+    Histogram durations = metrics.findHistogram("tikv_grpc_msg_duration_seconds");
+    if (durations == null) {
+      return;
+    }
+    long[] counts = lastSecond(durations);
+    long requests = Arrays.stream(counts).sum();
+    double p99 = percentile(durations.bounds(), counts, 0.99 * requests);
+    long rate =
+        budget.review(requests, p99, live.current().storage().backgroundMinBytesPerSecond());
+    gauge.set(rate);
+    engine.paceCompactions(rate);
+    transport.paceSnapshots(rate);
+  }
+
+  private long[] lastSecond(Histogram durations) {
+    long[] totals = new long[durations.bounds().length + 1];
+    durations
+        .counts()
+        .forEach((labels, counts) -> {
+          if (FOREGROUND.contains(labels.getFirst())) {
+            Arrays.setAll(totals, i -> totals[i] + counts[i]);
+          }
+        });
+    long[] recent = Arrays.copyOf(countsBefore, totals.length);
+    Arrays.setAll(recent, i -> totals[i] - recent[i]);
+    countsBefore = totals;
+    return recent;
+  }
+
+  /** Interpolates within the bucket of the observation with that rank. */
+  private static double percentile(double[] bounds, long[] counts, double rank) {
+    double left = rank;
+    for (int i = 0; i < bounds.length; i++) {
+      if (counts[i] > 0 && left <= counts[i]) {
+        double lower = i == 0 ? 0 : bounds[i - 1];
+        return lower + (bounds[i] - lower) * left / counts[i];
+      }
+      left -= counts[i];
+    }
+    return bounds[bounds.length - 1];
+  }
+}

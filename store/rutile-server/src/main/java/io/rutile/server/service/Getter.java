@@ -1,0 +1,35 @@
+package io.rutile.server.service;
+
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+
+/**
+ * Reads a message field through its generated getter, which is cheaper than protobuf's reflection.
+ */
+final class Getter<T> {
+  private final MethodHandle handle;
+
+  /**
+   * @param name of the field in camel case, as in its getter
+   */
+  Getter(Class<?> message, String name, Class<? extends T> type) {
+    try {
+      handle =
+          MethodHandles.publicLookup()
+              .findVirtual(message, "get" + name, MethodType.methodType(type))
+              .asType(MethodType.methodType(Object.class, Object.class));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(message.getName() + " has no field " + name, e);
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The getter was found by this type.
+  T of(Object message) {
+    try {
+      return (T) (Object) handle.invokeExact(message);
+    } catch (Throwable e) {
+      throw new IllegalStateException("a generated getter failed", e);
+    }
+  }
+}

@@ -1,0 +1,208 @@
+package io.rutile.txn.gc;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Timers;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.metric.CompatCounter;
+import io.rutile.base.metric.Histogram;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.CompactionCost;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.txn.gc.LocalRegions.LocalRegion;
+import io.rutile.txn.pool.Priority;
+import io.rutile.txn.pool.TaskPool;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs all compactions that a store starts to free space: for GC, expired keys, orphan values and
+ * deleted ranges.
+ *
+ * <p>They run one at a time, the one with the most bytes freed per byte rewritten first. One that
+ * would rewrite more than {@value #MAX_REWRITE_RATIO} times what it frees is declined, unless it is
+ * small or overdue.
+ *
+ * <p>All replicas of a region find the same garbage at the same time, and if they all compact, no
+ * quorum is fast. So they take turns by the wall clock, which needs no messages, and a skewed clock
+ * costs only latency.
+ *
+ * <p>Owned by: the GC worker.
+ */
+public final class CompactionScheduler {
+  private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
+
+  static final int MAX_REWRITE_RATIO = 4;
+
+  /** A compaction that rewrites less than this is never declined, and waits for no turn. */
+  static final long SMALL_BYTES = 16L << 20;
+
+  static final long TURN_MILLIS = TimeUnit.SECONDS.toMillis(20);
+
+  /** The end of a turn, in which compactions finish and none starts. */
+  private static final long GUARD_MILLIS = TURN_MILLIS / 4;
+
+  /** A compaction that has been queued for this long stops waiting for its turn. */
+  static final long MAX_WAIT_MILLIS = TimeUnit.MINUTES.toMillis(5);
+
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** What became of a compaction. */
+  public enum Outcome {
+    DONE,
+    /** It would free too little. */
+    DECLINED,
+    /** It failed, or was no longer wanted. */
+    ABANDONED
+  }
+
+  /**
+   * @param worker a pool of one thread
+   * @param regions tell this store's turn
+   */
+  public record Parts(
+      KvEngine engine,
+      LocalRegions regions,
+      TaskPool worker,
+      Clock clock,
+      Timers timers,
+      MetricRegistry metrics) {}
+
+  private record Queued(
+      Compaction compaction,
+      double freedBytes,
+      double rewrittenBytes,
+      LocalRegions.Turn turn,
+      long sinceNanos,
+      BooleanSupplier abandoned,
+      Consumer<Outcome> done) {
+    double gain() {
+      return freedBytes / Math.max(1, rewrittenBytes);
+    }
+  }
+
+  private final Parts parts;
+  private final Histogram.Child seconds;
+  private final CompatCounter estimatedBytes;
+  private final List<Queued> queue = new ArrayList<>();
+  private boolean stepping;
+
+  public CompactionScheduler(Parts parts) {
+    this.parts = parts;
+    seconds =
+        parts
+            .metrics()
+            .histogram(
+                "tikv_auto_compaction_duration_seconds",
+                "Time to compact a range because of its garbage",
+                Histogram.exponentialBuckets(0.0005, 2.0, 20),
+                "type")
+            .labels("compact");
+    estimatedBytes =
+        parts
+            .metrics()
+            .counter(
+                "rutile_space_compaction_bytes_total",
+                "Estimated bytes that compactions for space have freed and rewritten.",
+                "type");
+  }
+
+  /**
+   * @param abandoned whether the compaction is no longer wanted
+   * @param done is called once, in a later task of the worker
+   */
+  public void submit(Compaction compaction, BooleanSupplier abandoned, Consumer<Outcome> done) {
+    KeyRange range = compaction.range();
+    CompactionCost cost =
+        parts.engine().compactionCost(compaction.cf(), range.start(), range.end());
+    double freed = Math.clamp(compaction.garbageShare(), 0, 1) * cost.rangeBytes();
+    double rewritten = Math.max(0, cost.fileBytes() - freed);
+    boolean small = rewritten < SMALL_BYTES;
+    if (!small && !compaction.overdue() && rewritten > MAX_REWRITE_RATIO * freed) {
+      onWorker(() -> done.accept(Outcome.DECLINED));
+      return;
+    }
+    LocalRegions.Turn turn = small ? LocalRegions.Turn.ALWAYS : turnAt(range.start());
+    long now = parts.clock().monotonicNanos();
+    queue.add(new Queued(compaction, freed, rewritten, turn, now, abandoned, done));
+    if (!stepping) {
+      stepping = true;
+      onWorker(this::step);
+    }
+  }
+
+  /** A range without a replica here, such as that of a removed one, is this store's alone. */
+  private LocalRegions.Turn turnAt(byte[] dataKey) {
+    for (LocalRegion region : parts.regions().all()) {
+      if (Bytes.inRange(
+          dataKey, KeyCodec.dataKey(region.start()), KeyCodec.dataEndKey(region.end()))) {
+        return region.turn();
+      }
+    }
+    return LocalRegions.Turn.ALWAYS;
+  }
+
+  private void step() {
+    Queued next =
+        queue.stream()
+            .filter(this::isDue)
+            .max(Comparator.comparingDouble(Queued::gain))
+            .orElse(null);
+    if (next == null) {
+      stepping = !queue.isEmpty();
+      if (stepping) {
+        parts.timers().after(POLL_NANOS, () -> onWorker(this::step));
+      }
+      return;
+    }
+    queue.remove(next);
+    Outcome outcome = next.abandoned.getAsBoolean() ? Outcome.ABANDONED : run(next);
+    onWorker(() -> next.done.accept(outcome));
+    onWorker(this::step);
+  }
+
+  private boolean isDue(Queued queued) {
+    long waitedMillis =
+        TimeUnit.NANOSECONDS.toMillis(parts.clock().monotonicNanos() - queued.sinceNanos);
+    LocalRegions.Turn turn = queued.turn;
+    long intoTurn =
+        Math.floorMod(
+            parts.clock().wallMillis() - turn.index() * TURN_MILLIS, turn.count() * TURN_MILLIS);
+    return turn.count() == 1
+        || intoTurn < TURN_MILLIS - GUARD_MILLIS
+        || waitedMillis >= MAX_WAIT_MILLIS
+        || queued.abandoned.getAsBoolean();
+  }
+
+  private Outcome run(Queued queued) {
+    Compaction compaction = queued.compaction;
+    KeyRange range = compaction.range();
+    long began = parts.clock().monotonicNanos();
+    try {
+      parts
+          .engine()
+          .compactRange(compaction.cf(), range.start(), range.end(), compaction.filters());
+    } catch (RuntimeException e) {
+      LOG.atWarn()
+          .addKeyValue("cf", compaction.cf().wireName())
+          .setCause(e)
+          .log("compaction failed, will retry");
+      return Outcome.ABANDONED;
+    }
+    seconds.observeNanos(parts.clock().monotonicNanos() - began);
+    estimatedBytes.labels("freed").add((long) queued.freedBytes);
+    estimatedBytes.labels("rewritten").add((long) queued.rewrittenBytes);
+    return Outcome.DONE;
+  }
+
+  private void onWorker(Runnable task) {
+    parts.worker().resume(Priority.LOW, task);
+  }
+}
