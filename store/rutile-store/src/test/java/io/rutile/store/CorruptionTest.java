@@ -77,6 +77,35 @@ class CorruptionTest {
   }
 
   @Test
+  void aCorruptReplicaThatMissedItsMergeLeavesWithTheTargetsReplica() {
+    config = MergeTest.shortLog();
+    start(3, true);
+    corruptFile("za");
+    read("a");
+    assertThat(cluster.runUntil(() -> !leads("a") && !leads("h"), SECOND)).isTrue();
+    cluster.runNanos(2 * SECOND);
+    removeBadPeer("a");
+    long target = region("t").getId();
+    Peer successor = region("t").getPeersList().getLast();
+    ReplicationTest.transferLeader(cluster, target, successor);
+    assertThat(cluster.runUntil(() -> !leads("t"), 5 * SECOND)).isTrue();
+
+    ReplicationTest.isolate(cluster, BAD);
+    MergeTest.merge(cluster, "h", "t");
+    for (int i = 0; i < 100; i++) {
+      client.put("u" + i, "v");
+    }
+    cluster.runNanos(30 * SECOND);
+    cluster.network().heal();
+    assertThat(cluster.runUntil(() -> reported().contains(target), 300 * SECOND)).isTrue();
+
+    removeBadPeer("t");
+    KEYS.forEach(key -> ReplicationTest.replicate(cluster, key));
+    assertThat(KEYS).allMatch(key -> stored(BAD, key));
+    assertThat(cluster.store(BAD).quarantine().causes()).isEmpty();
+  }
+
+  @Test
   void theOnlyCopyIsKeptAndServesWhatItCanRead() {
     start(1, false);
     corruptFile("za");

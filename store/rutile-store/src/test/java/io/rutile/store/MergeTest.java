@@ -44,7 +44,7 @@ class MergeTest {
   }
 
   /** Followers that are behind soon need a snapshot. */
-  private static RaftstoreConfig shortLog() {
+  static RaftstoreConfig shortLog() {
     return RaftstoreConfig.defaults()
         .with("raftstore.raft-log-gc-threshold", 5)
         .with("raftstore.raft-log-gc-count-limit", 20);

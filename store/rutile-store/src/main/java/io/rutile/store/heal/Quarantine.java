@@ -4,11 +4,13 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.EngineException;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -94,13 +96,26 @@ public final class Quarantine {
     return image.initialized() && directory.isQuarantined(image.start(), image.end());
   }
 
-  /** The regions whose replicas here have to be replaced, in order. */
+  /**
+   * The regions whose replicas here have to be replaced, in order. A replica that missed its merge
+   * is unknown to PD and waits for its target, whose snapshot the quarantine refuses, so the target
+   * counts too.
+   */
   public List<Long> regionIds() {
     TreeSet<Long> ids = new TreeSet<>();
     for (KeyRange range : ranges(known)) {
-      directory.overlapping(range.start(), range.end()).forEach(image -> ids.add(image.id()));
+      directory
+          .overlapping(range.start(), range.end())
+          .forEach(image -> addWithTargets(image.id(), ids));
     }
     return List.copyOf(ids);
+  }
+
+  private void addWithTargets(long regionId, Set<Long> ids) {
+    RegionHandle handle = directory.handle(regionId);
+    if (ids.add(regionId) && handle != null && directory.handle(handle.mergedInto()) != null) {
+      addWithTargets(handle.mergedInto(), ids);
+    }
   }
 
   /** What is corrupt, a line each. */

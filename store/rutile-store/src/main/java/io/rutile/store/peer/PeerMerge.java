@@ -358,6 +358,10 @@ final class PeerMerge {
   /** A store that applied the merge, or the placement driver, says so: this peer is late. */
   void onMergedElsewhere(Region target) {
     mergedInto = target;
+    RegionHandle own = replica.store().directory().handle(replica.regionId());
+    if (own != null) {
+      own.publishMergedInto(target.getId());
+    }
     check();
   }
 
@@ -396,18 +400,17 @@ final class PeerMerge {
   }
 
   /**
-   * Nobody will come for this peer when the target's one here was removed after the merge, or when
-   * the target has none here: a merge joins regions with peers on the same stores, so this one was
-   * removed before.
+   * Destroys this peer if no peer of the target will ever absorb it: the target's peer on this
+   * store was removed, or there was none. A merge joins regions with peers on the same stores, so
+   * in that case this peer had been removed before the merge.
    */
   private void leaveIfTargetLeft(Region target) {
     if (viewOf(target.getId()) != null) {
       return;
     }
     RegionLocalState buried = buried(target.getId());
-    if (!isOnThisStore(target)
-        || (buried != null
-            && !Epochs.isStale(buried.getRegion().getRegionEpoch(), target.getRegionEpoch()))) {
+    long expected = localPeerId(target);
+    if (expected == 0 || (buried != null && isRemoved(buried.getRegion(), target, expected))) {
       LOG.atInfo()
           .addKeyValue("region_id", replica.regionId())
           .addKeyValue("target_region_id", target.getId())
@@ -416,8 +419,19 @@ final class PeerMerge {
     }
   }
 
-  private boolean isOnThisStore(Region region) {
+  /** A peer that lagged when it was removed left a tombstone with an epoch before the merge. */
+  private boolean isRemoved(Region tombstone, Region target, long peerId) {
+    return !Epochs.isStale(tombstone.getRegionEpoch(), target.getRegionEpoch())
+        || (tombstone.getRegionEpoch().getVersion() > 0 && localPeerId(tombstone) == peerId);
+  }
+
+  /** The ID of the region's peer on this store, or 0. */
+  private long localPeerId(Region region) {
     long storeId = replica.store().storeId();
-    return region.getPeersList().stream().anyMatch(member -> member.getStoreId() == storeId);
+    return region.getPeersList().stream()
+        .filter(member -> member.getStoreId() == storeId)
+        .mapToLong(Peer::getId)
+        .findAny()
+        .orElse(0);
   }
 }

@@ -15,6 +15,7 @@ public final class RegionHandle {
   private volatile @Nullable RegionBuckets buckets;
   private volatile long appliedIndex;
   private volatile long observedIndex;
+  private volatile long mergedInto;
   private volatile int events;
   private volatile boolean followed;
   private volatile boolean hibernating;
@@ -107,6 +108,16 @@ public final class RegionHandle {
   /** Owner only. */
   public void publishHibernating(boolean asleep) {
     hibernating = asleep;
+  }
+
+  /** The region that absorbed this one while this peer lagged, or 0. */
+  public long mergedInto() {
+    return mergedInto;
+  }
+
+  /** Owner only. */
+  public void publishMergedInto(long targetId) {
+    mergedInto = targetId;
   }
 
   /** The region's parts, null while they are not known or not wanted. */
