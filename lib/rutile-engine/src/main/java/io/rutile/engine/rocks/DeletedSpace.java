@@ -4,6 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.SparseRange;
+import io.rutile.engine.rocks.catalog.SstCatalog;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -11,8 +12,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.LevelMetaData;
-import org.rocksdb.RocksDB;
 import org.rocksdb.SstFileMetaData;
 
 /**
@@ -47,13 +46,13 @@ final class DeletedSpace {
 
   private record Garbage(SparseRange range, double bytes) {}
 
-  private final RocksDB database;
+  private final SstCatalog catalog;
   private final ColumnFamilyHandle[] families;
   private final RangeEstimates estimates;
   private final Queue<Span> deletedRanges = new LinkedBlockingQueue<>(MAX_NOTED);
 
-  DeletedSpace(RocksDB database, ColumnFamilyHandle[] families, RangeEstimates estimates) {
-    this.database = database;
+  DeletedSpace(SstCatalog catalog, ColumnFamilyHandle[] families, RangeEstimates estimates) {
+    this.catalog = catalog;
     this.families = families;
     this.estimates = estimates;
   }
@@ -72,7 +71,7 @@ final class DeletedSpace {
     }
     List<Garbage> found = new ArrayList<>();
     for (Cf cf : Cf.data()) {
-      for (SstFileMetaData file : candidates(cf)) {
+      for (SstFileMetaData file : catalog.mostTombstones(families[cf.ordinal()], CANDIDATES)) {
         Span span = new Span(cf, file.smallestKey(), Bytes.next(file.largestKey()));
         long entries = estimates.keys(families[cf.ordinal()], span.start(), span.end());
         double share = Math.min(1, file.numDeletions() / (double) Math.max(1, entries));
@@ -84,17 +83,6 @@ final class DeletedSpace {
       }
     }
     return found.stream().max(Comparator.comparingDouble(Garbage::bytes)).map(Garbage::range);
-  }
-
-  /** RocksDB drops the tombstones of the last level by itself, once no snapshot needs them. */
-  private List<SstFileMetaData> candidates(Cf cf) {
-    List<LevelMetaData> levels = database.getColumnFamilyMetaData(families[cf.ordinal()]).levels();
-    return levels.subList(0, levels.size() - 1).stream()
-        .flatMap(level -> level.files().stream())
-        .filter(file -> file.numDeletions() > 0 && !file.beingCompacted())
-        .sorted(Comparator.comparingLong(SstFileMetaData::numDeletions).reversed())
-        .limit(CANDIDATES)
-        .toList();
   }
 
   private long fileBytes(Span span) {

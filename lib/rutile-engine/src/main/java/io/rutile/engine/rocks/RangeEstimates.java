@@ -3,7 +3,8 @@ package io.rutile.engine.rocks;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionCost;
-import io.rutile.engine.rocks.FileSummaries.Summary;
+import io.rutile.engine.rocks.catalog.SstCatalog;
+import io.rutile.engine.rocks.catalog.SstSummary;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -21,10 +22,10 @@ final class RangeEstimates {
 
   private final RocksDB database;
   private final RocksMetrics metrics;
-  private final FileSummaries summaries;
+  private final SstCatalog catalog;
 
-  RangeEstimates(RocksDB database, RocksMetrics metrics, FileSummaries summaries) {
-    this.summaries = summaries;
+  RangeEstimates(RocksDB database, RocksMetrics metrics, SstCatalog catalog) {
+    this.catalog = catalog;
     this.database = database;
     this.metrics = metrics;
   }
@@ -52,7 +53,7 @@ final class RangeEstimates {
       long allFiles = fileBytes(family, Bytes.EMPTY, Bytes.EMPTY);
       blobs = Math.round(blobs * Math.min(1, inFiles / (double) Math.max(1, allFiles)));
     }
-    return inMemory + prorate(family, start, end, inFiles, Summary::rawBytes) + blobs;
+    return inMemory + prorate(family, start, end, inFiles, SstSummary::rawBytes) + blobs;
   }
 
   /** Bytes of the range in SST files, as they are on disk. */
@@ -62,7 +63,7 @@ final class RangeEstimates {
 
   CompactionCost cost(ColumnFamilyHandle family, byte[] start, byte[] end) {
     return new CompactionCost(
-        fileBytes(family, start, end), summaries.of(family, start, end).fileBytes());
+        fileBytes(family, start, end), catalog.summary(family, start, end).fileBytes());
   }
 
   /** Entries in memtables, by RocksDB's estimate. */
@@ -76,7 +77,7 @@ final class RangeEstimates {
   /** Entries other than tombstones. */
   long keys(ColumnFamilyHandle family, byte[] start, byte[] end) {
     return keysInMemory(family, start, end)
-        + prorate(family, start, end, fileBytes(family, start, end), Summary::puts);
+        + prorate(family, start, end, fileBytes(family, start, end), SstSummary::puts);
   }
 
   /** The share of a property of the files that overlap the range, by the bytes it has of them. */
@@ -85,11 +86,11 @@ final class RangeEstimates {
       byte[] start,
       byte[] end,
       long fileBytes,
-      ToLongFunction<Summary> property) {
+      ToLongFunction<SstSummary> property) {
     if (fileBytes == 0) {
       return 0;
     }
-    Summary files = summaries.of(family, start, end);
+    SstSummary files = catalog.summary(family, start, end);
     return Math.round(
         property.applyAsLong(files) * (fileBytes / (double) Math.max(1, files.fileBytes())));
   }

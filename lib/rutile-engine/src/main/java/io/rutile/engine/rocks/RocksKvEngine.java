@@ -23,6 +23,7 @@ import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.catalog.SstCatalog;
 import io.rutile.engine.rocks.ffi.CorruptionReports;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.PerfContext;
@@ -106,9 +107,9 @@ public final class RocksKvEngine implements KvEngine {
     this.lookups = new KeyLookups(name, database, families);
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
     this.metrics = new RocksMetrics(database, families, options);
-    this.estimates =
-        new RangeEstimates(database, metrics, new FileSummaries(path, database, options::forFiles));
-    this.deleted = new DeletedSpace(database, families, estimates);
+    SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
+    this.estimates = new RangeEstimates(database, metrics, catalog);
+    this.deleted = new DeletedSpace(catalog, families, estimates);
     this.blobs = new BlobGarbage(database, families);
     this.live = new LiveOptions(database, families, options, config);
     this.wal = new WalBypass(database, families, options.flushed());
@@ -118,7 +119,7 @@ public final class RocksKvEngine implements KvEngine {
     this.blocks =
         new BlockReader(
             new BlockReader.Source(
-                path, database, scanned, options.blockCache(), options::forFiles, files));
+                path, database, catalog, scanned, options.blockCache(), options::forFiles, files));
     blocks.setEnabled(config.blockReader());
     this.integrity =
         new RocksIntegrity(

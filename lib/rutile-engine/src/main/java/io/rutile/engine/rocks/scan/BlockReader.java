@@ -6,6 +6,7 @@ import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.catalog.SstCatalog;
 import io.rutile.engine.rocks.ffi.LevelFiles;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import java.nio.file.Path;
@@ -54,6 +55,7 @@ public final class BlockReader implements AutoCloseable {
   public record Source(
       Path directory,
       RocksDB database,
+      SstCatalog catalog,
       Map<Cf, ColumnFamilyHandle> families,
       Cache blockCache,
       Supplier<Options> fileOptions,
@@ -67,7 +69,7 @@ public final class BlockReader implements AutoCloseable {
 
   private final RocksDB database;
   private final Map<Cf, Family> families = new EnumMap<>(Cf.class);
-  private final FileLists lists;
+  private final SstCatalog catalog;
   private final SstFileCache files;
   private final FileTimestamps timestamps;
   private final Supplier<CompletableFuture<Boolean>> selfCheck;
@@ -81,7 +83,7 @@ public final class BlockReader implements AutoCloseable {
   BlockReader(Source source, Supplier<CompletableFuture<Boolean>> selfCheck) {
     this.database = source.database();
     this.selfCheck = selfCheck;
-    this.lists = new FileLists(database);
+    this.catalog = source.catalog();
     source
         .families()
         .forEach((cf, handle) ->
@@ -89,7 +91,7 @@ public final class BlockReader implements AutoCloseable {
                 cf,
                 new Family(handle, new RangeTombstones(cf, database, handle), new ScanBackoff())));
     this.files = new SstFileCache(source);
-    this.timestamps = new FileTimestamps(files);
+    this.timestamps = new FileTimestamps(catalog, files);
   }
 
   /**
@@ -184,7 +186,7 @@ public final class BlockReader implements AutoCloseable {
       org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions().setFillCache(how.fillCache());
       with.add(reads);
       long sequence = snapshot.getSequenceNumber();
-      for (LevelFiles level : lists.of(family.handle, lower, upper, how.around())) {
+      for (LevelFiles level : catalog.levels(family.handle, lower, upper, how.around())) {
         for (List<String> overlapping : level.runs(lower, upper)) {
           List<String> names = timestamps.newerThan(how.afterTs(), overlapping);
           if (names.isEmpty()) {

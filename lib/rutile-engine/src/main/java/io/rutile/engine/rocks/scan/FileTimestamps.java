@@ -4,9 +4,9 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.memory.OffHeap;
+import io.rutile.engine.rocks.catalog.SstCatalog;
+import io.rutile.engine.rocks.catalog.SstCatalog.Newest;
 import java.util.List;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import org.rocksdb.ReadOptions;
 
 /**
@@ -17,23 +17,13 @@ import org.rocksdb.ReadOptions;
  * <p>Thread-safe.
  */
 final class FileTimestamps {
-  private static final int CACHED_MAX = 1 << 16;
+  private static final Newest UNKNOWN = new Newest(TimeStamp.MAX, true);
 
-  /**
-   * @param complete whether all keys were read; otherwise the file may have newer ones
-   */
-  private record Newest(long timestamp, boolean complete) {
-    static final Newest UNKNOWN = new Newest(TimeStamp.MAX, true);
-
-    boolean isAfter(long other) {
-      return Long.compareUnsigned(timestamp, other) > 0;
-    }
-  }
-
+  private final SstCatalog catalog;
   private final SstFileCache files;
-  private final ConcurrentMap<String, Newest> byName = new ConcurrentHashMap<>();
 
-  FileTimestamps(SstFileCache files) {
+  FileTimestamps(SstCatalog catalog, SstFileCache files) {
+    this.catalog = catalog;
     this.files = files;
   }
 
@@ -43,13 +33,10 @@ final class FileTimestamps {
   }
 
   private boolean isNewer(String name, long afterTs) {
-    Newest newest = byName.get(name);
+    Newest newest = catalog.newest(name);
     if (newest == null || !(newest.complete() || newest.isAfter(afterTs))) {
       newest = read(name, afterTs);
-      if (byName.size() >= CACHED_MAX) {
-        byName.clear();
-      }
-      byName.put(name, newest);
+      catalog.setNewest(name, newest);
     }
     return newest.isAfter(afterTs);
   }
@@ -68,7 +55,7 @@ final class FileTimestamps {
       }
       return new Newest(newest, true);
     } catch (FallbackException e) {
-      return Newest.UNKNOWN;
+      return UNKNOWN;
     }
   }
 

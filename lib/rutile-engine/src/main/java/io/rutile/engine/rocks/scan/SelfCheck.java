@@ -7,6 +7,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.rocks.catalog.SstCatalog;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -110,6 +111,7 @@ final class SelfCheck {
                   new BlockReader.Source(
                       DIRECTORY,
                       database,
+                      new SstCatalog(DIRECTORY, database, () -> new Options().setEnv(memory)),
                       Map.of(Cf.DEFAULT, database.getDefaultColumnFamily()),
                       cache,
                       () -> new Options().setEnv(memory),

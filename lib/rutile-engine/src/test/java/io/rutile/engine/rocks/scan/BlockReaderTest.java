@@ -10,6 +10,7 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.engine.rocks.catalog.SstCatalog;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -133,6 +134,7 @@ class BlockReaderTest {
             new BlockReader.Source(
                 directory,
                 database,
+                new SstCatalog(directory, database, Options::new),
                 Map.of(Cf.DEFAULT, database.getDefaultColumnFamily()),
                 cache,
                 Options::new,
