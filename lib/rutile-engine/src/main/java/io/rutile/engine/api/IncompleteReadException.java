@@ -7,7 +7,7 @@ package io.rutile.engine.api;
 public final class IncompleteReadException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  IncompleteReadException() {
+  public IncompleteReadException() {
     super("the read needs disk I/O or exceeds its work budget", null, false, false);
   }
 }

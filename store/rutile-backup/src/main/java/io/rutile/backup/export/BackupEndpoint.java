@@ -17,6 +17,7 @@ import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.groups.BackgroundQuota;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -60,6 +61,7 @@ public final class BackupEndpoint {
       Store store,
       KvEngine engine,
       ConcurrencyView concurrency,
+      BackgroundQuota quota,
       APIVersion apiVersion,
       Path folder,
       Clock clock,

@@ -81,7 +81,8 @@ final class RegionExport {
     if (!task.request().getIsRawKv()) {
       checkLocks(snapshot);
     }
-    return format.rows(snapshot, part.range(), nowSeconds, memory);
+    Rows rows = format.rows(snapshot, part.range(), nowSeconds, memory);
+    return new PacedRows(rows, task.parts().quota(), task.parts().clock());
   }
 
   private static File checksum(Rows rows) {

@@ -24,6 +24,7 @@ final class BackgroundBudget {
 
   private static final double TOLERANCE = 2;
   private static final int CUT = 8;
+  private static final double MIN_CPU_SHARE = 1 / 16.0;
   private static final double GROWTH = 1.2;
 
   /** Per second; it doubles the usual p99 in four minutes. */
@@ -55,6 +56,13 @@ final class BackgroundBudget {
       bytesPerSecond = grown > MAX_BYTES_PER_SECOND ? UNLIMITED : grown;
     }
     return bytesPerSecond;
+  }
+
+  /** The share of the machine's CPU that matches a budget; 0 for no limit. */
+  static double cpuShare(long bytesPerSecond) {
+    return bytesPerSecond == UNLIMITED
+        ? 0
+        : Math.max(MIN_CPU_SHARE, bytesPerSecond / (double) MAX_BYTES_PER_SECOND);
   }
 
   private void follow(double p99Seconds) {

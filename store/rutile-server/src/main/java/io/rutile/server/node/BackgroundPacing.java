@@ -7,11 +7,15 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.store.transport.GrpcRaftTransport;
+import io.rutile.txn.groups.BackgroundQuota;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Set;
 
-/** Holds compactions and outgoing snapshots to a {@link BackgroundBudget}. Owned by its thread. */
+/**
+ * Holds compactions, outgoing snapshots, GC, backups and long reads to a {@link BackgroundBudget}.
+ * Owned by its thread.
+ */
 final class BackgroundPacing {
   /** Requests whose latency says how the store is doing: they are short, and wait for no lock. */
   private static final Set<String> FOREGROUND =
@@ -21,12 +25,18 @@ final class BackgroundPacing {
   private final LiveConfig live;
   private final KvEngine engine;
   private final GrpcRaftTransport transport;
+  private final BackgroundQuota quota;
   private final BackgroundBudget budget = new BackgroundBudget();
   private final Gauge gauge;
   private long[] countsBefore = {};
 
   BackgroundPacing(
-      MetricRegistry metrics, LiveConfig live, KvEngine engine, GrpcRaftTransport transport) {
+      MetricRegistry metrics,
+      LiveConfig live,
+      KvEngine engine,
+      GrpcRaftTransport transport,
+      BackgroundQuota quota) {
+    this.quota = quota;
     this.metrics = metrics;
     this.live = live;
     this.engine = engine;
@@ -55,6 +65,7 @@ final class BackgroundPacing {
     gauge.set(rate);
     engine.paceCompactions(rate);
     transport.paceSnapshots(rate);
+    quota.pace(BackgroundBudget.cpuShare(rate) * Runtime.getRuntime().availableProcessors());
   }
 
   private long[] lastSecond(Histogram durations) {

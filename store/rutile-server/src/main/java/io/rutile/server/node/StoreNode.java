@@ -50,6 +50,7 @@ import io.rutile.store.StoreIdentity;
 import io.rutile.store.StoreOptions;
 import io.rutile.store.transport.ClusterIdHeader;
 import io.rutile.store.transport.GrpcRaftTransport;
+import io.rutile.txn.groups.BackgroundQuota;
 import io.rutile.txn.pool.TaskPools;
 import io.rutile.txn.scheduler.EngineFlowControl;
 import io.rutile.txn.storage.StorageOptions;
@@ -259,7 +260,8 @@ public final class StoreNode implements AutoCloseable {
     var safePoints = GcWiring.forCollection(pd, config.storage().api(), pdMemory.kept());
     hooks.bindCollection(GcWiring.start(storage, store, data.filter(), imports, safePoints, live));
     serve(server, store, storage, data, wire, movement);
-    opened(new BackgroundPacing(metrics, live, data.engine(), transport).start(clock));
+    BackgroundQuota quota = storage.resourceGroups().quota();
+    opened(new BackgroundPacing(metrics, live, data.engine(), transport, quota).start(clock));
     dashboard.bind(activity(store, movement));
     knownStores.bind(gateway::allStores);
     readiness.require("store_healthy", () -> store.failure().isEmpty());

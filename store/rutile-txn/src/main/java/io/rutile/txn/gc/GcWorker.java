@@ -9,6 +9,7 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
    * What the worker works with.
    *
    * @param worker a pool of one thread
+   * @param scans runs the steps that read and delete, on {@code worker}
    * @param local the regions of which this store has a peer
    * @param filter drops versions in {@code engine}'s compactions
    */
@@ -38,6 +40,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
       KvEngine engine,
       VersionFilter filter,
       TaskPool worker,
+      Executor scans,
       Clock clock,
       Timers timers,
       MetricRegistry metrics) {}
@@ -75,7 +78,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     RateLimiter limiter =
         new RateLimiter(() -> this.settings.maxWriteBytesPerSecond(), parts.clock());
     this.metrics = new GcMetrics(parts.metrics());
-    this.remover = new LocalRemover(parts.engine(), parts.worker(), limiter, parts.timers());
+    this.remover = new LocalRemover(parts.engine(), parts.scans(), limiter, parts.timers());
     this.compactions =
         new CompactionScheduler(
             new CompactionScheduler.Parts(

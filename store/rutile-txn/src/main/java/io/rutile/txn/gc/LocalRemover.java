@@ -6,10 +6,9 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.region.Modify;
-import io.rutile.txn.pool.Priority;
-import io.rutile.txn.pool.TaskPool;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
@@ -35,11 +34,11 @@ public final class LocalRemover {
   }
 
   private final KvEngine engine;
-  private final TaskPool worker;
+  private final Executor worker;
   private final RateLimiter limiter;
   private final Timers timers;
 
-  LocalRemover(KvEngine engine, TaskPool worker, RateLimiter limiter, Timers timers) {
+  LocalRemover(KvEngine engine, Executor worker, RateLimiter limiter, Timers timers) {
     this.engine = engine;
     this.worker = worker;
     this.limiter = limiter;
@@ -82,9 +81,9 @@ public final class LocalRemover {
   /** Runs {@code next} on the worker after a delay, which may be zero. */
   public void after(long nanos, Runnable next) {
     if (nanos <= 0) {
-      worker.resume(Priority.LOW, next);
+      worker.execute(next);
     } else {
-      timers.after(nanos, () -> worker.resume(Priority.LOW, next));
+      timers.after(nanos, () -> worker.execute(next));
     }
   }
 }

@@ -4,19 +4,28 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.txn.pool.Priority;
+import io.rutile.txn.pool.TaskPool;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * How much processor time background work may take. Time that is taken is paid for afterwards: who
- * comes while there is a debt waits until it is paid back. The rate falls from its limit to one
- * processor while the whole store takes 60 to 70 % of the machine, and recovers by a tenth at a
- * time. Rules and figures are TiKV's.
+ * Limits the CPU time of background work. Time is charged after it was used, and steps queue while
+ * there is a debt. Each step prepays an estimate, so that a queue is not released all at once.
  *
- * <p>Time is taken from the clock: a task that waits for the disk pays for that, too. Safe for use
- * by any thread.
+ * <p>Two limits apply. TiKV's covers the background jobs of resource groups: it falls to one core
+ * while the store uses 60 to 70% of the machine, and recovers by a tenth at a time. The {@linkplain
+ * #pace pace} is set while foreground requests are slow, and also covers long reads, GC and
+ * backups.
+ *
+ * <p>Time is elapsed time, so a step also pays for disk waits. Thread-safe.
  */
-final class BackgroundQuota {
+public final class BackgroundQuota {
   private static final int WAITING_MAX = 10_000;
   private static final double TIGHTEN_FROM = 0.6;
   private static final double TIGHTEST_FROM = 0.7;
@@ -25,13 +34,33 @@ final class BackgroundQuota {
   private static final double PERCENT = 100;
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
+  /** The least that a step costs, for its handoffs. */
+  private static final long MIN_STEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
+
+  /** Under a pace, unused time is saved for this long, and a debt is repaid within that long. */
+  private static final long PACED_SAVINGS_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private static final long PACED_DEBT_NANOS = 5 * SECOND;
+  private static final int ESTIMATE_WEIGHT = 8;
+
   private final Clock clock;
   private final Timers timers;
   private final double cores;
-  private final AtomicInteger waiting = new AtomicInteger();
+
   private final CompatCounter.Child taken;
 
-  /** The most that the rate may be, in processors; guarded by this, as all below. */
+  /** In cores; 0 for none. */
+  private volatile double pace;
+
+  /** Guarded by {@code this}, like all below. The two queues alternate, so neither starves. */
+  private final Queue<Runnable> requests = new ArrayDeque<>();
+
+  private final Queue<Runnable> jobs = new ArrayDeque<>();
+  private boolean jobIsNext;
+  private double estimateNanos = MIN_STEP_NANOS;
+  private double prepaidNanos;
+
+  /** The most that the rate may be, in cores. */
   private double most;
 
   private double rate;
@@ -60,9 +89,19 @@ final class BackgroundQuota {
         .callback(() -> rate() * PERCENT);
   }
 
-  /** Processors that may be taken. */
+  /** The cores that may be used. */
   synchronized double rate() {
-    return rate;
+    return isPaced() ? Math.min(rate, pace) : rate;
+  }
+
+  /** Holds background work to this many cores; 0 lifts the pace. */
+  public synchronized void pace(double cores) {
+    fill();
+    pace = cores;
+  }
+
+  public boolean isPaced() {
+    return pace > 0;
   }
 
   /**
@@ -89,22 +128,78 @@ final class BackgroundQuota {
     }
   }
 
+  /** Runs a request's step now or later; false if too many are waiting. */
   boolean admit(Runnable step) {
-    long delay = delayNanos();
-    if (delay == 0) {
-      step.run();
-      return true;
+    return admit(requests, step);
+  }
+
+  /** Runs the steps of one of the store's own jobs on a pool, at the pace while there is one. */
+  public Executor pacing(TaskPool pool) {
+    return step -> {
+      if (!isPaced() || !admit(jobs, () -> pool.resume(Priority.LOW, metered(step)))) {
+        pool.resume(Priority.LOW, step);
+      }
+    };
+  }
+
+  /** For a job that has a thread to block: completes when it may continue after this much work. */
+  public CompletableFuture<Void> afterWorking(long nanos) {
+    CompletableFuture<Void> turn = new CompletableFuture<>();
+    if (isPaced()) {
+      take(nanos);
+      if (admit(jobs, () -> turn.complete(null))) {
+        return turn;
+      }
     }
-    if (waiting.incrementAndGet() > WAITING_MAX) {
-      waiting.decrementAndGet();
+    turn.complete(null);
+    return turn;
+  }
+
+  private boolean admit(Queue<Runnable> queue, Runnable step) {
+    synchronized (this) {
+      boolean first = !hasWaiting();
+      if (!first || !tryPrepay()) {
+        if (first) {
+          releaseLater();
+        }
+        return queue.size() < WAITING_MAX && queue.add(step);
+      }
+    }
+    step.run();
+    return true;
+  }
+
+  private void release() {
+    List<Runnable> due = new ArrayList<>();
+    synchronized (this) {
+      while (hasWaiting() && tryPrepay()) {
+        boolean job = requests.isEmpty() || (jobIsNext && !jobs.isEmpty());
+        due.add((job ? jobs : requests).remove());
+        jobIsNext = !job;
+      }
+      if (hasWaiting()) {
+        releaseLater();
+      }
+    }
+    due.forEach(Runnable::run);
+  }
+
+  private boolean hasWaiting() {
+    return !requests.isEmpty() || !jobs.isEmpty();
+  }
+
+  /** Looks again within a second, since the rate may have risen by then. */
+  private void releaseLater() {
+    timers.after(Math.min(SECOND, (long) Math.ceil(-savedNanos / rate())), this::release);
+  }
+
+  private boolean tryPrepay() {
+    fill();
+    if (savedNanos < 0) {
       return false;
     }
-    timers.after(
-        delay,
-        () -> {
-          waiting.decrementAndGet();
-          step.run();
-        });
+    savedNanos -= estimateNanos;
+    prepaidNanos += estimateNanos;
     return true;
   }
 
@@ -122,18 +217,21 @@ final class BackgroundQuota {
   private synchronized void take(long nanos) {
     taken.add(TimeUnit.NANOSECONDS.toMicros(nanos));
     fill();
-    savedNanos -= nanos;
+    long cost = Math.max(nanos, MIN_STEP_NANOS);
+    double refund = Math.min(prepaidNanos, estimateNanos);
+    prepaidNanos -= refund;
+    savedNanos += refund - cost;
+    estimateNanos += (Math.min(cost, SECOND) - estimateNanos) / ESTIMATE_WEIGHT;
   }
 
-  private synchronized long delayNanos() {
-    fill();
-    return savedNanos >= 0 ? 0 : (long) Math.ceil(-savedNanos / rate);
-  }
-
-  /** What was not taken is saved for a second at most. */
   private void fill() {
     long now = clock.monotonicNanos();
-    savedNanos = Math.min(rate * SECOND, savedNanos + (now - filledNanos) * rate);
+    double cores = rate();
+    savedNanos += (now - filledNanos) * cores;
+    savedNanos =
+        isPaced()
+            ? Math.clamp(savedNanos, -cores * PACED_DEBT_NANOS, cores * PACED_SAVINGS_NANOS)
+            : Math.min(savedNanos, cores * SECOND);
     filledNanos = now;
   }
 }

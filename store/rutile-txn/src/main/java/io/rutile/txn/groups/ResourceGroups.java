@@ -101,6 +101,10 @@ public final class ResourceGroups {
     quota.adjust(load);
   }
 
+  public BackgroundQuota quota() {
+    return quota;
+  }
+
   /** Processors that background work may take. */
   double limit() {
     return quota.rate();

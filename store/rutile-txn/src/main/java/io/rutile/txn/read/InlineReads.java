@@ -23,9 +23,6 @@ public final class InlineReads {
   /** The most keys or ranges that a short read asks for. */
   public static final int KEYS_MAX = 128;
 
-  /** The work budget, in {@link WatchedSnapshot} checks: one per batch or few hundred entries. */
-  private static final int CHECKS_MAX = 16;
-
   private static final int SCAN_ROWS_MAX = 64;
 
   /** An abandoned attempt adds this to the debt, and a completed one takes one off. */
@@ -59,18 +56,7 @@ public final class InlineReads {
 
   /** The snapshot for a cache-only command, which is abandoned if it exceeds the work budget. */
   public static RegionSnapshot budgeted(RegionSnapshot snapshot) {
-    return new WatchedSnapshot(snapshot, withBudget(() -> {}));
-  }
-
-  /** A {@link WatchedSnapshot} check that also abandons the read when its budget is spent. */
-  static Runnable withBudget(Runnable check) {
-    int[] checks = {0};
-    return () -> {
-      check.run();
-      if (++checks[0] > CHECKS_MAX) {
-        throw CacheOnlyReads.abandon();
-      }
-    };
+    return new WatchedSnapshot(snapshot, new WorkBudget(() -> {}));
   }
 
   boolean admits(List<? extends Read<?>> reads, Turn turn, Asker asker) {

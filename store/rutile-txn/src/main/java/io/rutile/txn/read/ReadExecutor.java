@@ -33,7 +33,9 @@ import org.jspecify.annotations.Nullable;
  * to be waited for (read index, a follower that lags), the thread goes on with other tasks and the
  * read resumes as a task of its own.
  *
- * <p>A short read first tries to run {@linkplain InlineReads inline}, on the calling thread.
+ * <p>A short read first tries to run {@linkplain InlineReads inline}, on the calling thread. While
+ * background work is paced, a read on the pool has a {@link WorkBudget} too, and starts again as
+ * background work if it exceeds it.
  *
  * <p>A read ends early, in the midst of its loops, when its deadline has passed, when its client is
  * gone ({@link Asker}), and when the store stops.
@@ -133,19 +135,19 @@ public final class ReadExecutor {
    * gets the outcome of each read exactly once.
    */
   public <R> void executeAll(List<Read<R>> reads, Sink<R> sink) {
-    Group<R> group = new Group<>(gate, reads, sink, Asker.current());
     Context context = reads.getFirst().context();
     RegionContext regionContext = withDeadline(context, clock);
     Turn turn = groups.turn(context);
+    Group<R> group = new Group<>(gate, reads, sink, Asker.current(), turn.priority());
     RegionErrorException busy = refusal(context);
     if (busy != null) {
       group.failAll(busy);
     } else if (inline.admits(reads, turn, group.asker)) {
-      runInline(group, regionContext, turn.priority());
-    } else if (!turn.background()) {
-      enter(group, regionContext, pool, turn.priority());
-    } else if (!groups.admit(() -> enter(group, regionContext, metered, turn.priority()))) {
-      group.failAll(RegionErrors.serverIsBusy(BUSY));
+      runInline(group, regionContext);
+    } else if (turn.background()) {
+      enterBackground(group, regionContext);
+    } else {
+      enter(group, regionContext, pool);
     }
   }
 
@@ -154,23 +156,30 @@ public final class ReadExecutor {
     return groups.turn(context);
   }
 
-  private <R> void runInline(Group<R> group, RegionContext context, Priority priority) {
+  private <R> void runInline(Group<R> group, RegionContext context) {
     long began = clock.monotonicNanos();
-    CompletableFuture<RegionSnapshot> snapshot = prepare(group, context, pool, priority);
+    CompletableFuture<RegionSnapshot> snapshot = prepare(group, context, pool);
     if (snapshot != null) {
       finish(group, context, snapshot, true);
       if (group.isEmpty()) {
         inline.onCompleted();
       } else {
         inline.onAbandoned();
-        enter(group, context, pool, priority);
+        enter(group, context, pool);
       }
     }
     group.asker.chargeInline(clock.monotonicNanos() - began);
   }
 
-  private <R> void enter(Group<R> group, RegionContext context, TaskPool pool, Priority priority) {
-    if (!pool.offer(priority, () -> start(group, context, pool, priority))) {
+  private <R> void enterBackground(Group<R> group, RegionContext context) {
+    group.background = true;
+    if (!groups.admit(() -> enter(group, context, metered))) {
+      group.failAll(RegionErrors.serverIsBusy(BUSY));
+    }
+  }
+
+  private <R> void enter(Group<R> group, RegionContext context, TaskPool pool) {
+    if (!pool.offer(group.priority, () -> start(group, context, pool))) {
       group.failAll(RegionErrors.serverIsBusy(BUSY));
     }
   }
@@ -194,11 +203,11 @@ public final class ReadExecutor {
             .build());
   }
 
-  private <R> void start(Group<R> group, RegionContext context, TaskPool pool, Priority priority) {
+  private <R> void start(Group<R> group, RegionContext context, TaskPool pool) {
     if (uselessness(group, context) == null) {
       group.first().awaitRoom();
     }
-    CompletableFuture<RegionSnapshot> snapshot = prepare(group, context, pool, priority);
+    CompletableFuture<RegionSnapshot> snapshot = prepare(group, context, pool);
     if (snapshot != null) {
       finish(group, context, snapshot, false);
     }
@@ -209,7 +218,7 @@ public final class ReadExecutor {
    * reads were refused, or will resume on the pool when the snapshot arrives.
    */
   private <R> @Nullable CompletableFuture<RegionSnapshot> prepare(
-      Group<R> group, RegionContext context, TaskPool pool, Priority priority) {
+      Group<R> group, RegionContext context, TaskPool pool) {
     RegionErrorException useless = uselessness(group, context);
     if (useless != null) {
       group.failAll(useless);
@@ -225,8 +234,8 @@ public final class ReadExecutor {
       return snapshot;
     }
     group.settled();
-    snapshot.whenComplete(
-        (taken, failure) -> pool.resume(priority, () -> finish(group, context, snapshot, false)));
+    snapshot.whenComplete((taken, failure) ->
+        pool.resume(group.priority, () -> finish(group, context, snapshot, false)));
     return null;
   }
 
@@ -243,11 +252,21 @@ public final class ReadExecutor {
       } else {
         Runnable check = () -> check(group, context);
         group.read(
-            snapshot, gathered, cacheOnly ? InlineReads.withBudget(check) : check, cacheOnly);
+            snapshot,
+            gathered,
+            cacheOnly || mayBePaced(group) ? new WorkBudget(check) : check,
+            cacheOnly);
       }
     } catch (CompletionException e) {
       group.failAll(cause(e));
     }
+    if (!cacheOnly && !group.isEmpty()) {
+      enterBackground(group, context);
+    }
+  }
+
+  private boolean mayBePaced(Group<?> group) {
+    return groups.quota().isPaced() && !group.background && group.priority != Priority.HIGH;
   }
 
   private void check(Group<?> group, RegionContext context) {
@@ -277,11 +296,14 @@ public final class ReadExecutor {
     private final List<Read<R>> reads;
     private final Sink<R> sink;
     private final Asker asker;
+    private final Priority priority;
+    private boolean background;
 
     /** Positions of the reads that are open, in order. */
     private int[] open;
 
-    Group(RegionGate gate, List<Read<R>> reads, Sink<R> sink, Asker asker) {
+    Group(RegionGate gate, List<Read<R>> reads, Sink<R> sink, Asker asker, Priority priority) {
+      this.priority = priority;
       this.gate = gate;
       this.reads = reads;
       this.sink = sink;
@@ -318,7 +340,7 @@ public final class ReadExecutor {
       }
     }
 
-    /** Answers all reads, or leaves them open from the first cache-only one that is abandoned. */
+    /** Answers all reads, or leaves them open from the first one that is abandoned. */
     void read(RegionSnapshot taken, RequestMemory memory, Runnable check, boolean cacheOnly) {
       PrefetchedSnapshot prefetched = cacheOnly ? null : prefetch(taken);
       RegionSnapshot snapshot = prefetched == null ? new WatchedSnapshot(taken, check) : prefetched;
@@ -334,15 +356,19 @@ public final class ReadExecutor {
               cacheOnly
                   ? CacheOnlyReads.call(() -> read.read(snapshot, memory))
                   : read.read(snapshot, memory);
-        } catch (IncompleteReadException e) {
-          open = Arrays.copyOfRange(open, position, open.length);
-          sink.settled();
-          return;
         } catch (RuntimeException | Error e) {
+          if (e instanceof IncompleteReadException || isSpent(check)) {
+            leaveOpen(position);
+            return;
+          }
           memory.close();
           refuse(index, gate.onReadFailure(taken.regionId(), e));
           sink.settled();
           continue;
+        }
+        if (isSpent(check)) {
+          leaveOpen(position);
+          return;
         }
         // The writer accounts for a large response from here on, so the next read starts at zero.
         boolean large = memory.isLarge();
@@ -355,6 +381,15 @@ public final class ReadExecutor {
         }
       }
       end();
+    }
+
+    private static boolean isSpent(Runnable check) {
+      return check instanceof WorkBudget budget && budget.isSpent();
+    }
+
+    private void leaveOpen(int position) {
+      open = Arrays.copyOfRange(open, position, open.length);
+      sink.settled();
     }
 
     /**

@@ -290,6 +290,7 @@ public final class TxnStorage implements AutoCloseable {
                 options.engine(),
                 filter,
                 gcWorker,
+                groups.quota().pacing(gcWorker),
                 options.clock(),
                 options.timers(),
                 options.metrics()),

@@ -150,6 +150,7 @@ class GcWorkerTest {
           sweptAt.add(aim.safePoint());
           return VersionSweep.next(snapshot, from, snapshot.endKey(), aim);
         };
+    QueuePool gcThread = new QueuePool();
     GcWorker worker =
         new GcWorker(
             new GcWorker.Parts(
@@ -157,7 +158,8 @@ class GcWorkerTest {
                 List::of,
                 history.engine,
                 new VersionFilter(),
-                new QueuePool(),
+                gcThread,
+                gcThread,
                 timers,
                 timers,
                 metrics),

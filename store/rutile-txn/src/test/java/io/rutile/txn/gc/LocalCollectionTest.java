@@ -53,6 +53,7 @@ class LocalCollectionTest {
   }
 
   private GcWorker start(GcSettings settings) {
+    QueuePool gcThread = new QueuePool();
     GcWorker worker =
         new GcWorker(
             new GcWorker.Parts(
@@ -60,7 +61,8 @@ class LocalCollectionTest {
                 this::regions,
                 engine,
                 filter,
-                new QueuePool(),
+                gcThread,
+                gcThread,
                 timers,
                 timers,
                 metrics),
@@ -287,6 +289,7 @@ class LocalCollectionTest {
   @Test
   void howMuchMayBeCollectedIsUnknownAtFirstAndAfterForeignData() {
     List<CompletableFuture<SafePoints>> answers = new ArrayList<>();
+    QueuePool gcThread = new QueuePool();
     GcWorker worker =
         new GcWorker(
             new GcWorker.Parts(
@@ -297,7 +300,8 @@ class LocalCollectionTest {
                 List::of,
                 engine,
                 filter,
-                new QueuePool(),
+                gcThread,
+                gcThread,
                 timers,
                 timers,
                 metrics),

@@ -15,6 +15,7 @@ import io.rutile.txn.gc.GcWorker;
 import io.rutile.txn.gc.LocalRegions;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
+import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
@@ -47,6 +48,7 @@ public final class GcFixture {
             engine,
             filter,
             pool,
+            step -> pool.resume(Priority.LOW, step),
             timers,
             timers,
             new MetricRegistry()),

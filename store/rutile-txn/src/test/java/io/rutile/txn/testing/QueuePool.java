@@ -4,9 +4,10 @@ import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.Executor;
 
 /** A pool without threads: tasks run one after the other on the thread that offers the first. */
-public final class QueuePool implements TaskPool {
+public final class QueuePool implements TaskPool, Executor {
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private boolean running;
 
@@ -30,6 +31,11 @@ public final class QueuePool implements TaskPool {
     } finally {
       running = false;
     }
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    resume(Priority.LOW, task);
   }
 
   @Override

@@ -18,6 +18,7 @@ import io.rutile.txn.deadlock.DeadlockTransport;
 import io.rutile.txn.gc.GcWorker;
 import io.rutile.txn.gc.LocalRegions;
 import io.rutile.txn.gc.VersionFilter;
+import io.rutile.txn.groups.BackgroundQuota;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.storage.StorageOptions;
@@ -79,6 +80,10 @@ final class SimUpper implements SimCluster.Upper {
   private record Timer(long atNanos, long number, Runnable task) {}
 
   private static final long COMPACTION_NANOS_MAX = 3 * SimWorld.SECOND;
+  private static final long PACE_NANOS = 5 * SimWorld.SECOND;
+
+  /** Steps take no virtual time, so only a tiny pace makes them wait. */
+  private static final double PACE_CORES = 0.001;
 
   private final int index;
   private final SimPlacement placement;
@@ -146,6 +151,7 @@ final class SimUpper implements SimCluster.Upper {
                 (name, threads, most) -> new Pool(),
                 new MetricRegistry()));
     storage = opened;
+    paceLater(opened.resourceGroups().quota());
     hooks.bind(opened);
     leadership.bind(opened);
     extension.onOpened(
@@ -172,6 +178,16 @@ final class SimUpper implements SimCluster.Upper {
             LocalRegions.LocalRegion.of(
                 region.region(), region.peer().getStoreId(), region.appliedIndex()))
         .toList();
+  }
+
+  /** Background work is paced half of the time. */
+  private void paceLater(BackgroundQuota quota) {
+    after(
+        PACE_NANOS,
+        () -> {
+          quota.pace(quota.isPaced() ? 0 : PACE_CORES);
+          paceLater(quota);
+        });
   }
 
   /** Some files at a time: each record is in one of several. */

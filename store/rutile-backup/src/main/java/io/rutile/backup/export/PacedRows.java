@@ -1,0 +1,43 @@
+package io.rutile.backup.export;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.txn.groups.BackgroundQuota;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Pauses an export between batches while the store paces background work. Owned by its thread. */
+final class PacedRows implements Rows {
+  /** About a megabyte. */
+  private static final int BATCHES_PER_STEP = 16;
+
+  /** A longer step has waited for the external storage, which costs no CPU. */
+  private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private final Rows rows;
+  private final BackgroundQuota quota;
+  private final Clock clock;
+  private long batches;
+  private long stepBeganNanos;
+
+  PacedRows(Rows rows, BackgroundQuota quota, Clock clock) {
+    this.rows = rows;
+    this.quota = quota;
+    this.clock = clock;
+    this.stepBeganNanos = clock.monotonicNanos();
+  }
+
+  @Override
+  public List<Row> next() {
+    if (batches++ % BATCHES_PER_STEP == 0) {
+      long worked = Math.min(clock.monotonicNanos() - stepBeganNanos, MAX_STEP_NANOS);
+      clock.join(quota.afterWorking(worked));
+      stepBeganNanos = clock.monotonicNanos();
+    }
+    return rows.next();
+  }
+
+  @Override
+  public void close() {
+    rows.close();
+  }
+}

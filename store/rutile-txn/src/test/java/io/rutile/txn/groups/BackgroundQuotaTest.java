@@ -1,0 +1,103 @@
+package io.rutile.txn.groups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.clock.ManualTimers;
+import io.rutile.base.metric.MetricRegistry;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class BackgroundQuotaTest {
+  private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
+
+  private final ManualTimers clock = new ManualTimers(1_700_000_000_000L);
+  private final BackgroundQuota quota = new BackgroundQuota(clock, clock, 2, new MetricRegistry());
+  private final Queue<Runnable> admitted = new ArrayDeque<>();
+  private final List<String> ran = new ArrayList<>();
+
+  /** A client that sends its next 5 ms request as soon as it has the answer. */
+  private void request() {
+    Runnable step = quota.metered(() -> work("request"));
+    quota.admit(() ->
+        admitted.add(() -> {
+          step.run();
+          request();
+        }));
+  }
+
+  private void job() {
+    var _ =
+        quota
+            .afterWorking(5 * MILLI)
+            .thenRun(() ->
+                admitted.add(() -> {
+                  work("job");
+                  job();
+                }));
+  }
+
+  private void work(String name) {
+    ran.add(name);
+    clock.advanceNanos(5 * MILLI);
+  }
+
+  /** Returns the most steps that were admitted at once. */
+  private int runSeconds(int seconds) {
+    int most = 0;
+    ran.clear();
+    long end = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(seconds);
+    while (clock.monotonicNanos() < end) {
+      most = Math.max(most, admitted.size());
+      if (admitted.isEmpty()) {
+        clock.advanceNanos(MILLI);
+      } else {
+        admitted.remove().run();
+      }
+    }
+    return most;
+  }
+
+  @Test
+  void manyClientsShareThePaceWithoutBursts() {
+    quota.pace(0.1);
+    IntStream.range(0, 100).forEach(_ -> request());
+    runSeconds(10);
+
+    assertThat(runSeconds(10)).isEqualTo(1);
+    assertThat(ran).hasSizeBetween(190, 210);
+
+    quota.pace(0);
+    runSeconds(2);
+    runSeconds(10);
+    assertThat(ran).hasSizeGreaterThan(1_900);
+  }
+
+  @Test
+  void aJobAndManyRequestsAlternate() {
+    quota.pace(0.1);
+    IntStream.range(0, 100).forEach(_ -> request());
+    job();
+    runSeconds(10);
+    runSeconds(10);
+
+    assertThat(Collections.frequency(ran, "job")).isBetween(90, 110);
+    assertThat(Collections.frequency(ran, "request")).isBetween(90, 110);
+  }
+
+  @Test
+  void oneVeryLongStepHoldsTheOthersUpForSecondsOnly() {
+    quota.pace(0.1);
+    CompletableFuture<Void> turn = quota.afterWorking(TimeUnit.HOURS.toNanos(1));
+    runSeconds(4);
+    assertThat(turn).isNotDone();
+    runSeconds(2);
+    assertThat(turn).isDone();
+  }
+}
