@@ -16,15 +16,17 @@ class OltpBenchTest {
   void everyLoadCompletesTransactions(@TempDir Path directory) {
     CommandRun run;
     try (SmallCluster cluster = new SmallCluster(directory, Map.of())) {
-      String options = " --rows 500 --threads 4 --warmup 1 --duration 1 --rounds 1";
+      String options = " --rows 500 --threads 4 --warmup 1 --duration 1 --rounds 1 --floor";
       run = CommandRun.of(("bench oltp --pd small=" + cluster.endpoint() + options).split(" "));
     }
 
     assertThat(run.exitCode()).as(run.err()).isZero();
     List<String[]> rows = run.out().lines().skip(1).map(line -> line.split(" +")).toList();
     assertThat(rows)
+        .filteredOn(row -> row[1].equals("small"))
         .extracting(row -> row[0])
         .containsExactly("point_select", "read_only", "read_write", "write_only", "hot_row");
+    assertThat(rows).filteredOn(row -> row[1].equals("floor")).hasSize(5);
     assertThat(rows).allSatisfy(row -> assertThat(Double.parseDouble(row[2])).isPositive());
   }
 

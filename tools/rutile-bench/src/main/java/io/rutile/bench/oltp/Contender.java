@@ -28,9 +28,11 @@ record Contender(String name, Database database, Sessions sessions, List<Long> s
   }
 
   private double allocatedBytes() {
-    return storePids.isEmpty()
-        ? Double.NaN
-        : database.stores().stream().mapToDouble(Contender::allocatedBytes).sum();
+    List<Store> stores = storePids.isEmpty() ? List.of() : database.stores();
+    return stores.stream()
+        .mapToDouble(Contender::allocatedBytes)
+        .reduce(Double::sum)
+        .orElse(Double.NaN);
   }
 
   private static double allocatedBytes(Store store) {

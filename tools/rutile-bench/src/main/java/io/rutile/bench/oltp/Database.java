@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Routes requests to the regions of one cluster. Thread-safe; every call blocks. */
 final class Database implements AutoCloseable {
@@ -56,8 +57,13 @@ final class Database implements AutoCloseable {
   private final PdClient pd;
   private final Cluster cluster;
   private final Router router;
+  private final @Nullable String echo;
 
-  Database(String pdAddress) {
+  /**
+   * @param echo the address of an {@link EchoStore} that stands in for all stores, or null
+   */
+  Database(String pdAddress, @Nullable String echo) {
+    this.echo = echo;
     try {
       pd = GrpcPdClient.connect(channels, List.of(pdAddress), Clock.system(), TIMEOUT);
     } catch (RuntimeException e) {
@@ -73,7 +79,7 @@ final class Database implements AutoCloseable {
   }
 
   List<Store> stores() {
-    return PdClient.await(pd.getAllStores(true));
+    return echo != null ? List.of() : PdClient.await(pd.getAllStores(true));
   }
 
   /**
@@ -154,7 +160,9 @@ final class Database implements AutoCloseable {
   }
 
   private String address(Route route) {
-    return Futures.await(router.regions().address(route.leader().getStoreId()));
+    return echo != null
+        ? echo
+        : Futures.await(router.regions().address(route.leader().getStoreId()));
   }
 
   private static Error regionError(Response response) {

@@ -1,7 +1,9 @@
 package io.rutile.bench.oltp;
 
+import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
+import io.rutile.bench.error.BenchException;
 import io.rutile.bench.oltp.Contender.Round;
 import io.rutile.client.internal.route.Futures;
 import java.io.IOException;
@@ -109,6 +111,15 @@ public final class OltpBench implements Callable<Integer> {
   @Option(names = "--no-load", description = "Use the rows that an earlier run inserted.")
   boolean noLoad;
 
+  @Option(
+      names = "--floor",
+      description =
+          "Also measures the floor: a gRPC server that only returns canned responses and syncs"
+              + " writes to a log. It uses the first cluster's PD.")
+  boolean floor;
+
+  private @Nullable Process echo;
+  private @Nullable String firstPd;
   private final List<LocalCluster> started = new CopyOnWriteArrayList<>();
   private final List<Contender> contenders = new ArrayList<>();
 
@@ -127,6 +138,9 @@ public final class OltpBench implements Callable<Integer> {
           contender.sessions().createTables();
           return contender;
         });
+      }
+      if (floor) {
+        startFloor(directory);
       }
       print(Comparison.HEADER);
       loads.forEach(this::compare);
@@ -173,7 +187,20 @@ public final class OltpBench implements Callable<Integer> {
     }
   }
 
+  private synchronized void startFloor(Path directory) throws IOException {
+    echo = EchoStore.spawn(directory.resolve("floor.log"));
+    String echoPort = echo.inputReader().readLine();
+    if (echoPort == null) {
+      throw new BenchException(ErrorCategory.BUG, "the floor's server failed to start");
+    }
+    Database database = new Database(Objects.requireNonNull(firstPd), "127.0.0.1:" + echoPort);
+    add("floor", database, List.of(echo.pid()));
+  }
+
   private synchronized void removeClusters(Path directory) {
+    if (echo != null) {
+      echo.destroyForcibly().onExit().join();
+    }
     started.forEach(LocalCluster::close);
     if (Files.exists(directory)) {
       Directories.delete(directory);
@@ -181,7 +208,11 @@ public final class OltpBench implements Callable<Integer> {
   }
 
   private void connect(String name, String pd, List<Long> storePids) {
-    Database database = new Database(pd);
+    firstPd = Objects.requireNonNullElse(firstPd, pd);
+    add(name, new Database(pd, null), storePids);
+  }
+
+  private void add(String name, Database database, List<Long> storePids) {
     Sessions sessions = new Sessions(database, threads, rows, seed);
     contenders.add(new Contender(name, database, sessions, storePids));
   }
