@@ -1,10 +1,21 @@
 package io.rutile.rpc.channel;
 
+import io.grpc.Attributes;
+import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
+import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.rutile.rpc.netty.EventLoops;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +38,8 @@ public final class ChannelPool implements AutoCloseable {
   private final @Nullable EventLoops loops;
   private final ConcurrentHashMap<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
+  private final Set<Channel> sockets = ConcurrentHashMap.newKeySet();
+
   public ChannelPool(ChannelOptions options) {
     this(options, null);
   }
@@ -47,12 +60,49 @@ public final class ChannelPool implements AutoCloseable {
 
   /** One of several connections to the same address, told apart by {@code number}. */
   public ManagedChannel channel(String address, int number) {
+    return channel(address, Integer.toString(number));
+  }
+
+  /** The connection to the address that is kept for one use. */
+  public ManagedChannel channel(String address, String use) {
     String target = withoutScheme(address);
-    ManagedChannel channel = channels.computeIfAbsent(target + '#' + number, key -> open(target));
+    ManagedChannel channel = channels.computeIfAbsent(target + '#' + use, key -> open(target));
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       channel.resetConnectBackoff();
     }
     return channel;
+  }
+
+  /**
+   * A shortcut for a call that has its connection to itself. No thread may send on the call
+   * meanwhile, and from then on only the shortcut's event loop.
+   *
+   * @return null while gRPC may still retry the call on another connection, and in a pool that
+   *     compresses or has no event loops of its own
+   */
+  public @Nullable DirectSender directSender(ClientCall<?, ?> call) {
+    Attributes transport = call.getAttributes();
+    SocketAddress local = transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
+    if (local == null || options.gzip() != null) {
+      return null;
+    }
+    for (Channel socket : sockets) {
+      ChannelHandlerContext http2 = socket.pipeline().context(Http2ConnectionHandler.class);
+      if (http2 != null
+          && local.equals(socket.localAddress())
+          && Objects.equals(
+              transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), socket.remoteAddress())) {
+        return new DirectSender(http2, ((Http2ConnectionHandler) http2.handler()).connection());
+      }
+    }
+    return null;
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // It is the future that is listened to.
+  private Channel track(Channel socket) {
+    sockets.add(socket);
+    socket.closeFuture().addListener(closed -> sockets.remove(socket));
+    return socket;
   }
 
   /** Strips {@code http://} or {@code https://} and a trailing slash. */
@@ -73,7 +123,8 @@ public final class ChannelPool implements AutoCloseable {
             .flowControlWindow(options.windowBytes())
             .maxInboundMessageSize(options.maxMessageBytes());
     if (loops != null) {
-      builder.eventLoopGroup(loops.group()).channelType(loops.channelType());
+      ChannelFactory<Channel> factory = new ReflectiveChannelFactory<>(loops.channelType());
+      builder.eventLoopGroup(loops.group()).channelFactory(() -> track(factory.newChannel()));
     }
     if (options.ssl() == null) {
       builder.negotiationType(NegotiationType.PLAINTEXT);

@@ -1,5 +1,7 @@
 package io.rutile.rpc.server;
 
+import static io.rutile.rpc.channel.DirectFrames.PREFIX_BYTES;
+
 import io.grpc.Context;
 import io.grpc.ServerStreamTracer;
 import io.netty.buffer.ByteBuf;
@@ -20,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop, except where a method says otherwise.
  */
 public final class DirectStream {
-  /** The compression flag and the length. */
-  static final int PREFIX_BYTES = 5;
 
   private static final Context.Key<DirectStream> KEY = Context.key("rutile-direct-stream");
 
@@ -80,7 +80,7 @@ public final class DirectStream {
         || compresses
         || framedBytes == 0 // gRPC sends the headers with the first message
         || framedBytes != bytesFromGrpc
-        || !connection.reserve(stream, PREFIX_BYTES + (long) size)) {
+        || !connection.reserve(stream, size)) {
       return false;
     }
     connection.send(stream, message.get());

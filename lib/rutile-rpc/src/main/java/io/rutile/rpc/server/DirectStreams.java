@@ -8,11 +8,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
-import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameTypes;
-import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.concurrent.FastThreadLocal;
+import io.rutile.rpc.channel.DirectFrames;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +30,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop.
  */
 final class DirectStreams extends ChannelDuplexHandler {
-  /** Every HTTP/2 peer accepts frames of this size. */
-  private static final int MAX_FRAME_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 
   /** Received bytes are returned to a window when they reach this share of it. */
   private static final int REPAID_SHARE = 8;
@@ -111,7 +108,7 @@ final class DirectStreams extends ChannelDuplexHandler {
   }
 
   private void onData(ByteBuf bytes, int payload) {
-    int start = payload - FrameScanner.HEADER_BYTES;
+    int start = payload - DirectFrames.HEADER_BYTES;
     int length = inbound.length();
     boolean whole = start >= bytes.readerIndex() && length <= bytes.writerIndex() - payload;
     passOn(bytes, start); // Earlier frames may open or close the stream.
@@ -122,7 +119,7 @@ final class DirectStreams extends ChannelDuplexHandler {
     if (whole
         && !grpcMustRead
         && !inbound.hasFlags()
-        && length <= MAX_FRAME_BYTES
+        && length <= DirectFrames.MAX_PAYLOAD_BYTES
         && direct.tryReceive(bytes, payload, length)) {
       bytes.readerIndex(payload + length);
       owedBytes = repay(Http2CodecUtil.CONNECTION_STREAM_ID, owedBytes + length);
@@ -180,31 +177,15 @@ final class DirectStreams extends ChannelDuplexHandler {
     return context().executor().inEventLoop();
   }
 
-  /** Takes room for a DATA frame from the flow-control windows, if it can be sent at once. */
-  boolean reserve(Http2Stream stream, long length) {
-    Http2RemoteFlowController windows = connection.remote().flowController();
-    if (grpcMustWrite
-        || length > MAX_FRAME_BYTES
-        || !stream.state().localSideOpen()
-        || !context().channel().isWritable()
-        || length > windows.windowSize(stream)
-        || length > windows.windowSize(connection.connectionStream())) {
-      return false;
-    }
-    try {
-      windows.incrementWindowSize(stream, (int) -length);
-      windows.incrementWindowSize(connection.connectionStream(), (int) -length);
-    } catch (Http2Exception e) {
-      throw new IllegalStateException("failed to shrink a flow-control window", e);
-    }
-    return true;
+  /** See {@link DirectFrames#reserve}. */
+  boolean reserve(Http2Stream stream, int messageBytes) {
+    return !grpcMustWrite
+        && DirectFrames.reserve(context().channel(), connection, stream, messageBytes);
   }
 
   /** Sends a message for which room is reserved. */
   void send(Http2Stream stream, byte[] message) {
-    ByteBuf frame =
-        frame(Http2FrameTypes.DATA, stream.id(), DirectStream.PREFIX_BYTES + message.length);
-    send(frame.writeByte(0).writeInt(message.length).writeBytes(message));
+    DirectFrames.sendMessage(context(), stream.id(), message);
   }
 
   /** Returns received bytes to the client's window if they are many; the result is still owed. */
@@ -212,22 +193,7 @@ final class DirectStreams extends ChannelDuplexHandler {
     if (owed < repaidAt) {
       return owed;
     }
-    send(frame(Http2FrameTypes.WINDOW_UPDATE, streamId, Integer.BYTES).writeInt(owed));
+    DirectFrames.sendWindowUpdate(context(), streamId, owed);
     return 0;
-  }
-
-  private ByteBuf frame(byte type, int streamId, int length) {
-    return context()
-        .alloc()
-        .ioBuffer(FrameScanner.HEADER_BYTES + length)
-        .writeMedium(length)
-        .writeByte(type)
-        .writeByte(0)
-        .writeInt(streamId);
-  }
-
-  @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel.
-  private void send(ByteBuf frame) {
-    context().writeAndFlush(frame, context().voidPromise());
   }
 }

@@ -1,12 +1,13 @@
 package io.rutile.rpc.server;
 
+import static io.rutile.rpc.channel.DirectFrames.HEADER_BYTES;
+
 import io.netty.buffer.ByteBuf;
 
 /**
  * Follows the frame boundaries in one direction of an HTTP/2 connection. Owned by its event loop.
  */
 final class FrameScanner {
-  static final int HEADER_BYTES = 9;
 
   /** The length, type and flags of the last header, in its first five bytes. */
   private long head;

@@ -399,6 +399,7 @@ public final class StoreNode implements AutoCloseable {
             .memoryQuota(memory)
             .onEventLoop()
             .direct(TikvGrpc.getBatchCommandsMethod())
+            .direct(TikvGrpc.getBatchRaftMethod())
             .notServingYet()
             .interceptor(new ClusterIdHeader(() -> clusterId))
             .interceptor(

@@ -14,10 +14,14 @@ import io.rutile.proto.raftserverpb.Done;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.SnapshotChunk;
 import io.rutile.proto.tikvpb.BatchRaftMessage;
+import io.rutile.rpc.access.Caller;
+import io.rutile.rpc.server.DirectStream;
 import io.rutile.rpc.server.LongLivedCall;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.store.Store;
 import io.rutile.store.snapshot.SnapshotSink;
+import io.rutile.store.transport.RaftFrames;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -79,12 +83,7 @@ final class RaftRpcs {
   }
 
   StreamObserver<BatchRaftMessage> batchRaft(StreamObserver<Done> call) {
-    return new Messages<>(call) {
-      @Override
-      void deliver(BatchRaftMessage batch) {
-        accept(batch.getMsgsList());
-      }
-    };
+    return new Batches(call);
   }
 
   StreamObserver<SnapshotChunk> snapshot(StreamObserver<Done> call) {
@@ -93,7 +92,7 @@ final class RaftRpcs {
 
   /** A stream of messages; one for another store ends it, so that the sender looks it up again. */
   private abstract class Messages<M> implements StreamObserver<M> {
-    private final LongLivedCall<Done> call;
+    final LongLivedCall<Done> call;
 
     Messages(StreamObserver<Done> call) {
       this.call = LongLivedCall.open(call, streams);
@@ -137,6 +136,42 @@ final class RaftRpcs {
     @Override
     public void onCompleted() {
       call.finish(Done.getDefaultInstance());
+    }
+  }
+
+  private final class Batches extends Messages<BatchRaftMessage> {
+    /** Not for a caller under access control, whose every message an interceptor has to see. */
+    private final @Nullable DirectStream direct =
+        Caller.ofStream() == null ? DirectStream.ofCurrentCall() : null;
+
+    Batches(StreamObserver<Done> call) {
+      super(call);
+      if (direct != null) {
+        direct.receiveWith(this::receive);
+      }
+    }
+
+    @Override
+    void deliver(BatchRaftMessage batch) {
+      accept(batch.getMsgsList());
+      if (direct != null) {
+        direct.onDelivered();
+      }
+    }
+
+    /** gRPC remains in charge of malformed frames. */
+    private boolean receive(byte[] frame) {
+      try {
+        if (call.isOpen()) {
+          accept(RaftFrames.parse(frame).getMsgsList());
+        }
+      } catch (IOException e) {
+        return false;
+      } catch (RuntimeException e) {
+        LOG.error("failed to deliver Raft messages", e);
+        call.end(Status.INTERNAL.withCause(e));
+      }
+      return true;
     }
   }
 

@@ -8,12 +8,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream of liveness heartbeats to one store. It has a TCP connection of its own, so that it
- * never waits behind Raft entries or snapshots, and no queue: a heartbeat replaces an unsent one.
+ * The stream of liveness heartbeats to one store. It has no queue: a heartbeat replaces an unsent
+ * one.
  */
 final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
-  /** Raft, snapshots and forwarded calls number their connections from 0 up. */
-  private static final int CONNECTION = -1;
 
   private final LongConsumer unsupported;
   private @Nullable Heartbeat unsent;
@@ -22,15 +20,15 @@ final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
    * @param unsupported told the store's id whenever it refuses the stream as unimplemented
    */
   HeartbeatLink(long storeId, Dialer dialer, LongConsumer unsupported) {
-    super(storeId, dialer, LivenessGrpc.getHeartbeatsMethod(), CONNECTION);
+    super(storeId, dialer, LivenessGrpc.getHeartbeatsMethod());
     this.unsupported = unsupported;
   }
 
-  synchronized void send(Heartbeat heartbeat) {
-    if (isUsable()) {
-      unsent = heartbeat;
-      flush();
+  void send(Heartbeat heartbeat) {
+    synchronized (this) {
+      unsent = isUsable() ? heartbeat : null;
     }
+    flush();
   }
 
   @Override

@@ -56,6 +56,11 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
     }
   }
 
+  /** Parses a frame that came past gRPC. */
+  public static BatchRaftMessage parse(byte[] frame) throws IOException {
+    return READERS.get().read(frame, frame.length);
+  }
+
   /** Owned by one thread. Fields that this version does not know are dropped. */
   private static final class Reader {
     private static final ExtensionRegistryLite NO_EXTENSIONS =
@@ -75,7 +80,15 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
 
     BatchRaftMessage read(InputStream stream) throws IOException {
       int length = fill(stream);
-      CodedInputStream in = CodedInputStream.newInstance(buffer, 0, length);
+      byte[] bytes = buffer;
+      if (buffer.length > RETAINED_BYTES) {
+        buffer = new byte[RETAINED_BYTES];
+      }
+      return read(bytes, length);
+    }
+
+    BatchRaftMessage read(byte[] bytes, int length) throws IOException {
+      CodedInputStream in = CodedInputStream.newInstance(bytes, 0, length);
       BatchRaftMessage.Builder frame = BatchRaftMessage.newBuilder();
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         switch (tag) {
@@ -87,9 +100,6 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
       }
       envelope.clear();
       message.clear();
-      if (buffer.length > RETAINED_BYTES) {
-        buffer = new byte[RETAINED_BYTES];
-      }
       return frame.build();
     }
 

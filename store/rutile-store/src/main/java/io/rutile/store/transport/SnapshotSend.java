@@ -64,7 +64,7 @@ final class SnapshotSend {
 
   private void send(Store receiver, RaftMessage head, SnapshotSource source)
       throws InterruptedException, ExecutionException, TimeoutException {
-    Channel channel = link.channel(StoreStream.addressOf(receiver), 0);
+    Channel channel = link.sharedChannel(StoreStream.addressOf(receiver));
     try (UploadStream<SnapshotChunk> stream =
         new UploadStream<>(
             channel.newCall(TikvGrpc.getSnapshotMethod(), CallOptions.DEFAULT), STALL_TIMEOUT)) {

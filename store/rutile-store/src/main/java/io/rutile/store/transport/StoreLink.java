@@ -40,13 +40,19 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
    * @param unreachable told the store's id once per outage
    */
   StoreLink(long storeId, Dialer dialer, IntSupplier frameMessagesMax, LongConsumer unreachable) {
-    super(storeId, dialer, TikvGrpc.getBatchRaftMethod(), 0);
+    super(storeId, dialer, TikvGrpc.getBatchRaftMethod());
     this.frameMessagesMax = frameMessagesMax;
     this.unreachable = unreachable;
   }
 
   /** Sends messages, or has them wait for the link; returns how many were not dropped. */
-  synchronized int send(List<RaftMessage> messages) {
+  int send(List<RaftMessage> messages) {
+    int taken = enqueue(messages);
+    flush();
+    return taken;
+  }
+
+  private synchronized int enqueue(List<RaftMessage> messages) {
     if (!isUsable()) {
       return 0;
     }
@@ -56,7 +62,6 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
       queue.add(message);
       queuedBytes += message.getSerializedSize();
     }
-    flush();
     return taken;
   }
 

@@ -1,7 +1,9 @@
 package io.rutile.store.transport;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
@@ -10,6 +12,7 @@ import io.grpc.stub.ClientResponseObserver;
 import io.rutile.base.clock.Timers;
 import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.DirectSender;
 import io.rutile.store.pd.PdGateway;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +22,15 @@ import org.jspecify.annotations.Nullable;
  * time, since a store may move. After a failure it backs off, exponentially while the outage lasts,
  * unless the store is heard from.
  *
+ * <p>It has a TCP connection of its own, so that it never waits behind snapshots or other streams,
+ * and so that frames can take a {@link DirectSender}.
+ *
  * <p>State, a subclass's too, is guarded by {@code this}; nothing blocks under the lock.
  *
  * @param <F> the frames
  * @param <R> the response that ends the stream
  */
-abstract class StoreStream<F, R> {
+abstract class StoreStream<F extends MessageLite, R> {
   /** The shortest backoff, and the time for which a stream must last to end an outage. */
   private static final long STEP_NANOS = 200_000_000L;
 
@@ -44,7 +50,7 @@ abstract class StoreStream<F, R> {
   final long storeId;
   private final Dialer dialer;
   private final MethodDescriptor<F, R> method;
-  private final int connection;
+
   private State state = State.IDLE;
   private @Nullable Call call;
 
@@ -53,14 +59,10 @@ abstract class StoreStream<F, R> {
 
   private volatile int stepsLeft;
 
-  /**
-   * @param connection which of the pool's connections to the store carries the stream
-   */
-  StoreStream(long storeId, Dialer dialer, MethodDescriptor<F, R> method, int connection) {
+  StoreStream(long storeId, Dialer dialer, MethodDescriptor<F, R> method) {
     this.storeId = storeId;
     this.dialer = dialer;
     this.method = method;
-    this.connection = connection;
   }
 
   /** The stream is about to carry its first frame to this store. Called under the lock. */
@@ -87,19 +89,55 @@ abstract class StoreStream<F, R> {
     return state != State.CLOSED && state != State.BACKING_OFF;
   }
 
-  /** Sends frames as far as the stream takes them; the rest goes when it is ready again. */
-  final synchronized void flush() {
-    if (state == State.IDLE) {
-      connect();
-    }
-    Call open = call;
-    while (open != null && open == call && open.requests().isReady()) {
-      F frame = nextFrame();
-      if (frame == null) {
+  /**
+   * Sends frames as far as the stream takes them; the rest goes when it is ready again. Best called
+   * without the lock, which the event loop needs as soon as it wakes.
+   */
+  final void flush() {
+    Call open;
+    DirectSender direct;
+    synchronized (this) {
+      if (state == State.IDLE) {
+        connect();
+      }
+      open = call;
+      if (open == null || open.draining) {
         return;
       }
-      open.requests().onNext(frame);
+      if (open.direct == null) {
+        open.direct = dialer.channels().directSender(open.grpc);
+      }
+      direct = open.direct;
+      if (direct == null) {
+        for (F frame = next(open); frame != null; frame = next(open)) {
+          open.requests().onNext(frame);
+        }
+        return;
+      }
+      open.draining = true;
     }
+    direct.eventLoop().execute(() -> drain(open, direct));
+  }
+
+  private @Nullable F next(Call open) {
+    return open == call && open.requests().isReady() ? nextFrame() : null;
+  }
+
+  private void drain(Call open, DirectSender direct) {
+    for (F frame = nextDirect(open, direct); frame != null; frame = nextDirect(open, direct)) {
+      direct.send(frame.toByteArray());
+    }
+  }
+
+  /** Sends frames through gRPC up to the first that takes the shortcut, and returns that one. */
+  private synchronized @Nullable F nextDirect(Call open, DirectSender direct) {
+    F frame = next(open);
+    for (; frame != null && !direct.reserve(frame.getSerializedSize()); frame = next(open)) {
+      open.requests().onNext(frame);
+      direct.onSentThroughGrpc();
+    }
+    open.draining = frame != null;
+    return frame;
   }
 
   /** The store is alive, so a backoff ends with its current step. */
@@ -116,10 +154,13 @@ abstract class StoreStream<F, R> {
     return dialer.pd().store(storeId).toCompletableFuture();
   }
 
-  /** A connection whose calls name this cluster. */
-  final Channel channel(String address, int number) {
-    return ClusterIdHeader.attach(
-        dialer.channels().channel(address, number), dialer.pd().clusterId());
+  /** The connection that all calls to the address share. */
+  final Channel sharedChannel(String address) {
+    return namingCluster(dialer.channels().channel(address));
+  }
+
+  private Channel namingCluster(Channel channel) {
+    return ClusterIdHeader.attach(channel, dialer.pd().clusterId());
   }
 
   /** Where a store listens to others. */
@@ -152,9 +193,11 @@ abstract class StoreStream<F, R> {
   }
 
   private void open(Store store) {
-    Call opened = new Call(addressOf(store));
-    ClientCalls.asyncClientStreamingCall(
-        channel(opened.address, connection).newCall(method, CallOptions.DEFAULT), opened);
+    String address = addressOf(store);
+    String use = method.getBareMethodName() + "-" + storeId;
+    Channel own = namingCluster(dialer.channels().channel(address, use));
+    Call opened = new Call(address, own.newCall(method, CallOptions.DEFAULT));
+    ClientCalls.asyncClientStreamingCall(opened.grpc, opened);
     synchronized (this) {
       if (opened.ended || state != State.CONNECTING) {
         return;
@@ -219,9 +262,15 @@ abstract class StoreStream<F, R> {
     private final String address;
     private @Nullable ClientCallStreamObserver<F> requests;
     volatile boolean ended;
+    private final ClientCall<F, R> grpc;
+    private @Nullable DirectSender direct;
 
-    Call(String address) {
+    /** Whether the event loop is going to look for further frames. */
+    private boolean draining;
+
+    Call(String address, ClientCall<F, R> grpc) {
       this.address = address;
+      this.grpc = grpc;
     }
 
     @Override

@@ -1,0 +1,76 @@
+package io.rutile.rpc.channel;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
+import io.netty.handler.codec.http2.Http2Stream;
+
+/**
+ * Builds HTTP/2 frames that go to the socket past Netty's encoder. For a connection's event loop.
+ */
+public final class DirectFrames {
+  public static final int HEADER_BYTES = 9;
+
+  /** What precedes a gRPC message: the compression flag and the length. */
+  public static final int PREFIX_BYTES = 5;
+
+  /** Every HTTP/2 peer accepts frames of this size. */
+  public static final int MAX_PAYLOAD_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
+
+  private DirectFrames() {}
+
+  /**
+   * Takes room for a message from the flow-control windows, if it can be sent at once in one frame.
+   */
+  public static boolean reserve(
+      Channel socket, Http2Connection connection, Http2Stream stream, int messageBytes) {
+    Http2RemoteFlowController windows = connection.remote().flowController();
+    long length = PREFIX_BYTES + (long) messageBytes;
+    if (length > MAX_PAYLOAD_BYTES
+        || !stream.state().localSideOpen()
+        || !socket.isWritable()
+        || length > windows.windowSize(stream)
+        || length > windows.windowSize(connection.connectionStream())) {
+      return false;
+    }
+    try {
+      windows.incrementWindowSize(stream, (int) -length);
+      windows.incrementWindowSize(connection.connectionStream(), (int) -length);
+    } catch (Http2Exception e) {
+      throw new IllegalStateException("failed to shrink a flow-control window", e);
+    }
+    return true;
+  }
+
+  /** Sends a message for which room is reserved. */
+  public static void sendMessage(ChannelHandlerContext context, int streamId, byte[] message) {
+    ByteBuf frame = frame(context, Http2FrameTypes.DATA, streamId, PREFIX_BYTES + message.length);
+    send(context, frame.writeByte(0).writeInt(message.length).writeBytes(message));
+  }
+
+  public static void sendWindowUpdate(ChannelHandlerContext context, int streamId, int bytes) {
+    send(
+        context,
+        frame(context, Http2FrameTypes.WINDOW_UPDATE, streamId, Integer.BYTES).writeInt(bytes));
+  }
+
+  private static ByteBuf frame(ChannelHandlerContext context, byte type, int streamId, int length) {
+    return context
+        .alloc()
+        .ioBuffer(HEADER_BYTES + length)
+        .writeMedium(length)
+        .writeByte(type)
+        .writeByte(0)
+        .writeInt(streamId);
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel.
+  private static void send(ChannelHandlerContext context, ByteBuf frame) {
+    context.writeAndFlush(frame, context.voidPromise());
+  }
+}
