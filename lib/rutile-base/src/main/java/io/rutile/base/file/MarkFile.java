@@ -1,11 +1,12 @@
 package io.rutile.base.file;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ public final class MarkFile implements AutoCloseable {
 
   private final Path path;
   private final ByteBuffer buffer;
-  private @Nullable RandomAccessFile file;
+  private @Nullable FileChannel file;
   private boolean failureLogged;
 
   /**
@@ -38,7 +39,7 @@ public final class MarkFile implements AutoCloseable {
    */
   public MarkFile(Path directory, int count) {
     this.path = directory.resolve(NAME);
-    this.buffer = ByteBuffer.allocate(count * Long.BYTES + Integer.BYTES);
+    this.buffer = ByteBuffer.allocateDirect(count * Long.BYTES + Integer.BYTES);
   }
 
   /** Empty if the mark is missing or corrupt. */
@@ -65,11 +66,11 @@ public final class MarkFile implements AutoCloseable {
     }
     buffer.putInt(checksum(buffer, buffer.position()));
     try {
-      if (file == null) {
-        file = new RandomAccessFile(path.toFile(), "rw");
+      // An interrupt closes a channel.
+      if (file == null || !file.isOpen()) {
+        file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       }
-      file.seek(0);
-      file.write(buffer.array());
+      file.write(buffer.flip(), 0);
     } catch (IOException e) {
       logOnce(e);
     }
@@ -90,7 +91,7 @@ public final class MarkFile implements AutoCloseable {
 
   private static int checksum(ByteBuffer bytes, int length) {
     CRC32C crc = new CRC32C();
-    crc.update(bytes.array(), 0, length);
+    crc.update(bytes.slice(0, length));
     return (int) crc.getValue();
   }
 

@@ -181,7 +181,7 @@ final class RocksMetrics {
   EngineStatistics read(boolean all) throws RocksDBException {
     Reading reading = new Reading();
     for (Cf cf : Cf.values()) {
-      readFamily(cf, reading);
+      readFamily(cf, reading, all);
       if (all) {
         readCompactions(cf, reading);
       }
@@ -235,7 +235,7 @@ final class RocksMetrics {
     return new DiskUse(files + tables, tables);
   }
 
-  private void readFamily(Cf cf, Reading reading) throws RocksDBException {
+  private void readFamily(Cf cf, Reading reading, boolean all) throws RocksDBException {
     String name = cf.wireName();
     long files = reading.property(cf, "rocksdb.total-sst-files-size");
     long blobs = reading.property(cf, "rocksdb.total-blob-file-size");
@@ -267,7 +267,7 @@ final class RocksMetrics {
       long count = text == null ? 0 : Long.parseLong(text);
       reading.properties.put(property + "/" + name, count);
       reading.gauge("num_files_at_level", count, "cf", name, "level", Integer.toString(level));
-      if (count > 0) {
+      if (all && count > 0) {
         readCompression(cf, level, reading);
       }
       if (level == 0) {

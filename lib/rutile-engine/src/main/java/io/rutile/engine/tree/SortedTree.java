@@ -1,5 +1,6 @@
 package io.rutile.engine.tree;
 
+import io.rutile.base.bytes.Bytes;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -95,7 +96,7 @@ public final class SortedTree<V> {
   /** Whether there is a key in [start, end); an empty end means no bound. */
   public boolean hasKeyIn(byte[] start, byte[] end) {
     Node<V> first = atOrAfter(start);
-    return first != null && (end.length == 0 || Arrays.compareUnsigned(first.key, end) < 0);
+    return first != null && Bytes.inRange(first.key, start, end);
   }
 
   public @Nullable Node<V> first() {
