@@ -54,7 +54,11 @@ public final class StagedEngine extends ForwardingEngine {
 
   private static final long PATIENCE_MILLIS = 20;
 
-  private record Contents(StagedChanges staged, StoredLocks locks) {}
+  private record Contents(StagedChanges staged, StoredLocks locks) {
+    Contents with(EncodedBatch batch) {
+      return new Contents(staged.with(batch, locks), locks);
+    }
+  }
 
   private final KvEngine engine;
   private final int maxKeys;
@@ -199,8 +203,14 @@ public final class StagedEngine extends ForwardingEngine {
         && batch.sizeBytes() <= maxBytes / BATCH_SHARE;
   }
 
-  /** Drains first, so that a write that fails has changed nothing. */
+  /**
+   * Builds the new tree before it takes the lock, and again only if another writer came first.
+   * Drains first, so that a write that fails has changed nothing.
+   */
+  @SuppressWarnings("ReferenceEquality") // Any change replaces the contents.
   private void stage(EncodedBatch batch) {
+    Contents seen = contents;
+    Contents next = seen.with(batch);
     writing.lock();
     try {
       requireOpen();
@@ -208,7 +218,7 @@ public final class StagedEngine extends ForwardingEngine {
         drain();
       }
       Contents now = contents;
-      contents = new Contents(now.staged.with(batch, now.locks), now.locks);
+      contents = now == seen ? next : now.with(batch);
     } finally {
       writing.unlock();
     }

@@ -1,6 +1,7 @@
 package io.rutile.txn.lockwait;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.KeyCodec;
@@ -21,12 +22,13 @@ import io.rutile.txn.error.TxnError;
 import io.rutile.txn.scheduler.LockEvents;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The requests of this store that wait for locks: one queue for each key, the oldest transaction
@@ -42,9 +44,8 @@ import java.util.function.Consumer;
  * key for a while: a key that goes through a long queue quickly must not cause as many reports as
  * the queue's length times the changes.
  *
- * <p>Threads: any, under one monitor. Releases that nobody waits for do not take it: a request
- * enters its queue under the latch of its key, and a release comes under that latch too, so the
- * count of waiters that it reads is right for its keys.
+ * <p>Threads: any, under one monitor. Locks that have no waiters do not take it: a request enters
+ * its queue under the latch of its key, and so does each acquisition and release look for one.
  */
 public final class LockManager implements LockEvents {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0001, 2.0, 20);
@@ -60,7 +61,7 @@ public final class LockManager implements LockEvents {
   private final CompatCounter.Child waits;
   private final CompatCounter.Child wakeUps;
   private final AtomicInteger waiting = new AtomicInteger();
-  private final Map<ByteString, KeyQueue> queues = new HashMap<>();
+  private final Map<ByteString, KeyQueue> queues = new ConcurrentHashMap<>();
   private volatile Duration waitTimeout;
   private volatile Duration wakeUpDelay;
   private long nextNumber;
@@ -114,7 +115,7 @@ public final class LockManager implements LockEvents {
     detector.onDeadlock(this::onDeadlock);
   }
 
-  private synchronized double awaitedKeys() {
+  private double awaitedKeys() {
     return queues.size();
   }
 
@@ -160,7 +161,7 @@ public final class LockManager implements LockEvents {
 
   @Override
   public void onReleased(List<ReleasedLock> released) {
-    if (waiting.get() == 0) {
+    if (!isAnyAwaited(released, ReleasedLock::encodedKey)) {
       return;
     }
     List<Runnable> actions = new ArrayList<>();
@@ -170,6 +171,17 @@ public final class LockManager implements LockEvents {
       }
     }
     actions.forEach(Runnable::run);
+  }
+
+  private <L> boolean isAnyAwaited(List<L> locks, Function<L, byte[]> encodedKey) {
+    if (waiting.get() > 0) {
+      for (L lock : locks) {
+        if (queues.containsKey(UnsafeByteOperations.unsafeWrap(encodedKey.apply(lock)))) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private void wakeHead(ReleasedLock lock, List<Runnable> actions) {
@@ -246,7 +258,7 @@ public final class LockManager implements LockEvents {
 
   @Override
   public void onAcquired(List<AcquiredLock> acquired) {
-    if (waiting.get() == 0) {
+    if (!isAnyAwaited(acquired, AcquiredLock::encodedKey)) {
       return;
     }
     synchronized (this) {
