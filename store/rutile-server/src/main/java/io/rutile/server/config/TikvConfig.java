@@ -183,6 +183,8 @@ public record TikvConfig(
     items.put(BLOCK_CACHE, String.valueOf(memory.blockCacheBytes()));
     items.put(MEMTABLES, scarce ? memory.memtableBytes() + "" : "0");
     items.put("server.grpc-concurrency", String.valueOf(eventLoops(cores)));
+    // One thread sends a transaction's entries in one frame and one sync, whatever their regions.
+    items.put("raftstore.store-pool-size", cores > 2 ? "2" : "1");
     String jobs = "rocksdb.max-background-jobs";
     int jobCount = open.contains(jobs) ? Math.clamp(cores - 1, 2, 9) : rocksdb.maxBackgroundJobs();
     items.put(jobs, String.valueOf(jobCount));

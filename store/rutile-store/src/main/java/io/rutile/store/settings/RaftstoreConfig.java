@@ -403,6 +403,7 @@ public record RaftstoreConfig(
               key = "store-pool-size",
               about = "Number of raftstore threads, which run Raft for the regions.",
               byDefault = "2",
+              derived = true,
               min = "1",
               max = "256")
           int storeLoops,
