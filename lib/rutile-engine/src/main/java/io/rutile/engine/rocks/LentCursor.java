@@ -60,7 +60,7 @@ final class LentCursor implements EngineIterator {
     dropSubstitute();
     from = key;
     prefix = ofPrefix;
-    return lent().seek(key) || (lent().gaveUp() && substituteFrom(key));
+    return lent().seek(key, ofPrefix) || (lent().gaveUp() && substituteFrom(key));
   }
 
   @Override

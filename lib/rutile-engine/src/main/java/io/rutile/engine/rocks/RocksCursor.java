@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.engine.api.CacheOnlyReads;
@@ -10,6 +11,7 @@ import io.rutile.engine.rocks.ffi.IteratorCalls;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import io.rutile.engine.rocks.scan.GuardedIterator;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
@@ -34,6 +36,9 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
 
   private boolean valid;
   private boolean gaveUp;
+
+  /** The target of the last move, if that was a prefix seek. */
+  private byte @Nullable [] sought;
 
   /**
    * @param handle over a column family or an SST file
@@ -87,6 +92,28 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     } finally {
       gate().exit(slot);
     }
+  }
+
+  /** Requests for a hot row seek it again and again, and a pooled cursor is often there already. */
+  @Override
+  public boolean seek(byte[] key, int prefix) {
+    if (prefix > 0 && standsAt(key, prefix)) {
+      return true;
+    }
+    seek(key);
+    sought = prefix > 0 ? key.clone() : null;
+    return valid;
+  }
+
+  /** No entry lies between the last seek's target and the current key. */
+  private boolean standsAt(byte[] key, int prefix) {
+    byte[] last = sought;
+    return valid
+        && last != null
+        && last.length >= prefix
+        && Arrays.equals(last, 0, prefix, key, 0, prefix)
+        && Bytes.compare(last, key) <= 0
+        && Bytes.compare(key, key()) <= 0;
   }
 
   @Override
@@ -197,6 +224,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
 
   /** After a move: an iterator that stands on nothing may have met an error. */
   private boolean settle() {
+    sought = null;
     valid = moves.isValid();
     gaveUp = false;
     if (!valid) {

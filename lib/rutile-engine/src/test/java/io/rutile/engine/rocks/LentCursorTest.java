@@ -4,14 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.WriteBatch;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +46,46 @@ class LentCursorTest {
         assertThat(cursor.key()).isEqualTo(key(1000));
       }
     }
+  }
+
+  @Seeds(3)
+  void aPooledCursorThatIsAlreadyAtTheRowFindsTheSameVersions(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    TreeSet<byte[]> stored = new TreeSet<>(Bytes.ORDER);
+    try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small());
+        WriteBatch batch = engine.newWriteBatch()) {
+      for (int i = 0; i < 12; i++) {
+        stored.add(version(random));
+      }
+      stored.forEach(key -> batch.put(Cf.WRITE, key, key));
+      engine.write(batch, false);
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        for (int i = 0; i < 2000; i++) {
+          byte[] target = version(random);
+          byte[] row = Arrays.copyOf(target, target.length - KeyCodec.TIMESTAMP_LENGTH);
+          byte[] expected = stored.ceiling(target);
+          try (EngineIterator cursor =
+              random.nextBoolean() ? snapshot.versions() : snapshot.nearby(Cf.WRITE)) {
+            boolean found = cursor.seek(target, row.length) && Bytes.startsWith(cursor.key(), row);
+            assertThat(found).isEqualTo(expected != null && Bytes.startsWith(expected, row));
+            if (found) {
+              assertThat(cursor.key()).isEqualTo(expected);
+            }
+            if (found && random.nextInt(4) == 0) {
+              cursor.next();
+            }
+          }
+        }
+      }
+    }
+  }
+
+  private static byte[] version(SplittableRandom random) {
+    byte[] row = KeyCodec.dataKey(KeyCodec.encode(key(random.nextInt(3))));
+    return ByteBuffer.allocate(row.length + KeyCodec.TIMESTAMP_LENGTH)
+        .put(row)
+        .putLong(~random.nextLong(20))
+        .array();
   }
 
   private static byte[] key(int number) {
