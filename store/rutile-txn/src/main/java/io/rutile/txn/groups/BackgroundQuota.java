@@ -37,10 +37,15 @@ public final class BackgroundQuota {
   /** The least that a step costs, for its handoffs. */
   private static final long MIN_STEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-  /** Under a pace, unused time is saved for this long, and a debt is repaid within that long. */
+  /** Under a pace, unused time is saved for this long. */
   private static final long PACED_SAVINGS_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private static final long PACED_DEBT_NANOS = 5 * SECOND;
+  /**
+   * Under a pace, a debt is repaid and the queue turns over within this time, so that clients do
+   * not time out.
+   */
+  private static final long PACED_WAIT_NANOS = 5 * SECOND;
+
   private static final int ESTIMATE_WEIGHT = 8;
 
   private final Clock clock;
@@ -59,6 +64,7 @@ public final class BackgroundQuota {
   private boolean jobIsNext;
   private double estimateNanos = MIN_STEP_NANOS;
   private double prepaidNanos;
+  private long releasedNanos;
 
   /** The most that the rate may be, in cores. */
   private double most;
@@ -157,13 +163,18 @@ public final class BackgroundQuota {
 
   private boolean admit(Queue<Runnable> queue, Runnable step) {
     synchronized (this) {
-      boolean first = !hasWaiting();
-      if (!first || !tryPrepay()) {
-        if (first) {
+      if (waiting() > 0 || delayNanos() > 0) {
+        if (queue.size() >= WAITING_MAX) {
+          return false;
+        }
+        queue.add(step);
+        if (waiting() == 1) {
+          releasedNanos = clock.monotonicNanos();
           releaseLater();
         }
-        return queue.size() < WAITING_MAX && queue.add(step);
+        return true;
       }
+      prepay();
     }
     step.run();
     return true;
@@ -172,35 +183,42 @@ public final class BackgroundQuota {
   private void release() {
     List<Runnable> due = new ArrayList<>();
     synchronized (this) {
-      while (hasWaiting() && tryPrepay()) {
+      while (waiting() > 0 && delayNanos() == 0) {
+        prepay();
+        releasedNanos = clock.monotonicNanos();
         boolean job = requests.isEmpty() || (jobIsNext && !jobs.isEmpty());
         due.add((job ? jobs : requests).remove());
         jobIsNext = !job;
       }
-      if (hasWaiting()) {
+      if (waiting() > 0) {
         releaseLater();
       }
     }
     due.forEach(Runnable::run);
   }
 
-  private boolean hasWaiting() {
-    return !requests.isEmpty() || !jobs.isEmpty();
+  private int waiting() {
+    return requests.size() + jobs.size();
   }
 
-  /** Looks again within a second, since the rate may have risen by then. */
+  /** Looks again within a second, since the rate or the queue may have grown by then. */
   private void releaseLater() {
-    timers.after(Math.min(SECOND, (long) Math.ceil(-savedNanos / rate())), this::release);
+    timers.after(Math.min(SECOND, delayNanos()), this::release);
   }
 
-  private boolean tryPrepay() {
+  /** The time until the next step may start. */
+  private long delayNanos() {
     fill();
-    if (savedNanos < 0) {
-      return false;
+    long delay = (long) Math.ceil(-savedNanos / rate());
+    if (isPaced() && waiting() > 0) {
+      delay = Math.min(delay, releasedNanos + PACED_WAIT_NANOS / waiting() - filledNanos);
     }
+    return Math.max(0, delay);
+  }
+
+  private void prepay() {
     savedNanos -= estimateNanos;
     prepaidNanos += estimateNanos;
-    return true;
   }
 
   Runnable metered(Runnable task) {
@@ -230,7 +248,7 @@ public final class BackgroundQuota {
     savedNanos += (now - filledNanos) * cores;
     savedNanos =
         isPaced()
-            ? Math.clamp(savedNanos, -cores * PACED_DEBT_NANOS, cores * PACED_SAVINGS_NANOS)
+            ? Math.clamp(savedNanos, -cores * PACED_WAIT_NANOS, cores * PACED_SAVINGS_NANOS)
             : Math.min(savedNanos, cores * SECOND);
     filledNanos = now;
   }

@@ -67,7 +67,7 @@ class BackgroundQuotaTest {
   @Test
   void manyClientsShareThePaceWithoutBursts() {
     quota.pace(0.1);
-    IntStream.range(0, 100).forEach(_ -> request());
+    IntStream.range(0, 50).forEach(_ -> request());
     runSeconds(10);
 
     assertThat(runSeconds(10)).isEqualTo(1);
@@ -80,9 +80,19 @@ class BackgroundQuotaTest {
   }
 
   @Test
+  void aLongQueueOverridesThePaceSoThatNoClientTimesOut() {
+    quota.pace(0.1);
+    IntStream.range(0, 500).forEach(_ -> request());
+    runSeconds(5);
+    runSeconds(5);
+
+    assertThat(ran).hasSizeBetween(450, 550);
+  }
+
+  @Test
   void aJobAndManyRequestsAlternate() {
     quota.pace(0.1);
-    IntStream.range(0, 100).forEach(_ -> request());
+    IntStream.range(0, 50).forEach(_ -> request());
     job();
     runSeconds(10);
     runSeconds(10);
