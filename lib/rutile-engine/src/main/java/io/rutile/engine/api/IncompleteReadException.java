@@ -1,8 +1,8 @@
 package io.rutile.engine.api;
 
 /**
- * A {@linkplain CacheOnlyReads cache-only read} was abandoned. It says nothing about the data: the
- * caller repeats the read on a thread that may block.
+ * A {@linkplain CacheOnlyReads cache-only} or budgeted read was abandoned. It says nothing about
+ * the data: the caller repeats the read where it may block and take long.
  */
 public final class IncompleteReadException extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop, except where a method says otherwise.
  */
 public final class DirectStream {
-
   private static final Context.Key<DirectStream> KEY = Context.key("rutile-direct-stream");
 
   /** Takes messages in place of the call's listener. */

@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop.
  */
 final class DirectStreams extends ChannelDuplexHandler {
-
   /** Received bytes are returned to a window when they reach this share of it. */
   private static final int REPAID_SHARE = 8;
 

@@ -8,7 +8,6 @@ import io.netty.buffer.ByteBuf;
  * Follows the frame boundaries in one direction of an HTTP/2 connection. Owned by its event loop.
  */
 final class FrameScanner {
-
   /** The length, type and flags of the last header, in its first five bytes. */
   private long head;
 

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
-
   private final LongConsumer unsupported;
   private @Nullable Heartbeat unsent;
 

@@ -50,7 +50,6 @@ abstract class StoreStream<F extends MessageLite, R> {
   final long storeId;
   private final Dialer dialer;
   private final MethodDescriptor<F, R> method;
-
   private State state = State.IDLE;
   private @Nullable Call call;
 

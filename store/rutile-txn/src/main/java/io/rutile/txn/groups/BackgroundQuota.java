@@ -51,7 +51,6 @@ public final class BackgroundQuota {
   private final Clock clock;
   private final Timers timers;
   private final double cores;
-
   private final CompatCounter.Child taken;
 
   /** In cores; 0 for none. */
