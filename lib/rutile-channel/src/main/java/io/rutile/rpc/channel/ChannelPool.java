@@ -81,9 +81,12 @@ public final class ChannelPool implements AutoCloseable {
    *     compresses or has no event loops of its own
    */
   public @Nullable DirectSender directSender(ClientCall<?, ?> call) {
+    if (options.gzip() != null) {
+      return null;
+    }
     Attributes transport = call.getAttributes();
     SocketAddress local = transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
-    if (local == null || options.gzip() != null) {
+    if (local == null) {
       return null;
     }
     for (Channel socket : sockets) {

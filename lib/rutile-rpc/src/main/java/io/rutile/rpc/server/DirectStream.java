@@ -6,6 +6,7 @@ import io.grpc.Context;
 import io.grpc.ServerStreamTracer;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.rutile.rpc.access.Caller;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -55,9 +56,12 @@ public final class DirectStream {
     this.stream = stream;
   }
 
-  /** Null unless the method is {@linkplain OnePortServer.Builder#direct direct}. */
+  /**
+   * Null unless the method is {@linkplain OnePortServer.Builder#direct direct}, and for a caller
+   * under access control, whose every message an interceptor has to see.
+   */
   public static @Nullable DirectStream ofCurrentCall() {
-    return KEY.get();
+    return Caller.ofStream() == null ? KEY.get() : null;
   }
 
   /** Any thread. */

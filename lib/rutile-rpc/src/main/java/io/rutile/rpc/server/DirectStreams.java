@@ -3,9 +3,11 @@ package io.rutile.rpc.server;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.RecvByteBufAllocator;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2FrameTypes;
@@ -33,6 +35,14 @@ final class DirectStreams extends ChannelDuplexHandler {
   /** Received bytes are returned to a window when they reach this share of it. */
   private static final int REPAID_SHARE = 8;
 
+  /** By default, Netty's buffers shrink to the usual message, and would split every larger one. */
+  private static final int MIN_READ_BYTES = 8 << 10;
+
+  private static final int MAX_READ_BYTES = 64 << 10;
+
+  /** gRPC may queue a slice, which pins its whole buffer. Shorter ones are copied instead. */
+  private static final int MIN_SLICE_BYTES = MIN_READ_BYTES / 8;
+
   /** The handler whose frames gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable DirectStreams> READING = new FastThreadLocal<>();
 
@@ -54,6 +64,11 @@ final class DirectStreams extends ChannelDuplexHandler {
     this.connection = connection;
     this.directKey = connection.newKey();
     this.repaidAt = windowBytes / REPAID_SHARE;
+  }
+
+  /** For the sockets of a server that has direct methods. */
+  static RecvByteBufAllocator readBuffers() {
+    return new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES);
   }
 
   /** Makes the calls of these methods direct. gRPC asks it while it reads a call's headers. */
@@ -130,11 +145,16 @@ final class DirectStreams extends ChannelDuplexHandler {
 
   /** Gives gRPC the unread bytes before an index. */
   private void passOn(ByteBuf bytes, int end) {
-    if (end > bytes.readerIndex()) {
+    int length = end - bytes.readerIndex();
+    if (length > 0) {
       grpcHasRead = true;
       READING.set(this);
       try {
-        context().fireChannelRead(bytes.readRetainedSlice(end - bytes.readerIndex()));
+        context()
+            .fireChannelRead(
+                length < MIN_SLICE_BYTES
+                    ? bytes.readBytes(length)
+                    : bytes.readRetainedSlice(length));
       } finally {
         READING.set(null);
       }

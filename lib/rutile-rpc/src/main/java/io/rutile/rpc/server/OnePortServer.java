@@ -303,7 +303,9 @@ public final class OnePortServer implements AutoCloseable {
               .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));
       limits(builder, limit);
       if (!direct.isEmpty()) {
-        builder.addStreamTracerFactory(DirectStreams.tracers(Set.copyOf(direct)));
+        builder
+            .addStreamTracerFactory(DirectStreams.tracers(Set.copyOf(direct)))
+            .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, DirectStreams.readBuffers());
       }
       if (!onEventLoop.isEmpty()) {
         builder.callExecutor(this::executorOf);

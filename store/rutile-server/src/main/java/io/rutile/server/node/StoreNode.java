@@ -15,6 +15,7 @@ import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;
 import io.rutile.coprocessor.request.Coprocessor;
+import io.rutile.proto.livenesspb.LivenessGrpc;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.region.observe.RegionObserver;
@@ -400,6 +401,7 @@ public final class StoreNode implements AutoCloseable {
             .onEventLoop()
             .direct(TikvGrpc.getBatchCommandsMethod())
             .direct(TikvGrpc.getBatchRaftMethod())
+            .direct(LivenessGrpc.getHeartbeatsMethod())
             .notServingYet()
             .interceptor(new ClusterIdHeader(() -> clusterId))
             .interceptor(

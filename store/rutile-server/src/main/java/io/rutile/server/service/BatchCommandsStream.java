@@ -80,9 +80,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final Runnable gone;
   private final @Nullable Caller caller = Caller.ofStream();
 
-  /** Not for a caller under access control, whose every message an interceptor has to see. */
-  private final @Nullable DirectStream direct =
-      caller == null ? DirectStream.ofCurrentCall() : null;
+  private final @Nullable DirectStream direct = DirectStream.ofCurrentCall();
 
   private volatile boolean halfClosed;
   private boolean refused;

@@ -8,6 +8,7 @@ import io.rutile.proto.livenesspb.LivenessGrpc;
 import io.rutile.rpc.server.LongLivedCall;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.store.Store;
+import java.io.IOException;
 
 /** Receives other stores' liveness heartbeats, on the event loop. */
 final class LivenessService extends LivenessGrpc.LivenessImplBase {
@@ -31,15 +32,18 @@ final class LivenessService extends LivenessGrpc.LivenessImplBase {
   /**
    * A heartbeat for another store ends the stream, so that the sender looks the address up again.
    */
-  private final class Heartbeats implements StreamObserver<Heartbeat> {
-    private final LongLivedCall<Closed> call;
-
+  private final class Heartbeats extends StoreMessages<Heartbeat, Closed> {
     Heartbeats(LongLivedCall<Closed> call) {
-      this.call = call;
+      super(call, Closed.getDefaultInstance());
     }
 
     @Override
-    public void onNext(Heartbeat heartbeat) {
+    Heartbeat parse(byte[] message) throws IOException {
+      return Heartbeat.parseFrom(message);
+    }
+
+    @Override
+    void deliver(Heartbeat heartbeat) {
       if (store.liveness().accepts(heartbeat)) {
         store.onHeartbeat(heartbeat);
       } else {
@@ -56,14 +60,6 @@ final class LivenessService extends LivenessGrpc.LivenessImplBase {
                     + " of cluster "
                     + Long.toUnsignedString(store.clusterId())));
       }
-    }
-
-    @Override
-    public void onError(Throwable cancelled) {}
-
-    @Override
-    public void onCompleted() {
-      call.finish(Closed.getDefaultInstance());
     }
   }
 }

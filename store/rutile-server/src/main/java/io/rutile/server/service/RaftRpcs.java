@@ -14,8 +14,6 @@ import io.rutile.proto.raftserverpb.Done;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.SnapshotChunk;
 import io.rutile.proto.tikvpb.BatchRaftMessage;
-import io.rutile.rpc.access.Caller;
-import io.rutile.rpc.server.DirectStream;
 import io.rutile.rpc.server.LongLivedCall;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.store.Store;
@@ -76,6 +74,11 @@ final class RaftRpcs {
   StreamObserver<RaftMessage> raft(StreamObserver<Done> call) {
     return new Messages<>(call) {
       @Override
+      RaftMessage parse(byte[] message) throws IOException {
+        return RaftMessage.parseFrom(message);
+      }
+
+      @Override
       void deliver(RaftMessage message) {
         accept(List.of(message));
       }
@@ -83,7 +86,17 @@ final class RaftRpcs {
   }
 
   StreamObserver<BatchRaftMessage> batchRaft(StreamObserver<Done> call) {
-    return new Batches(call);
+    return new Messages<>(call) {
+      @Override
+      BatchRaftMessage parse(byte[] message) throws IOException {
+        return RaftFrames.parse(message);
+      }
+
+      @Override
+      void deliver(BatchRaftMessage batch) {
+        accept(batch.getMsgsList());
+      }
+    };
   }
 
   StreamObserver<SnapshotChunk> snapshot(StreamObserver<Done> call) {
@@ -91,14 +104,10 @@ final class RaftRpcs {
   }
 
   /** A stream of messages; one for another store ends it, so that the sender looks it up again. */
-  private abstract class Messages<M> implements StreamObserver<M> {
-    final LongLivedCall<Done> call;
-
+  private abstract class Messages<M> extends StoreMessages<M, Done> {
     Messages(StreamObserver<Done> call) {
-      this.call = LongLivedCall.open(call, streams);
+      super(LongLivedCall.open(call, streams), Done.getDefaultInstance());
     }
-
-    abstract void deliver(M message);
 
     void accept(List<RaftMessage> messages) {
       for (RaftMessage message : messages) {
@@ -119,59 +128,6 @@ final class RaftRpcs {
       call.end(
           Status.INVALID_ARGUMENT.withDescription(
               "to store id " + wanted + ", mine " + store.storeId()));
-    }
-
-    @Override
-    public void onNext(M message) {
-      if (call.isOpen()) {
-        deliver(message);
-      }
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      LOG.debug("incoming Raft stream closed", failure);
-    }
-
-    @Override
-    public void onCompleted() {
-      call.finish(Done.getDefaultInstance());
-    }
-  }
-
-  private final class Batches extends Messages<BatchRaftMessage> {
-    /** Not for a caller under access control, whose every message an interceptor has to see. */
-    private final @Nullable DirectStream direct =
-        Caller.ofStream() == null ? DirectStream.ofCurrentCall() : null;
-
-    Batches(StreamObserver<Done> call) {
-      super(call);
-      if (direct != null) {
-        direct.receiveWith(this::receive);
-      }
-    }
-
-    @Override
-    void deliver(BatchRaftMessage batch) {
-      accept(batch.getMsgsList());
-      if (direct != null) {
-        direct.onDelivered();
-      }
-    }
-
-    /** gRPC remains in charge of malformed frames. */
-    private boolean receive(byte[] frame) {
-      try {
-        if (call.isOpen()) {
-          accept(RaftFrames.parse(frame).getMsgsList());
-        }
-      } catch (IOException e) {
-        return false;
-      } catch (RuntimeException e) {
-        LOG.error("failed to deliver Raft messages", e);
-        call.end(Status.INTERNAL.withCause(e));
-      }
-      return true;
     }
   }
 

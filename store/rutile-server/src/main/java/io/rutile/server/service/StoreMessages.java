@@ -1,0 +1,72 @@
+package io.rutile.server.service;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.rutile.rpc.server.DirectStream;
+import io.rutile.rpc.server.LongLivedCall;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The receiving end of a stream on which another store sends messages and expects no answer. They
+ * come from gRPC or, where the method is direct, from the socket. Runs on the event loop.
+ */
+abstract class StoreMessages<M, R> implements StreamObserver<M> {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreMessages.class);
+
+  final LongLivedCall<R> call;
+  private final R done;
+  private final @Nullable DirectStream direct = DirectStream.ofCurrentCall();
+
+  /**
+   * @param done the response to a sender that ends the stream
+   */
+  StoreMessages(LongLivedCall<R> call, R done) {
+    this.call = call;
+    this.done = done;
+    if (direct != null) {
+      direct.receiveWith(this::receive);
+    }
+  }
+
+  abstract M parse(byte[] message) throws IOException;
+
+  abstract void deliver(M message);
+
+  @Override
+  public final void onNext(M message) {
+    if (call.isOpen()) {
+      deliver(message);
+    }
+    if (direct != null) {
+      direct.onDelivered();
+    }
+  }
+
+  /** gRPC remains in charge of malformed messages. */
+  private boolean receive(byte[] message) {
+    try {
+      if (call.isOpen()) {
+        deliver(parse(message));
+      }
+    } catch (IOException e) {
+      return false;
+    } catch (RuntimeException e) {
+      LOG.error("failed to deliver a message from another store", e);
+      call.end(Status.INTERNAL.withCause(e));
+    }
+    return true;
+  }
+
+  @Override
+  public final void onError(Throwable failure) {
+    LOG.debug("stream from another store closed", failure);
+  }
+
+  @Override
+  public final void onCompleted() {
+    call.finish(done);
+  }
+}
