@@ -5,6 +5,7 @@ import com.google.protobuf.WireFormat;
 import io.rutile.base.codec.BytesHash;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.ResourceControlContext;
+import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A client sends the same context again and again, except for a few fields that the store never
  * reads: task, statement and trace IDs, and the resource penalty. Those are dropped, and the rest
- * of the encoding is the key to a small table.
+ * of the encoding is the key to a small table. Lists of lock timestamps, which every query of a
+ * transaction has, are left out of the key too, and are merged into a copy of the entry.
  *
  * <p>Thread-safe: entries are immutable, and a lost update costs only a miss.
  */
@@ -25,8 +27,7 @@ final class ContextCache {
   private static final int RESOURCE_CONTROL_TAG =
       Context.RESOURCE_CONTROL_CONTEXT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  /** Lists of timestamps hardly repeat, so a context that has one is not cached. */
-  private static final long UNIQUE =
+  private static final long LOCK_LISTS =
       1L << Context.RESOLVED_LOCKS_FIELD_NUMBER | 1L << Context.COMMITTED_LOCKS_FIELD_NUMBER;
 
   private static final long DROPPED =
@@ -49,12 +50,18 @@ final class ContextCache {
     }
     int slot = (int) BytesHash.of(key.bytes, 0, key.size) & (SLOTS - 1);
     Entry known = entries[slot];
-    if (known != null && Arrays.equals(known.key, 0, known.key.length, key.bytes, 0, key.size)) {
-      return known.context;
+    if (known == null || !Arrays.equals(known.key, 0, known.key.length, key.bytes, 0, key.size)) {
+      Context.Builder shared =
+          reduced(Context.parser().parseFrom(encoded, from, length)).toBuilder();
+      known =
+          new Entry(
+              Arrays.copyOf(key.bytes, key.size),
+              shared.clearResolvedLocks().clearCommittedLocks().build());
+      entries[slot] = known;
     }
-    Context context = reduced(Context.parser().parseFrom(encoded, from, length));
-    entries[slot] = new Entry(Arrays.copyOf(key.bytes, key.size), context);
-    return context;
+    return key.lists == null
+        ? known.context
+        : known.context.toBuilder().mergeFrom(key.lists.toByteArray()).build();
   }
 
   /** A context without the fields that the store never reads. */
@@ -72,6 +79,7 @@ final class ContextCache {
     private final byte[] bytes;
     private int position;
     private int size;
+    private @Nullable ByteArrayOutputStream lists;
 
     private Key(byte[] encoded, int from, int length) {
       this.encoded = encoded;
@@ -96,7 +104,6 @@ final class ContextCache {
         if (position > end
             || tag >>> 3 == 0
             || tag >>> 3 >= Long.SIZE
-            || (UNIQUE >>> (tag >>> 3) & 1) != 0
             || (delimited ? value < 0 || value > end - position : wireType != 0)) {
           return false;
         }
@@ -109,7 +116,10 @@ final class ContextCache {
         } else {
           position += delimited ? (int) value : 0;
           boolean wellTyped = delimited != (tag >>> 3 == Context.TASK_ID_FIELD_NUMBER);
-          if ((dropped >>> (tag >>> 3) & 1) == 0 || !wellTyped) {
+          if (dropped == DROPPED && (LOCK_LISTS >>> (tag >>> 3) & 1) != 0) {
+            lists = lists == null ? new ByteArrayOutputStream() : lists;
+            lists.write(encoded, start, position - start);
+          } else if ((dropped >>> (tag >>> 3) & 1) == 0 || !wellTyped) {
             copy(start, position - start);
           }
         }

@@ -9,6 +9,7 @@ import io.rutile.base.testing.Seeds;
 import io.rutile.proto.kvrpcpb.Context;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -25,13 +26,31 @@ class ContextCacheTest {
     assertThat(decode(context(8, random).toByteArray()).getRegionId()).isEqualTo(8);
   }
 
+  @Test
+  void lockListsBelongToTheirOwnRequest() throws IOException {
+    Context plain = ContextCache.reduced(context(7, new SplittableRandom(1)));
+    Context first = plain.toBuilder().addResolvedLocks(5).addCommittedLocks(6).build();
+    Context second = plain.toBuilder().addResolvedLocks(8).addResolvedLocks(9).build();
+
+    for (Context sent : List.of(first, second, plain, first)) {
+      assertThat(decode(sent.toByteArray())).isEqualTo(sent);
+    }
+  }
+
   /** A malformed field that is dropped may go unnoticed, and nothing else may differ. */
   @Seeds(3)
   void aCorruptContextMeansWhatProtobufReads(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 20_000; i++) {
       Context sent = context(random.nextInt(3), random);
-      byte[] bytes = sent.toByteArray();
+      byte[] bytes =
+          (random.nextBoolean()
+                  ? sent
+                  : sent.toBuilder()
+                      .addResolvedLocks(random.nextLong())
+                      .addCommittedLocks(i)
+                      .build())
+              .toByteArray();
       bytes[random.nextInt(bytes.length)] = (byte) random.nextInt(256);
       byte[] corrupt =
           random.nextInt(8) == 0 ? Arrays.copyOf(bytes, random.nextInt(bytes.length)) : bytes;
