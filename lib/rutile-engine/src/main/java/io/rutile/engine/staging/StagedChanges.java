@@ -27,14 +27,16 @@ final class StagedChanges {
 
   private static final Cf[] FAMILIES = Cf.values();
 
-  static final StagedChanges NONE = new StagedChanges(emptyTrees(), 0);
+  static final StagedChanges NONE = new StagedChanges(emptyTrees(), 0, false);
 
   private final SortedTree<Change>[] trees;
   private final long writtenBytes;
+  private final boolean sawLocks;
 
-  private StagedChanges(SortedTree<Change>[] trees, long writtenBytes) {
+  private StagedChanges(SortedTree<Change>[] trees, long writtenBytes, boolean sawLocks) {
     this.trees = trees;
     this.writtenBytes = writtenBytes;
+    this.sawLocks = sawLocks;
   }
 
   @SuppressWarnings("unchecked") // The array holds only empty trees.
@@ -59,6 +61,11 @@ final class StagedChanges {
   /** The size of all batches that were staged, including what has been overwritten since. */
   long writtenBytes() {
     return writtenBytes;
+  }
+
+  /** Whether any of those batches put or deleted a lock. */
+  boolean sawLocks() {
+    return sawLocks;
   }
 
   /**
@@ -86,7 +93,8 @@ final class StagedChanges {
             throw new IllegalArgumentException("a range deletion cannot be staged");
           }
         });
-    return new StagedChanges(next, writtenBytes + batch.sizeBytes());
+    return new StagedChanges(
+        next, writtenBytes + batch.sizeBytes(), sawLocks || batch.touches(Cf.LOCK));
   }
 
   /** All changes as one batch, in key order, which is the cheapest for a memtable. */

@@ -52,6 +52,12 @@ public final class StagedEngine extends ForwardingEngine {
   /** A batch above this share of the limits gains nothing from being staged. */
   private static final int BATCH_SHARE = 4;
 
+  /**
+   * Writes without locks drain at this share of the keys. Writers wait for a drain, and a long one
+   * is worth that only where locks cancel out.
+   */
+  private static final int LOCKLESS_SHARE = 8;
+
   private static final long PATIENCE_MILLIS = 20;
 
   private record Contents(StagedChanges staged, StoredLocks locks) {
@@ -214,7 +220,7 @@ public final class StagedEngine extends ForwardingEngine {
     writing.lock();
     try {
       requireOpen();
-      if (contents.staged.keys() >= maxKeys || contents.staged.writtenBytes() >= maxBytes) {
+      if (isFull(contents.staged)) {
         drain();
       }
       Contents now = contents;
@@ -222,6 +228,11 @@ public final class StagedEngine extends ForwardingEngine {
     } finally {
       writing.unlock();
     }
+  }
+
+  private boolean isFull(StagedChanges staged) {
+    return staged.keys() >= (staged.sawLocks() ? maxKeys : maxKeys / LOCKLESS_SHARE)
+        || staged.writtenBytes() >= maxBytes;
   }
 
   private void drain() {

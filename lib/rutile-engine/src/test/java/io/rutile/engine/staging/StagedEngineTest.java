@@ -310,7 +310,18 @@ class StagedEngineTest {
   }
 
   @Test
+  void writesWithoutLocksDrainEarly() {
+    for (int i = 0; i < STAGED_KEYS / 2; i++) {
+      byte[] key = {(byte) i};
+      write(batch -> batch.put(Cf.DEFAULT, key, key));
+    }
+
+    assertThat(stored.get(Cf.DEFAULT, new byte[] {0})).isNotNull();
+  }
+
+  @Test
   void readersShareOneEngineSnapshotBetweenDrains() {
+    write(batch -> batch.delete(Cf.LOCK, new byte[] {0}));
     for (int i = 0; i < STAGED_KEYS; i++) {
       byte[] key = {(byte) i};
       write(batch -> batch.put(Cf.WRITE, key, key));
