@@ -27,19 +27,27 @@ public final class ProcessMetrics implements Readings {
 
   @Override
   public void read(Sink sink) {
+    readUsage(sink);
     sink.put(
         "process_start_time_seconds",
         Map.of(),
         ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-      double cpuNanos = system.getProcessCpuTime();
-      sink.put("process_cpu_seconds_total", Map.of(), cpuNanos / TimeUnit.SECONDS.toNanos(1));
+
       sink.put("process_open_fds", Map.of(), system.getOpenFileDescriptorCount());
       sink.put("process_max_fds", Map.of(), system.getMaxFileDescriptorCount());
     }
     if (ManagementFactory.getThreadMXBean() instanceof ThreadMXBean threads) {
       sink.put(
           "jvm_memory_allocated_bytes_total", Map.of(), threads.getTotalThreadAllocatedBytes());
+    }
+  }
+
+  /** CPU, memory and threads only. Counting open files costs more than all of these. */
+  public static void readUsage(Sink sink) {
+    if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
+      double cpuNanos = system.getProcessCpuTime();
+      sink.put("process_cpu_seconds_total", Map.of(), cpuNanos / TimeUnit.SECONDS.toNanos(1));
     }
     if (Files.isReadable(STATUS)) {
       readStatus(sink);

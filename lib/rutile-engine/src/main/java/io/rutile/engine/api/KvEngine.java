@@ -99,10 +99,10 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   }
 
   /**
-   * Holds compactions to so many bytes per second, unless the engine is falling behind; 0 for no
-   * limit. To be renewed every second.
+   * Holds compactions, and flushes of full memtables, to so many bytes per second, unless the
+   * engine is falling behind; 0 for no limit. To be renewed every second.
    */
-  default void paceCompactions(long bytesPerSecond) {
+  default void pace(long compactionBytesPerSecond, long flushBytesPerSecond) {
     // An engine without compactions.
   }
 
@@ -126,7 +126,10 @@ public interface KvEngine extends EngineReader, AutoCloseable {
 
   EngineStatistics statistics();
 
-  /** {@link #statistics} with only the metrics that are cheap enough to read every second. */
+  /**
+   * The part of {@link #statistics} that flow control reads every second: the backlog of flushes
+   * and compactions.
+   */
   default EngineStatistics basicStatistics() {
     return statistics();
   }

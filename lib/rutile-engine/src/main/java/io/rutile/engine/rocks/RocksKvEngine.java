@@ -290,17 +290,17 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public void paceCompactions(long bytesPerSecond) {
+  public void pace(long compactionBytesPerSecond, long flushBytesPerSecond) {
+    boolean urgent = level0Backlogged || wal.isBypassed();
     run(
         "failed to pace compactions",
-        () -> {
-          boolean urgent =
-              bytesPerSecond == 0
-                  || level0Backlogged
-                  || wal.isBypassed()
-                  || database.getLongProperty("rocksdb.num-running-flushes") > 0;
-          options.writeRate().setPace(urgent ? 0 : bytesPerSecond);
-        });
+        () ->
+            options
+                .writeRate()
+                .review(
+                    urgent ? 0 : compactionBytesPerSecond,
+                    urgent ? 0 : flushBytesPerSecond,
+                    metrics.immutableMemtables()));
   }
 
   @Override
@@ -434,12 +434,12 @@ public final class RocksKvEngine implements KvEngine {
   @Override
   public EngineStatistics statistics() {
     run("failed to trim the block reader", blocks::trim);
-    return call("failed to read statistics", () -> metrics.read(true));
+    return call("failed to read statistics", metrics::read);
   }
 
   @Override
   public EngineStatistics basicStatistics() {
-    return call("failed to read statistics", () -> metrics.read(false));
+    return call("failed to read statistics", metrics::backlog);
   }
 
   @Override

@@ -175,16 +175,32 @@ final class RocksMetrics {
     return database.getLongProperty(family, "rocksdb.live-blob-file-size") - garbage;
   }
 
-  /**
-   * @param all whether to include compaction statistics, tickers and histograms
-   */
-  EngineStatistics read(boolean all) throws RocksDBException {
+  /** The most that any column family has waiting to be flushed. */
+  long immutableMemtables() throws RocksDBException {
+    long most = 0;
+    for (ColumnFamilyHandle family : families) {
+      most = Math.max(most, database.getLongProperty(family, "rocksdb.num-immutable-mem-table"));
+    }
+    return most;
+  }
+
+  /** Only what flow control needs; sizes are zero. */
+  EngineStatistics backlog() throws RocksDBException {
     Reading reading = new Reading();
     for (Cf cf : Cf.values()) {
-      readFamily(cf, reading, all);
-      if (all) {
-        readCompactions(cf, reading);
-      }
+      reading.pendingCompactionBytes +=
+          reading.property(cf, "rocksdb.estimate-pending-compaction-bytes");
+      reading.property(cf, "rocksdb.num-immutable-mem-table");
+      reading.level0Files = Math.max(reading.level0Files, filesAt(cf, 0, reading));
+    }
+    return statistics(reading);
+  }
+
+  EngineStatistics read() throws RocksDBException {
+    Reading reading = new Reading();
+    for (Cf cf : Cf.values()) {
+      readFamily(cf, reading);
+      readCompactions(cf, reading);
     }
     reading.gauge("num_snapshots", database.getLongProperty("rocksdb.num-snapshots"));
     long oldest = database.getLongProperty("rocksdb.oldest-snapshot-time");
@@ -207,9 +223,13 @@ final class RocksMetrics {
                     count.sum(),
                     true)));
     Statistics statistics = options.statistics();
-    if (all && statistics != null) {
+    if (statistics != null) {
       readStatistics(statistics, reading);
     }
+    return statistics(reading);
+  }
+
+  private EngineStatistics statistics(Reading reading) throws RocksDBException {
     long delayed = database.getLongProperty("rocksdb.actual-delayed-write-rate");
     long stopped = database.getLongProperty("rocksdb.is-write-stopped");
     return new EngineStatistics(
@@ -235,7 +255,7 @@ final class RocksMetrics {
     return new DiskUse(files + tables, tables);
   }
 
-  private void readFamily(Cf cf, Reading reading, boolean all) throws RocksDBException {
+  private void readFamily(Cf cf, Reading reading) throws RocksDBException {
     String name = cf.wireName();
     long files = reading.property(cf, "rocksdb.total-sst-files-size");
     long blobs = reading.property(cf, "rocksdb.total-blob-file-size");
@@ -262,18 +282,23 @@ final class RocksMetrics {
         "cf",
         name);
     for (int level = 0; level < LEVELS; level++) {
-      String property = "rocksdb.num-files-at-level" + level;
-      String text = database.getProperty(families[cf.ordinal()], property);
-      long count = text == null ? 0 : Long.parseLong(text);
-      reading.properties.put(property + "/" + name, count);
+      long count = filesAt(cf, level, reading);
       reading.gauge("num_files_at_level", count, "cf", name, "level", Integer.toString(level));
-      if (all && count > 0) {
+      if (count > 0) {
         readCompression(cf, level, reading);
       }
       if (level == 0) {
         reading.level0Files = Math.max(reading.level0Files, count);
       }
     }
+  }
+
+  private long filesAt(Cf cf, int level, Reading reading) throws RocksDBException {
+    String property = "rocksdb.num-files-at-level" + level;
+    String text = database.getProperty(families[cf.ordinal()], property);
+    long count = text == null ? 0 : Long.parseLong(text);
+    reading.properties.put(property + "/" + cf.wireName(), count);
+    return count;
   }
 
   private void readCompression(Cf cf, int level, Reading reading) throws RocksDBException {

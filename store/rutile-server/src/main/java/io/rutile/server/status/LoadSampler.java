@@ -52,7 +52,7 @@ public final class LoadSampler {
     }
     requests.values().removeIf(counts -> Arrays.stream(counts).sum() == 0);
     Map<String, Double> process = new HashMap<>();
-    new ProcessMetrics().read((name, _, value) -> process.put(name, value));
+    ProcessMetrics.readUsage((name, _, value) -> process.put(name, value));
     return new LoadTotals(
         clock.wallMillis(),
         durations == null ? List.of() : Arrays.stream(durations.bounds()).boxed().toList(),
