@@ -424,6 +424,7 @@ public final class RocksKvEngine implements KvEngine {
     wal.review(live.current().walBypassBytesPerSecond());
     run("failed to read memtable properties", resting::look);
     level0Backlogged = call("failed to count L0 files", live::isLevel0Backlogged);
+    run("failed to change the L0 trigger", () -> live.setBulk(wal.isBypassed()));
   }
 
   @Override

@@ -91,6 +91,42 @@ class WalBypassTest {
   }
 
   @Test
+  void aBulkLoadPostponesCompactingLongValuesUntilItEnds() {
+    engine.close();
+    engine =
+        RocksKvEngine.open(
+            directory.resolve("db"),
+            config()
+                .with(
+                    Map.of(
+                        "rocksdb.defaultcf.disable-auto-compactions",
+                        "false",
+                        "rocksdb.writecf.disable-auto-compactions",
+                        "false")));
+    startBulkLoad();
+    int files = config().defaultCf().level0CompactionTrigger();
+    for (int i = 0; i < files; i++) {
+      write(false);
+      engine.flush();
+    }
+    await().until(() -> level0Files(Cf.WRITE) == 0);
+    assertThat(level0Files(Cf.DEFAULT)).isEqualTo(files);
+
+    endBulkLoad();
+    engine.sync();
+    engine.maintain();
+
+    await().until(() -> level0Files(Cf.DEFAULT) == 0);
+  }
+
+  private long level0Files(Cf cf) {
+    return engine
+        .basicStatistics()
+        .properties()
+        .getOrDefault("rocksdb.num-files-at-level0/" + cf.wireName(), 0L);
+  }
+
+  @Test
   void frequentSyncsBringTheWalBack() {
     startBulkLoad();
     write(true);
