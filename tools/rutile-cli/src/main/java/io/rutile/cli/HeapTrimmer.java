@@ -17,6 +17,10 @@ import javax.management.openmbean.CompositeData;
  * interval, and G1's next check starts a concurrent cycle. G1 has already scheduled that check, so
  * the configured interval still spaces the cycles.
  *
+ * <p>Garbage in the old generation looks like use, and G1 marks only when that grows. So a heap
+ * that has outgrown its start also gets a cycle after each change of its size, and then ever more
+ * rarely.
+ *
  * <p>Owned by: the JVM's notification thread.
  */
 final class HeapTrimmer {
@@ -27,12 +31,18 @@ final class HeapTrimmer {
   private static final String PERIODIC_CAUSE = "G1 Periodic Collection";
   private static final long MIN_GAIN_BYTES = 32 << 20;
 
+  /** The most intervals between two cycles of a heap whose size does not change. */
+  private static final int MAX_INTERVALS = 16;
+
   private final HotSpotDiagnosticMXBean vm =
       ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
   private final long intervalMillis = option(INTERVAL);
   private final long youngBytes = option("NewSize");
   private final long minUsedPercent = 100 - option("MaxHeapFreeRatio");
   private boolean armed;
+  private long lastCommitted;
+  private long cycleMillis;
+  private int intervals = 1;
 
   private HeapTrimmer() {}
 
@@ -55,7 +65,23 @@ final class HeapTrimmer {
   }
 
   private void afterCollection(Notification event) {
-    boolean trims = isOversized() && !isPeriodic(event);
+    GarbageCollectionNotificationInfo collection =
+        GarbageCollectionNotificationInfo.from((CompositeData) event.getUserData());
+    long nowMillis = collection.getGcInfo().getEndTime();
+    boolean periodic = collection.getGcCause().equals(PERIODIC_CAUSE);
+    long committed = Runtime.getRuntime().totalMemory();
+    if (periodic) {
+      cycleMillis = nowMillis;
+      intervals = Math.min(2 * intervals, MAX_INTERVALS);
+    }
+    if (committed != lastCommitted) {
+      lastCommitted = committed;
+      intervals = 1;
+    }
+    boolean unexamined =
+        committed > youngBytes + 2 * MIN_GAIN_BYTES
+            && nowMillis - cycleMillis >= intervals * intervalMillis;
+    boolean trims = !periodic && (unexamined || isOversized());
     if (trims != armed) {
       armed = trims;
       vm.setVMOption(INTERVAL, Long.toString(trims ? 1 : intervalMillis));
@@ -67,12 +93,6 @@ final class HeapTrimmer {
     long committed = runtime.totalMemory();
     long used = committed - runtime.freeMemory();
     return used * 100 < (committed - youngBytes - MIN_GAIN_BYTES) * minUsedPercent;
-  }
-
-  private static boolean isPeriodic(Notification event) {
-    return GarbageCollectionNotificationInfo.from((CompositeData) event.getUserData())
-        .getGcCause()
-        .equals(PERIODIC_CAUSE);
   }
 
   private long option(String name) {

@@ -4,13 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HeapTrimmerTest {
+  @TempDir Path directory;
+
   @Test
-  void aBusyProcessShrinksAnOversizedHeapWithoutAFullGc(@TempDir Path directory) throws Exception {
+  void aBusyProcessShrinksAnOversizedHeapWithoutAFullGc() throws Exception {
+    shrinks(0);
+  }
+
+  @Test
+  void garbageInTheOldGenerationDoesNotKeepTheHeapLarge() throws Exception {
+    shrinks(250);
+  }
+
+  private void shrinks(int deadMegabytes) throws Exception {
     Path log = directory.resolve("gc.log");
     Process process =
         new ProcessBuilder(
@@ -21,11 +34,14 @@ class HeapTrimmerTest {
                 "-XX:InitialHeapSize=512m",
                 "-XX:MinHeapSize=32m",
                 "-XX:G1PeriodicGCInterval=1000",
+                "-XX:-G1UseAdaptiveIHOP",
+                "-XX:InitiatingHeapOccupancyPercent=90",
                 "-Xlog:gc",
                 "-D" + HeapTrimmer.PROPERTY + "=true",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Busy.class.getName())
+                Busy.class.getName(),
+                Integer.toString(deadMegabytes))
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
@@ -45,7 +61,12 @@ class HeapTrimmerTest {
     private Busy() {}
 
     public static void main(String[] args) {
+      List<byte[]> burst = new ArrayList<>();
+      for (int i = 0; i < 16 * Integer.parseInt(args[0]); i++) {
+        burst.add(new byte[64 << 10]);
+      }
       HeapTrimmer.installIfEnabled();
+      burst.clear();
       while (Runtime.getRuntime().totalMemory() > 256 << 20) {
         garbage = new byte[16];
       }
