@@ -29,7 +29,7 @@ final class WalBypass implements AutoCloseable {
   /** Consecutive seconds above the threshold that make a bulk load. */
   static final int BULK_SECONDS = 3;
 
-  /** Consecutive seconds below a quarter of the threshold that end it. Resuming costs a flush. */
+  /** Consecutive seconds below the threshold that end it. Resuming costs a flush. */
   static final int QUIET_SECONDS = 10;
 
   /** Syncs keep the WAL on unless this many seconds' worth of the threshold lie between them. */
@@ -146,7 +146,7 @@ final class WalBypass implements AutoCloseable {
     bytesSinceSync += bytes;
     minBytesBetweenSyncs = SECONDS_BETWEEN_SYNCS * thresholdBytes;
     bulkSeconds = bytes >= thresholdBytes ? Math.min(bulkSeconds + 1, BULK_SECONDS) : 0;
-    quietSeconds = 4 * bytes < thresholdBytes ? Math.min(quietSeconds + 1, QUIET_SECONDS) : 0;
+    quietSeconds = bytes < thresholdBytes ? Math.min(quietSeconds + 1, QUIET_SECONDS) : 0;
     if (thresholdBytes == 0 || quietSeconds == QUIET_SECONDS) {
       bulk = false;
     } else if (bulkSeconds == BULK_SECONDS && bytesSinceSync >= minBytesBetweenSyncs) {

@@ -127,6 +127,33 @@ class WalBypassTest {
   }
 
   @Test
+  void aSteadyLoadBelowTheThresholdBringsTheWalBack() {
+    engine.close();
+    engine =
+        RocksKvEngine.open(
+            directory.resolve("db"),
+            config().with(Map.of("rocksdb.wal-bypass-bytes-per-sec", "1KB")));
+    while (!engine.bypassesWal()) {
+      writeForASecond(4096);
+    }
+
+    for (int second = 0; second < WalBypass.QUIET_SECONDS; second++) {
+      writeForASecond(700);
+    }
+    engine.syncLazily();
+
+    assertThat(engine.bypassesWal()).isFalse();
+  }
+
+  private void writeForASecond(int bytes) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(Cf.DEFAULT, KEY, new byte[bytes]);
+      engine.write(batch, false);
+    }
+    engine.maintain();
+  }
+
+  @Test
   void frequentSyncsBringTheWalBack() {
     startBulkLoad();
     write(true);
