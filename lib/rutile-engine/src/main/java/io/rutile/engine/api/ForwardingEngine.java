@@ -91,8 +91,8 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
-  public void pace(long compactionBytesPerSecond, long flushBytesPerSecond) {
-    engine.pace(compactionBytesPerSecond, flushBytesPerSecond);
+  public void paceCompactions(long bytesPerSecond) {
+    engine.paceCompactions(bytesPerSecond);
   }
 
   @Override

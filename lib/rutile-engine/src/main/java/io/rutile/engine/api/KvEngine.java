@@ -99,10 +99,10 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   }
 
   /**
-   * Holds compactions, and flushes of full memtables, to so many bytes per second, unless the
-   * engine is falling behind; 0 for no limit. To be renewed every second.
+   * Holds compactions to so many bytes per second, unless the engine is falling behind; 0 for no
+   * limit. To be renewed every second.
    */
-  default void pace(long compactionBytesPerSecond, long flushBytesPerSecond) {
+  default void paceCompactions(long bytesPerSecond) {
     // An engine without compactions.
   }
 

@@ -290,17 +290,17 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public void pace(long compactionBytesPerSecond, long flushBytesPerSecond) {
-    boolean urgent = level0Backlogged || wal.isBypassed();
+  public void paceCompactions(long bytesPerSecond) {
     run(
         "failed to pace compactions",
-        () ->
-            options
-                .writeRate()
-                .review(
-                    urgent ? 0 : compactionBytesPerSecond,
-                    urgent ? 0 : flushBytesPerSecond,
-                    metrics.immutableMemtables()));
+        () -> {
+          boolean urgent =
+              bytesPerSecond == 0
+                  || level0Backlogged
+                  || wal.isBypassed()
+                  || database.getLongProperty("rocksdb.num-running-flushes") > 0;
+          options.writeRate().setPace(urgent ? 0 : bytesPerSecond);
+        });
   }
 
   @Override

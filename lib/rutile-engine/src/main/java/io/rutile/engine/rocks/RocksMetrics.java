@@ -175,15 +175,6 @@ final class RocksMetrics {
     return database.getLongProperty(family, "rocksdb.live-blob-file-size") - garbage;
   }
 
-  /** The most that any column family has waiting to be flushed. */
-  long immutableMemtables() throws RocksDBException {
-    long most = 0;
-    for (ColumnFamilyHandle family : families) {
-      most = Math.max(most, database.getLongProperty(family, "rocksdb.num-immutable-mem-table"));
-    }
-    return most;
-  }
-
   /** Only what flow control needs; sizes are zero. */
   EngineStatistics backlog() throws RocksDBException {
     Reading reading = new Reading();

@@ -13,8 +13,8 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Holds flushes, compactions, outgoing snapshots, GC, backups and long reads to a {@link
- * BackgroundBudget}. Owned by its thread.
+ * Holds compactions, outgoing snapshots, GC, backups and long reads to a {@link BackgroundBudget}.
+ * Owned by its thread.
  */
 final class BackgroundPacing {
   /** Requests whose latency says how the store is doing: they are short, and wait for no lock. */
@@ -60,11 +60,10 @@ final class BackgroundPacing {
     long[] counts = lastSecond(durations);
     long requests = Arrays.stream(counts).sum();
     double p99 = percentile(durations.bounds(), counts, 0.99 * requests);
-    long min = live.current().storage().backgroundMinBytesPerSecond();
-    long rate = budget.review(requests, p99, min);
+    long rate =
+        budget.review(requests, p99, live.current().storage().backgroundMinBytesPerSecond());
     gauge.set(rate);
-    // A flush is over before its effect on latency can be measured, so it starts slowly.
-    engine.pace(rate, requests < BackgroundBudget.MIN_REQUESTS ? BackgroundBudget.UNLIMITED : min);
+    engine.paceCompactions(rate);
     transport.paceSnapshots(rate);
     quota.pace(BackgroundBudget.cpuShare(rate) * Runtime.getRuntime().availableProcessors());
   }
