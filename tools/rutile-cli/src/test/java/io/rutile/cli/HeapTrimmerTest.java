@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,16 +55,14 @@ class HeapTrimmerTest {
   /** Allocates garbage until its heap has shrunk. */
   static final class Busy {
     static volatile byte[] garbage = {};
+    static volatile byte[][] burst = {};
 
     private Busy() {}
 
     public static void main(String[] args) {
-      List<byte[]> burst = new ArrayList<>();
-      for (int i = 0; i < 16 * Integer.parseInt(args[0]); i++) {
-        burst.add(new byte[64 << 10]);
-      }
+      burst = new byte[16 * Integer.parseInt(args[0])][64 << 10];
       HeapTrimmer.installIfEnabled();
-      burst.clear();
+      burst = new byte[0][];
       while (Runtime.getRuntime().totalMemory() > 256 << 20) {
         garbage = new byte[16];
       }

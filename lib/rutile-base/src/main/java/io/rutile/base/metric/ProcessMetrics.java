@@ -33,7 +33,6 @@ public final class ProcessMetrics implements Readings {
         Map.of(),
         ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-
       sink.put("process_open_fds", Map.of(), system.getOpenFileDescriptorCount());
       sink.put("process_max_fds", Map.of(), system.getMaxFileDescriptorCount());
     }
