@@ -51,6 +51,11 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
+  public boolean bypassesWal() {
+    return engine.bypassesWal();
+  }
+
+  @Override
   public void flush() {
     engine.flush();
   }

@@ -50,6 +50,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
     return () -> true;
   }
 
+  /** Whether writes currently skip the WAL, so that a {@link #sync} must flush. Never blocks. */
+  default boolean bypassesWal() {
+    return false;
+  }
+
   /** Writes all memtables to SST files, which makes everything written so far durable. */
   void flush();
 

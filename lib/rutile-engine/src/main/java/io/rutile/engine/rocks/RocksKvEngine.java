@@ -260,6 +260,11 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
+  public boolean bypassesWal() {
+    return wal.isBypassed();
+  }
+
+  @Override
   public void flush() {
     run("flush failed", () -> wal.flush(true));
   }
@@ -475,10 +480,6 @@ public final class RocksKvEngine implements KvEngine {
       database.close();
       options.close();
     }
-  }
-
-  boolean bypassesWal() {
-    return wal.isBypassed();
   }
 
   /** Bytes that the block cache may take. */

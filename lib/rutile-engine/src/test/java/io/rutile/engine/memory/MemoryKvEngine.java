@@ -169,6 +169,11 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
+  public synchronized boolean bypassesWal() {
+    return bypassesWal;
+  }
+
+  @Override
   public synchronized BooleanSupplier syncLazily() {
     if (!bypassesWal || ++lazySyncs % 3 == 0) {
       sync();
