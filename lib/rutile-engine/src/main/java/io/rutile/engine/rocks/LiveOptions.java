@@ -79,6 +79,12 @@ final class LiveOptions {
     }
   }
 
+  /** How far a bulk load has raised the L0 trigger. */
+  int extraLevel0Files(Cf cf) {
+    CfConfig config = current.of(cf);
+    return level0Trigger(cf, config) - config.level0CompactionTrigger();
+  }
+
   private int level0Trigger(Cf cf, CfConfig config) {
     int usual = config.level0CompactionTrigger();
     return bulk && cf == Cf.DEFAULT && usual <= config.level0SlowdownTrigger() / 4

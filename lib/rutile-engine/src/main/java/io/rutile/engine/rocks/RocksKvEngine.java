@@ -445,7 +445,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public EngineStatistics basicStatistics() {
-    return call("failed to read statistics", metrics::backlog);
+    return call("failed to read statistics", () -> metrics.backlog(live));
   }
 
   @Override

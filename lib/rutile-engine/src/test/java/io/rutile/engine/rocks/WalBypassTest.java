@@ -45,6 +45,11 @@ class WalBypassTest {
     engine.close();
   }
 
+  private void reopen(RocksConfig config) {
+    engine.close();
+    engine = RocksKvEngine.open(directory.resolve("db"), config);
+  }
+
   /** Without compactions, no file changes behind a copy. */
   private static RocksConfig config() {
     Map<String, String> settings = new HashMap<>();
@@ -92,24 +97,15 @@ class WalBypassTest {
 
   @Test
   void aBulkLoadPostponesCompactingLongValuesUntilItEnds() {
-    engine.close();
-    engine =
-        RocksKvEngine.open(
-            directory.resolve("db"),
-            config()
-                .with(
-                    Map.of(
-                        "rocksdb.defaultcf.disable-auto-compactions",
-                        "false",
-                        "rocksdb.writecf.disable-auto-compactions",
-                        "false")));
+    reopen(RocksConfig.small().with(Map.of("rocksdb.wal-bypass-bytes-per-sec", "1")));
     startBulkLoad();
     int files = config().defaultCf().level0CompactionTrigger();
     for (int i = 0; i < files; i++) {
       write(false);
       engine.flush();
     }
-    await().until(() -> level0Files(Cf.WRITE) == 0);
+    await("no backlog for flow control").until(() -> engine.basicStatistics().level0Files() == 0);
+    assertThat(level0Files(Cf.WRITE)).isZero();
     assertThat(level0Files(Cf.DEFAULT)).isEqualTo(files);
 
     endBulkLoad();
@@ -128,11 +124,7 @@ class WalBypassTest {
 
   @Test
   void aSteadyLoadBelowTheThresholdBringsTheWalBack() {
-    engine.close();
-    engine =
-        RocksKvEngine.open(
-            directory.resolve("db"),
-            config().with(Map.of("rocksdb.wal-bypass-bytes-per-sec", "1KB")));
+    reopen(config().with(Map.of("rocksdb.wal-bypass-bytes-per-sec", "1KB")));
     while (!engine.bypassesWal()) {
       writeForASecond(4096);
     }
