@@ -81,17 +81,15 @@ final class HeapTrimmer {
     boolean unexamined =
         committed > youngBytes + 2 * MIN_GAIN_BYTES
             && nowMillis - cycleMillis >= intervals * intervalMillis;
-    boolean trims = !periodic && (unexamined || isOversized());
+    boolean trims = !periodic && (unexamined || isOversized(committed));
     if (trims != armed) {
       armed = trims;
       vm.setVMOption(INTERVAL, Long.toString(trims ? 1 : intervalMillis));
     }
   }
 
-  private boolean isOversized() {
-    Runtime runtime = Runtime.getRuntime();
-    long committed = runtime.totalMemory();
-    long used = committed - runtime.freeMemory();
+  private boolean isOversized(long committed) {
+    long used = committed - Runtime.getRuntime().freeMemory();
     return used * 100 < (committed - youngBytes - MIN_GAIN_BYTES) * minUsedPercent;
   }
 

@@ -51,8 +51,7 @@ final class ContextCache {
     int slot = (int) BytesHash.of(key.bytes, 0, key.size) & (SLOTS - 1);
     Entry known = entries[slot];
     if (known == null || !Arrays.equals(known.key, 0, known.key.length, key.bytes, 0, key.size)) {
-      Context.Builder shared =
-          reduced(Context.parser().parseFrom(encoded, from, length)).toBuilder();
+      Context.Builder shared = reduce(Context.newBuilder().mergeFrom(encoded, from, length));
       known =
           new Entry(
               Arrays.copyOf(key.bytes, key.size),
@@ -66,11 +65,14 @@ final class ContextCache {
 
   /** A context without the fields that the store never reads. */
   static Context reduced(Context context) {
-    Context.Builder kept = context.toBuilder().clearTaskId().clearSourceStmt().clearTraceId();
+    return reduce(context.toBuilder()).build();
+  }
+
+  private static Context.Builder reduce(Context.Builder context) {
     if (context.getResourceControlContext().hasPenalty()) {
-      kept.getResourceControlContextBuilder().clearPenalty();
+      context.getResourceControlContextBuilder().clearPenalty();
     }
-    return kept.build();
+    return context.clearTaskId().clearSourceStmt().clearTraceId();
   }
 
   /** The encoded fields that are kept. Those of the resource control context end with a zero. */
