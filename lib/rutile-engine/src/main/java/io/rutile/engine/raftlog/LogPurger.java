@@ -42,11 +42,8 @@ final class LogPurger {
       return;
     }
     try {
-      long end =
-          locked(() -> {
-            log.trimRecycled();
-            return log.activeSegment().id;
-          });
+      log.trimRecycled();
+      long end = locked(() -> log.activeSegment().id);
       Segment oldest = locked(() -> freeable(end));
       while (oldest != null) {
         moveRemains(oldest);

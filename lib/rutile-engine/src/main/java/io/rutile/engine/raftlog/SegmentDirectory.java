@@ -206,13 +206,16 @@ final class SegmentDirectory {
     Directories.force(path);
   }
 
-  /** Called once per purge: shrinks the recycled files to those that the write rate needs. */
-  void trimRecycled() throws IOException {
+  /**
+   * Called once per purge: gives up a recycled file that the write rate does not need, for the
+   * caller to delete.
+   */
+  @Nullable Path takeSurplus() {
     if (recycled.size() <= 1) {
       sparePurges = 0;
-    } else if (++sparePurges >= SPARE_PURGES) {
-      Files.deleteIfExists(recycled.removeLast());
+      return null;
     }
+    return ++sparePurges >= SPARE_PURGES ? recycled.removeLast() : null;
   }
 
   void close() throws IOException {

@@ -3,6 +3,7 @@ package io.rutile.engine.raftlog;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.file.GradualDelete;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.RaftLog;
@@ -303,6 +304,25 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
+  /** Deletes a recycled file if the log has not needed it for a while. Writers go on meanwhile. */
+  void trimRecycled() {
+    Path surplus;
+    writeLock.lock();
+    try {
+      requireUsable();
+      surplus = directory.takeSurplus();
+    } finally {
+      writeLock.unlock();
+    }
+    try {
+      if (surplus != null) {
+        GradualDelete.delete(surplus);
+      }
+    } catch (IOException e) {
+      throw translated(directory.path() + ": failed to delete a recycled file", e);
+    }
+  }
+
   // What follows is called with writeLock held; LogPurger is the other caller.
 
   ReentrantLock writeLock() {
@@ -402,15 +422,6 @@ public final class SegmentRaftLog implements RaftLog {
       directory.retire(oldest);
     } catch (IOException e) {
       throw fatal(e);
-    }
-  }
-
-  /** Deletes a recycled file if the log has not needed it for a while. */
-  void trimRecycled() {
-    try {
-      directory.trimRecycled();
-    } catch (IOException e) {
-      throw translated(directory.path() + ": failed to delete a recycled file", e);
     }
   }
 

@@ -81,6 +81,7 @@ public final class RocksKvEngine implements KvEngine {
   private final PointReads pointReads = new PointReads(null);
   private final KeyLookups lookups;
   private final WalBypass wal;
+  private final WalArchive archive;
   private final RocksMetrics metrics;
   private final RangeEstimates estimates;
   private final DeletedSpace deleted;
@@ -113,6 +114,7 @@ public final class RocksKvEngine implements KvEngine {
     this.blobs = new BlobGarbage(database, families);
     this.live = new LiveOptions(database, families, options, config);
     this.wal = new WalBypass(database, families, options.flushed());
+    this.archive = new WalArchive(path);
     this.resting = new RestingMemtables(database, families, wal, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =
         Map.of(Cf.DEFAULT, family(Cf.DEFAULT), Cf.WRITE, family(Cf.WRITE));
@@ -430,6 +432,7 @@ public final class RocksKvEngine implements KvEngine {
     run("failed to read memtable properties", resting::look);
     level0Backlogged = call("failed to count L0 files", live::isLevel0Backlogged);
     run("failed to change the L0 trigger", () -> live.setBulk(wal.isBypassed()));
+    run("failed to delete old WAL files", archive::empty);
   }
 
   @Override
@@ -473,6 +476,7 @@ public final class RocksKvEngine implements KvEngine {
     NativeObjects.closeAll(List.of(families));
     try {
       database.closeE();
+      archive.remove();
       integrity.remove(abandoned, files);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": failed to close the engine cleanly", e);

@@ -166,6 +166,7 @@ final class RocksOptions implements AutoCloseable {
         .setWritableFileMaxBufferSize(config.writeBlockBytes())
         .setMaxTotalWalSize(config.maxTotalWalBytes())
         .setDbWriteBufferSize(config.dbWriteBufferBytes())
+        .setWalTtlSeconds(WalArchive.TTL_SECONDS)
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setEnablePipelinedWrite(false)
         // Without the WAL, column families must not get ahead of each other.

@@ -1,0 +1,49 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.base.file.GradualDelete;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes obsolete WAL files {@linkplain GradualDelete gradually}. RocksDB moves them to its
+ * archive for that, where nothing reads them.
+ *
+ * <p>RocksDB's {@code SstFileManager} can delete in chunks too, but would also truncate SST files
+ * that the block reader still has open. Thread-safe.
+ */
+final class WalArchive {
+  /** Turns archiving on. RocksDB deletes older files itself, should nothing call {@link #empty}. */
+  static final long TTL_SECONDS = 60;
+
+  private static final Logger LOG = LoggerFactory.getLogger(WalArchive.class);
+
+  private final Path directory;
+
+  WalArchive(Path engineDirectory) {
+    this.directory = engineDirectory.resolve("archive");
+  }
+
+  void empty() {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.log")) {
+      for (Path file : files) {
+        GradualDelete.delete(file);
+      }
+    } catch (IOException e) {
+      LOG.atWarn().addKeyValue("path", directory).setCause(e).log("failed to delete old WALs");
+    }
+  }
+
+  /** Called once the database has closed. */
+  void remove() {
+    empty();
+    try {
+      Files.deleteIfExists(directory);
+    } catch (IOException e) {
+      LOG.atInfo().addKeyValue("path", directory).setCause(e).log("kept the WAL archive");
+    }
+  }
+}
