@@ -1,5 +1,8 @@
 package io.rutile.engine.raftlog;
 
+import io.rutile.base.file.GradualDelete;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
@@ -42,17 +45,14 @@ final class LogPurger {
       return;
     }
     try {
-      log.trimRecycled();
+      delete(locked(log.directory()::takeSurplus));
       long end = locked(() -> log.activeSegment().id);
       Segment oldest = locked(() -> freeable(end));
       while (oldest != null) {
         moveRemains(oldest);
         Segment emptied = oldest;
-        oldest =
-            locked(() -> {
-              log.dropOldest(emptied);
-              return freeable(end);
-            });
+        delete(locked(() -> log.dropOldest(emptied)));
+        oldest = locked(() -> freeable(end));
       }
       long lastSurplus = locked(this::lastSurplus);
       if (lastSurplus > 0) {
@@ -70,6 +70,18 @@ final class LogPurger {
       return look.get();
     } finally {
       log.writeLock().unlock();
+    }
+  }
+
+  /** Called without the log's lock, so that writers go on meanwhile. */
+  private static void delete(@Nullable Path retired) {
+    if (retired == null) {
+      return;
+    }
+    try {
+      GradualDelete.delete(retired);
+    } catch (IOException e) {
+      throw SegmentRaftLog.translated(retired + ": failed to delete", e);
     }
   }
 

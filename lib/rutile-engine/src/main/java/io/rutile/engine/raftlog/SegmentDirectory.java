@@ -192,18 +192,21 @@ final class SegmentDirectory {
         target, SegmentFile.open(target, keys), header, config.targetFileSizeBytes());
   }
 
-  /** Takes a segment that nobody reads any more out of the log. */
-  void retire(Segment segment) throws IOException {
+  /**
+   * Takes a segment that nobody reads any more out of the log.
+   *
+   * @return its file, for the caller to delete; null if it is recycled
+   */
+  @Nullable Path retire(Segment segment) throws IOException {
     segment.close();
-    boolean reusable = isReusable(segment.path);
-    if (reusable && recycled.size() < recycledMax()) {
-      Path file = path.resolve(String.format(Locale.ROOT, "%020d.recycled", segment.id));
-      Files.move(segment.path, file, StandardCopyOption.ATOMIC_MOVE);
-      recycled.addLast(file);
-    } else {
-      Files.delete(segment.path);
-    }
+    Path file = path.resolve(String.format(Locale.ROOT, "%020d.recycled", segment.id));
+    Files.move(segment.path, file, StandardCopyOption.ATOMIC_MOVE);
     Directories.force(path);
+    if (recycled.size() >= recycledMax() || !isReusable(file)) {
+      return file;
+    }
+    recycled.addLast(file);
+    return null;
   }
 
   /**

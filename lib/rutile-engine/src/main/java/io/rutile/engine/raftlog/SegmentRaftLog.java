@@ -3,7 +3,6 @@ package io.rutile.engine.raftlog;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
-import io.rutile.base.file.GradualDelete;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.RaftLog;
@@ -304,25 +303,6 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
-  /** Deletes a recycled file if the log has not needed it for a while. Writers go on meanwhile. */
-  void trimRecycled() {
-    Path surplus;
-    writeLock.lock();
-    try {
-      requireUsable();
-      surplus = directory.takeSurplus();
-    } finally {
-      writeLock.unlock();
-    }
-    try {
-      if (surplus != null) {
-        GradualDelete.delete(surplus);
-      }
-    } catch (IOException e) {
-      throw translated(directory.path() + ": failed to delete a recycled file", e);
-    }
-  }
-
   // What follows is called with writeLock held; LogPurger is the other caller.
 
   ReentrantLock writeLock() {
@@ -331,6 +311,10 @@ public final class SegmentRaftLog implements RaftLog {
 
   ConcurrentHashMap<Long, GroupIndex> groups() {
     return groups;
+  }
+
+  SegmentDirectory directory() {
+    return directory;
   }
 
   EntryReader reader() {
@@ -408,8 +392,12 @@ public final class SegmentRaftLog implements RaftLog {
     batch.forEach(applier);
   }
 
-  /** Lets go of the oldest segment, on which nothing depends, once that is durable. */
-  void dropOldest(Segment oldest) {
+  /**
+   * Lets go of the oldest segment, on which nothing depends, once that is durable.
+   *
+   * @return its file, for the caller to delete; null if it is recycled
+   */
+  @Nullable Path dropOldest(Segment oldest) {
     if (oldest.liveBytes() != 0) {
       throw new IllegalStateException(
           oldest.path + " still holds " + oldest.liveBytes() + " live bytes");
@@ -419,7 +407,7 @@ public final class SegmentRaftLog implements RaftLog {
     commit(note, true);
     segments.remove(oldest.id);
     try {
-      directory.retire(oldest);
+      return directory.retire(oldest);
     } catch (IOException e) {
       throw fatal(e);
     }
@@ -493,7 +481,7 @@ public final class SegmentRaftLog implements RaftLog {
     return translated(directory.path() + ": the raft log failed and is closed", e);
   }
 
-  private static EngineException translated(String what, IOException e) {
+  static EngineException translated(String what, IOException e) {
     EngineException.Kind kind =
         NoSpace.isCauseOf(e) ? EngineException.Kind.NO_SPACE : EngineException.Kind.IO;
     return new EngineException(kind, what + ": " + Causes.describe(e), e);
