@@ -27,13 +27,23 @@ final class WalArchive {
     this.directory = engineDirectory.resolve("archive");
   }
 
+  /** Recreates the archive if someone has removed it, since RocksDB would keep its old WALs. */
   void empty() {
+    try {
+      if (Files.notExists(directory)) {
+        Files.createDirectory(directory);
+      }
+      deleteFiles();
+    } catch (IOException e) {
+      LOG.atWarn().addKeyValue("path", directory).setCause(e).log("failed to delete old WALs");
+    }
+  }
+
+  private void deleteFiles() throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.log")) {
       for (Path file : files) {
         GradualDelete.delete(file);
       }
-    } catch (IOException e) {
-      LOG.atWarn().addKeyValue("path", directory).setCause(e).log("failed to delete old WALs");
     }
   }
 

@@ -38,6 +38,45 @@ class WalArchiveTest {
   }
 
   @Test
+  void oneThatACrashLeftInTheArchiveIsDeletedWithoutBeingReplayed() throws IOException {
+    Path data = directory.resolve("db");
+    Path left;
+    try (RocksKvEngine engine = open(data)) {
+      Path wal = write(engine, data);
+      left = Files.copy(wal, directory.resolve(wal.getFileName()));
+      try (WriteBatch batch = engine.newWriteBatch()) {
+        batch.delete(Cf.DEFAULT, KEY);
+        engine.write(batch, true);
+      }
+      engine.flush();
+    }
+    Path archive = Files.createDirectory(data.resolve("archive"));
+    Files.move(left, archive.resolve(left.getFileName()));
+
+    try (RocksKvEngine engine = open(data)) {
+      engine.maintain();
+
+      assertThat(archive).isEmptyDirectory();
+      assertThat(engine.get(Cf.DEFAULT, KEY)).isNull();
+    }
+  }
+
+  @Test
+  void aRemovedArchiveIsRecreated() throws IOException {
+    Path archive = directory.resolve("archive");
+    try (RocksKvEngine engine = open(directory)) {
+      Files.delete(archive);
+      engine.maintain();
+
+      Path wal = write(engine, directory);
+      engine.flush();
+
+      await().until(() -> Files.exists(archive.resolve(wal.getFileName())));
+      assertThat(wal).doesNotExist();
+    }
+  }
+
+  @Test
   void aHardLinkKeepsItsContents() throws IOException {
     Path data = directory.resolve("db");
     Path link = directory.resolve("copy.log");
