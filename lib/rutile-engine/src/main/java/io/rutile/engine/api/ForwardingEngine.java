@@ -101,6 +101,11 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
+  public BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
+    return engine.watchCompaction(cf, start, end);
+  }
+
+  @Override
   public CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
     return engine.compactionCost(cf, start, end);
   }

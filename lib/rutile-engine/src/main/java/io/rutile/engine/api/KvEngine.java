@@ -62,6 +62,14 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost);
 
   /**
+   * Returns a check of whether everything written to [start, end) before this call has reached the
+   * last level, where compacting the range would free nothing more without a filter.
+   */
+  default BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
+    return () -> false;
+  }
+
+  /**
    * Drops whole SST files that lie inside [start, end). Keys in files that overlap the border stay.
    */
   void deleteFilesInRange(Cf cf, byte[] start, byte[] end);

@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.api.CompactionFilter;
@@ -83,6 +84,7 @@ public final class RocksKvEngine implements KvEngine {
   private final WalBypass wal;
   private final WalArchive archive;
   private final RocksMetrics metrics;
+  private final SstCatalog catalog;
   private final RangeEstimates estimates;
   private final DeletedSpace deleted;
   private final LiveOptions live;
@@ -108,7 +110,7 @@ public final class RocksKvEngine implements KvEngine {
     this.lookups = new KeyLookups(name, database, families);
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
     this.metrics = new RocksMetrics(database, families, options);
-    SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
+    this.catalog = new SstCatalog(path, database, options::forFiles);
     this.estimates = new RangeEstimates(database, metrics, catalog);
     this.deleted = new DeletedSpace(catalog, families, estimates);
     this.blobs = new BlobGarbage(database, families);
@@ -287,6 +289,15 @@ public final class RocksKvEngine implements KvEngine {
           }
           blobs.review(live.current());
         });
+  }
+
+  @Override
+  public BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
+    KeyRange range = new KeyRange(start, end);
+    long written = call("failed to read the sequence number", database::getLatestSequenceNumber);
+    return () ->
+        options.flushed().covers(written)
+            && call("failed to list files", () -> catalog.isCompacted(family(cf), range, written));
   }
 
   @Override

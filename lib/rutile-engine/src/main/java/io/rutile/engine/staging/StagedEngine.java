@@ -299,6 +299,12 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   @Override
+  public BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
+    drain();
+    return engine.watchCompaction(cf, start, end);
+  }
+
+  @Override
   public void ingest(Cf cf, List<Path> files, boolean move) {
     ingestions.writeLock().lock();
     try {
