@@ -5,6 +5,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.tree.SortedTree;
 import java.util.Arrays;
+import java.util.function.Predicate;
 import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -71,8 +72,10 @@ final class StagedChanges {
   /**
    * These changes and then a batch without range deletions. Deleting a lock that the engine does
    * not have leaves no trace.
+   *
+   * @param mayBeStored whether the engine may have a lock
    */
-  StagedChanges with(EncodedBatch batch, StoredLocks stored) {
+  StagedChanges with(EncodedBatch batch, Predicate<byte[]> mayBeStored) {
     SortedTree<Change>[] next = trees.clone();
     batch.forEach(
         new EncodedBatch.Visitor() {
@@ -84,7 +87,7 @@ final class StagedChanges {
           @Override
           public void delete(Cf cf, byte[] key) {
             SortedTree<Change> tree = next[cf.ordinal()];
-            boolean cancels = cf == Cf.LOCK && !stored.mayContain(key);
+            boolean cancels = cf == Cf.LOCK && !mayBeStored.test(key);
             next[cf.ordinal()] = cancels ? tree.remove(key) : tree.put(key, Change.DELETION);
           }
 

@@ -12,6 +12,7 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.staging.StagingArea.Contents;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +41,9 @@ import org.slf4j.LoggerFactory;
  * changes the engine, and removes staged changes and stored locks only after that was counted. So
  * the contents cover the snapshot whether or not it has a write that is in flight.
  *
- * <p>Thread-safe. Readers take no lock. Writers take one, except to write a large batch without
- * locks. Nothing else may write to the engine's lock CF.
+ * <p>Thread-safe. Readers take no lock. Drains, and large batches with locks, run one at a time;
+ * other writers wait for them only when the {@link StagingArea} is full. Nothing else may write to
+ * the engine's lock CF.
  */
 public final class StagedEngine extends ForwardingEngine {
   private static final Logger LOG = LoggerFactory.getLogger(StagedEngine.class);
@@ -53,32 +55,26 @@ public final class StagedEngine extends ForwardingEngine {
   private static final int BATCH_SHARE = 4;
 
   /**
-   * Writes without locks drain at this share of the keys. Writers wait for a drain, and a long one
-   * is worth that only where locks cancel out.
+   * Writes without locks drain at this share of the keys. A writer waits for its drain, and a long
+   * one is worth that only where locks cancel out.
    */
   private static final int LOCKLESS_SHARE = 8;
 
   private static final long PATIENCE_MILLIS = 20;
 
-  private record Contents(StagedChanges staged, StoredLocks locks) {
-    Contents with(EncodedBatch batch) {
-      return new Contents(staged.with(batch, locks), locks);
-    }
-  }
-
   private final KvEngine engine;
   private final int maxKeys;
   private final long maxBytes;
   private final SharedSnapshots snapshots;
-  private final ReentrantLock writing = new ReentrantLock();
+  private final StagingArea area;
   private final ReentrantLock scanning = new ReentrantLock();
   private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
 
-  /** Replaced only while {@link #writing} is held. */
-  private volatile Contents contents;
+  /** Held to drain, and to change the stored locks. */
+  private final ReentrantLock storing = new ReentrantLock();
 
-  /** Ingests and file deletions in flight in the lock CF. Guarded by {@link #writing}. */
+  /** Ingests and file deletions in flight in the lock CF. Guarded by {@link #storing}. */
   private int lockFileChanges;
 
   private volatile boolean closed;
@@ -94,7 +90,7 @@ public final class StagedEngine extends ForwardingEngine {
     this.maxKeys = maxKeys;
     this.maxBytes = (long) maxKeys * BYTES_PER_KEY;
     this.snapshots = new SharedSnapshots(engine);
-    this.contents = new Contents(StagedChanges.NONE, StoredLocks.unknown(maxStoredLocks));
+    this.area = new StagingArea(StoredLocks.unknown(maxStoredLocks));
     scanUnknownRanges();
   }
 
@@ -107,9 +103,9 @@ public final class StagedEngine extends ForwardingEngine {
     while (true) {
       requireOpen();
       SharedSnapshots.Shared shared = snapshots.acquire();
-      Contents now = contents;
+      Contents now = area.contents();
       if (engine.changes() == shared.changes) {
-        return new StagedSnapshot(this, shared, now.staged, now.locks);
+        return new StagedSnapshot(this, shared, now.staged(), now.locks());
       }
       shared.release();
     }
@@ -118,7 +114,7 @@ public final class StagedEngine extends ForwardingEngine {
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
     requireOpen();
-    StagedChanges.Change change = contents.staged.of(cf).get(key);
+    StagedChanges.Change change = area.contents().staged().of(cf).get(key);
     return change != null ? change.copy() : engine.get(cf, key);
   }
 
@@ -181,11 +177,11 @@ public final class StagedEngine extends ForwardingEngine {
   private void deleteRanges(EncodedBatch batch, boolean sync) {
     drain();
     engine.write(batch, sync);
-    writing.lock();
+    storing.lock();
     try {
-      setLocks(contents.locks.after(batch, this::isAbsent));
+      area.setLocks(area.locks().after(batch, this::isAbsent));
     } finally {
-      writing.unlock();
+      storing.unlock();
     }
   }
 
@@ -209,24 +205,23 @@ public final class StagedEngine extends ForwardingEngine {
         && batch.sizeBytes() <= maxBytes / BATCH_SHARE;
   }
 
-  /**
-   * Builds the new tree before it takes the lock, and again only if another writer came first.
-   * Drains first, so that a write that fails has changed nothing.
-   */
-  @SuppressWarnings("ReferenceEquality") // Any change replaces the contents.
+  /** Drains first, so that a write that fails has changed nothing. */
   private void stage(EncodedBatch batch) {
-    Contents seen = contents;
-    Contents next = seen.with(batch);
-    writing.lock();
+    if (isFull(area.contents().pending())) {
+      makeRoom();
+    }
+    area.add(batch);
+    requireOpen(); // Last, so that closing drains every write that succeeded.
+  }
+
+  private void makeRoom() {
+    storing.lock();
     try {
-      requireOpen();
-      if (isFull(contents.staged)) {
+      if (isFull(area.contents().pending())) { // unless another writer has drained meanwhile
         drain();
       }
-      Contents now = contents;
-      contents = now == seen ? next : now.with(batch);
     } finally {
-      writing.unlock();
+      storing.unlock();
     }
   }
 
@@ -236,39 +231,38 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   private void drain() {
-    if (contents.staged == StagedChanges.NONE) {
+    if (area.contents().staged() == StagedChanges.NONE) {
       return;
     }
-    writing.lock();
+    storing.lock();
+    boolean stored = false;
     try {
-      if (contents.staged.keys() > 0) {
-        store(contents.staged.toBatch());
+      StagedChanges taken = area.beginDrain();
+      if (taken.keys() > 0) {
+        store(taken.toBatch());
       }
-      contents = new Contents(StagedChanges.NONE, contents.locks);
+      stored = true;
     } finally {
-      writing.unlock();
+      area.endDrain(stored);
+      storing.unlock();
     }
   }
 
   private void afterDrain(Runnable change) {
-    writing.lock();
+    storing.lock();
     try {
       drain();
       change.run();
     } finally {
-      writing.unlock();
+      storing.unlock();
     }
   }
 
   /** Writes to the engine, and keeps track of its locks. */
   private void store(EncodedBatch batch) {
-    setLocks(contents.locks.during(batch));
+    area.setLocks(area.locks().during(batch));
     engine.write(batch, false);
-    setLocks(contents.locks.after(batch, _ -> true));
-  }
-
-  private void setLocks(StoredLocks locks) {
-    contents = new Contents(contents.staged, locks);
+    area.setLocks(area.locks().after(batch, _ -> true));
   }
 
   @Override
@@ -336,7 +330,6 @@ public final class StagedEngine extends ForwardingEngine {
       drain();
       change.run();
     } else {
-
       afterDrain(() -> {
         lockFileChanges++;
         forget(range);
@@ -354,19 +347,19 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   private void forget(KeyRange range) {
-    setLocks(contents.locks.forgetting(range.start(), range.end()));
+    area.setLocks(area.locks().forgetting(range.start(), range.end()));
   }
 
   @Override
   public long approximateSize(Cf cf, byte[] start, byte[] end) {
     return engine.approximateSize(cf, start, end)
-        + contents.staged.sum(cf, start, end, (key, value) -> key.length + value.length);
+        + area.contents().staged().sum(cf, start, end, (key, value) -> key.length + value.length);
   }
 
   @Override
   public long approximateKeys(Cf cf, byte[] start, byte[] end) {
     return engine.approximateKeys(cf, start, end)
-        + contents.staged.sum(cf, start, end, (_, _) -> 1);
+        + area.contents().staged().sum(cf, start, end, (_, _) -> 1);
   }
 
   @Override
@@ -382,8 +375,8 @@ public final class StagedEngine extends ForwardingEngine {
       return;
     }
     try {
-      int budget = contents.locks.room() / 2;
-      for (StoredLocks.Unknown range : contents.locks.unknownRanges()) {
+      int budget = area.locks().room() / 2;
+      for (StoredLocks.Unknown range : area.locks().unknownRanges()) {
         if (budget > 0 && range.isDue()) {
           budget -= scan(range, budget);
         }
@@ -416,7 +409,7 @@ public final class StagedEngine extends ForwardingEngine {
   /** Gives up if a writer hangs, so that the caller does not. */
   private void resolve(StoredLocks.Unknown range, List<byte[]> found, long changesBefore) {
     try {
-      if (!writing.tryLock(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+      if (!storing.tryLock(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
         return;
       }
     } catch (InterruptedException e) {
@@ -428,16 +421,16 @@ public final class StagedEngine extends ForwardingEngine {
         found.removeIf(this::isAbsent);
       }
       if (lockFileChanges == 0) {
-        setLocks(contents.locks.resolving(range, found));
+        area.setLocks(area.locks().resolving(range, found));
       }
     } finally {
-      writing.unlock();
+      storing.unlock();
     }
   }
 
   /** The keys of the lock CF that are held in memory because the engine has them. */
   int storedLocks() {
-    return contents.locks.keys().size();
+    return area.locks().keys().size();
   }
 
   boolean isClosed() {
@@ -453,7 +446,7 @@ public final class StagedEngine extends ForwardingEngine {
   /** Staged writes that the engine refuses are lost, as in a crash. */
   @Override
   public void close() {
-    writing.lock();
+    storing.lock();
     try {
       if (!closed) {
         closed = true;
@@ -462,7 +455,7 @@ public final class StagedEngine extends ForwardingEngine {
     } catch (EngineException e) {
       LOG.warn("failed to write staged changes; they will be replayed from the Raft log", e);
     } finally {
-      writing.unlock();
+      storing.unlock();
       snapshots.trim();
       engine.close();
     }

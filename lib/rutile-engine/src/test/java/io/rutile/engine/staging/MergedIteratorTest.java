@@ -27,7 +27,7 @@ class MergedIteratorTest {
   }
 
   private static List<String> keysOfPrefixA(List<String> stored, List<String> staged) {
-    StagedChanges changes = StagedChanges.NONE.with(puts(staged), StoredLocks.unknown(1));
+    StagedChanges changes = StagedChanges.NONE.with(puts(staged), _ -> true);
     List<String> keys = new ArrayList<>();
     try (MemoryKvEngine engine = new MemoryKvEngine()) {
       engine.write(puts(stored), false);

@@ -19,9 +19,11 @@ import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -43,6 +45,9 @@ class StagedEngineTest {
   private final AtomicInteger reads = new AtomicInteger();
   private final AtomicInteger snapshots = new AtomicInteger();
   private boolean diskFull;
+
+  /** Runs before and after each write to the engine beneath. */
+  private Runnable aroundWrite = () -> {};
 
   /** Changes by a compaction filter, which the engine does not count. */
   private int filtered;
@@ -70,10 +75,12 @@ class StagedEngineTest {
 
     @Override
     public void write(WriteBatch batch, boolean sync) {
+      aroundWrite.run();
       if (diskFull) {
         throw new EngineException(EngineException.Kind.NO_SPACE, "the disk is full");
       }
       super.write(batch, sync);
+      aroundWrite.run();
     }
 
     @Override
@@ -152,6 +159,75 @@ class StagedEngineTest {
       assertThat(reached).as("seed %d step %d", seed, step).isNotNegative();
       states.subList(0, reached).clear();
     }
+  }
+
+  @Seeds(40)
+  void otherThreadsWriteAndReadDuringADrainWhetherOrNotItFails(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    for (int step = 0; step < 100; step++) {
+      String at = "seed " + seed + " step " + step;
+      write(random);
+      engine.maintain();
+      aroundWrite =
+          () -> {
+            assertThat(CompletableFuture.runAsync(() -> changeOneLock(random)))
+                .succeedsWithin(Duration.ofMinutes(1));
+            assertSameAsModel(at);
+          };
+      diskFull = random.nextInt(4) == 0;
+      try {
+        engine.sync();
+      } catch (EngineException e) {
+        assertThat(e.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
+      }
+      diskFull = false;
+      aroundWrite = () -> {};
+      assertSameAsModel(at);
+    }
+    engine.sync();
+    assertThat(contents(stored)).isEqualTo(contents(model));
+  }
+
+  /** Usually releases a lock that exists, which the drain in flight may be writing. */
+  private void changeOneLock(SplittableRandom random) {
+    EncodedBatch batch = new EncodedBatch();
+    byte[] key = key(random);
+    try (EngineIterator locks = model.nearby(Cf.LOCK)) {
+      if (random.nextInt(4) > 0 && locks.seek(key)) {
+        batch.delete(Cf.LOCK, locks.key());
+      } else {
+        batch.put(Cf.LOCK, key, key);
+      }
+    }
+    engine.write(batch, false);
+    model.write(batch, false);
+  }
+
+  private void assertSameAsModel(String at) {
+    try (EngineSnapshot now = engine.snapshot()) {
+      assertThat(contents(now)).as(at).isEqualTo(contents(model));
+    }
+  }
+
+  /** The window is before the drain has listed its locks as stored. */
+  @Test
+  void releasingALockThatADrainHasTakenLeavesADeletion() {
+    byte[] key = {1};
+    StoredLocks unknown = StoredLocks.unknown(STORED_LOCKS);
+    StagingArea area =
+        new StagingArea(unknown.resolving(unknown.unknownRanges().getFirst(), List.of()));
+    EncodedBatch lock = new EncodedBatch();
+    lock.put(Cf.LOCK, key, key);
+    EncodedBatch release = new EncodedBatch();
+    release.delete(Cf.LOCK, key);
+
+    area.add(lock);
+    area.beginDrain();
+    area.add(release);
+    area.endDrain(true);
+
+    assertThat(area.contents().staged().of(Cf.LOCK).get(key))
+        .isSameAs(StagedChanges.Change.DELETION);
   }
 
   private void write(SplittableRandom random) {

@@ -188,8 +188,8 @@ public final class TxnMutants {
         mutant("lock not in the index", STAGING + "StoredLocks$Replay", "put", doNothing()),
         mutant(
             "release of a stored lock is dropped",
-            STAGING + "StagedChanges$1",
-            "delete",
+            STAGING + "StagingArea$Contents",
+            "mayBeStored",
             insteadOfCall("StoredLocks", "mayContain", code -> code.pop2().iconst_0())));
   }
 
