@@ -3,7 +3,6 @@ package io.rutile.engine.api;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Does as another engine does, which it owns; a subclass says what it does otherwise. */
@@ -43,16 +42,6 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   @Override
   public void sync() {
     engine.sync();
-  }
-
-  @Override
-  public BooleanSupplier syncLazily() {
-    return engine.syncLazily();
-  }
-
-  @Override
-  public boolean bypassesWal() {
-    return engine.bypassesWal();
   }
 
   @Override
@@ -98,11 +87,6 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   @Override
   public void paceCompactions(long bytesPerSecond) {
     engine.paceCompactions(bytesPerSecond);
-  }
-
-  @Override
-  public BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
-    return engine.watchCompaction(cf, start, end);
   }
 
   @Override

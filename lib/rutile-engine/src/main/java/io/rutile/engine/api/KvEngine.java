@@ -3,7 +3,6 @@ package io.rutile.engine.api;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,37 +36,14 @@ public interface KvEngine extends EngineReader, AutoCloseable {
    */
   void write(WriteBatch batch, boolean sync);
 
-  /** Makes everything written so far durable. Under a bulk load, this takes a memtable flush. */
+  /** Makes everything written so far durable. */
   void sync();
-
-  /**
-   * Like {@link #sync}, but leaves it to the next flush where it would have to force one.
-   *
-   * @return whether everything written so far has become durable; never blocks
-   */
-  default BooleanSupplier syncLazily() {
-    sync();
-    return () -> true;
-  }
-
-  /** Whether writes currently skip the WAL, so that a {@link #sync} must flush. Never blocks. */
-  default boolean bypassesWal() {
-    return false;
-  }
 
   /** Writes all memtables to SST files, which makes everything written so far durable. */
   void flush();
 
   /** Manual compaction of [start, end); empty bounds mean the whole family. */
   void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost);
-
-  /**
-   * Returns a check of whether everything written to [start, end) before this call has reached the
-   * last level, where compacting the range would free nothing more without a filter.
-   */
-  default BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
-    return () -> false;
-  }
 
   /**
    * Drops whole SST files that lie inside [start, end). Keys in files that overlap the border stay.

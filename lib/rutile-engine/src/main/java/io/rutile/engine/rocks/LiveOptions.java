@@ -8,16 +8,12 @@ import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Changes the options that RocksDB takes while it is open. The others of a {@link RocksConfig} have
- * their effect at the next start. Called within the engine's gate. Thread-safe.
+ * their effect at the next start. Called within the engine's gate, by one thread at a time.
  */
 final class LiveOptions {
-  private static final Logger LOG = LoggerFactory.getLogger(LiveOptions.class);
-
   /** As a text, since the library refuses the number from the method that is meant for it. */
   private static final String LEVEL_MULTIPLIER = "max_bytes_for_level_multiplier=";
 
@@ -25,7 +21,6 @@ final class LiveOptions {
   private final ColumnFamilyHandle[] families;
   private final RocksOptions options;
   private volatile RocksConfig current;
-  private volatile boolean bulk;
 
   LiveOptions(
       RocksDB database, ColumnFamilyHandle[] families, RocksOptions options, RocksConfig started) {
@@ -40,7 +35,7 @@ final class LiveOptions {
   }
 
   /** Brings the engine to that configuration; what is as it was is not touched. */
-  synchronized void change(RocksConfig to) throws RocksDBException {
+  void change(RocksConfig to) throws RocksDBException {
     RocksConfig from = current;
     if (to.blockCacheBytes() != from.blockCacheBytes()) {
       BlockCacheCalls.setCapacity(options.blockCache(), to.blockCacheBytes());
@@ -53,43 +48,6 @@ final class LiveOptions {
       changeFamily(cf, from.of(cf), to.of(cf));
     }
     current = to;
-  }
-
-  /**
-   * Under a bulk load, long values gather in twice as many L0 files before they are merged into the
-   * level below, which is then rewritten half as often. The load itself never reads them.
-   */
-  void setBulk(boolean loading) {
-    if (loading == bulk) {
-      return;
-    }
-    synchronized (this) {
-      bulk = loading;
-      int trigger = level0Trigger(Cf.DEFAULT, current.of(Cf.DEFAULT));
-      try {
-        database.setOptions(
-            families[Cf.DEFAULT.ordinal()],
-            MutableColumnFamilyOptions.builder()
-                .setLevel0FileNumCompactionTrigger(trigger)
-                .build());
-      } catch (RocksDBException e) {
-        // A full disk, most likely. The option has changed, but the OPTIONS file has not.
-        LOG.atWarn().addKeyValue("err", e.getMessage()).log("failed to save the L0 trigger");
-      }
-    }
-  }
-
-  /** How far a bulk load has raised the L0 trigger. */
-  int extraLevel0Files(Cf cf) {
-    CfConfig config = current.of(cf);
-    return level0Trigger(cf, config) - config.level0CompactionTrigger();
-  }
-
-  private int level0Trigger(Cf cf, CfConfig config) {
-    int usual = config.level0CompactionTrigger();
-    return bulk && cf == Cf.DEFAULT && usual <= config.level0SlowdownTrigger() / 4
-        ? 2 * usual
-        : usual;
   }
 
   private void changeDatabase(RocksConfig from, RocksConfig to) throws RocksDBException {
@@ -138,7 +96,7 @@ final class LiveOptions {
             .setMaxWriteBufferNumber(to.maxWriteBufferNumber())
             .setMaxBytesForLevelBase(to.maxBytesForLevelBase())
             .setTargetFileSizeBase(to.targetFileSizeBase())
-            .setLevel0FileNumCompactionTrigger(level0Trigger(cf, to))
+            .setLevel0FileNumCompactionTrigger(to.level0CompactionTrigger())
             .setLevel0SlowdownWritesTrigger(to.level0SlowdownTrigger())
             .setLevel0StopWritesTrigger(to.level0StopTrigger())
             .setSoftPendingCompactionBytesLimit(to.softPendingCompactionBytes())
@@ -157,14 +115,13 @@ final class LiveOptions {
     database.setOptions(families[cf.ordinal()], changes.build());
   }
 
-  /** Whether a column family has gathered the L0 files for a second compaction. */
+  /** Whether a column family has more than twice the L0 files that trigger its compaction. */
   boolean isLevel0Backlogged() throws RocksDBException {
     for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
       CfConfig config = current().of(cf);
       String files = database.getProperty(families[cf.ordinal()], "rocksdb.num-files-at-level0");
       if (!config.disableAutoCompactions()
-          && Long.parseLong(files)
-              > (long) level0Trigger(cf, config) + config.level0CompactionTrigger()) {
+          && Long.parseLong(files) > 2L * config.level0CompactionTrigger()) {
         return true;
       }
     }

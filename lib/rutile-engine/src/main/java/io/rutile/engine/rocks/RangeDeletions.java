@@ -106,7 +106,7 @@ final class RangeDeletions {
       return;
     }
     try {
-      engine.flush();
+      engine.flush(cf);
     } catch (EngineException e) {
       // Deletions are what helps a full disk, so they do not depend on it.
       LOG.warn("failed to flush before deleting a range; reads of the range may be slow", e);

@@ -2,13 +2,14 @@ package io.rutile.engine.rocks;
 
 import java.util.concurrent.atomic.LongAdder;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Flushes the memtables when the writes that filled one have ended. RocksDB would keep a memtable
+ * Flushes memtables when the writes that filled them have ended. RocksDB would keep a memtable
  * until it is full, perhaps for days: it takes memory, a start has to replay it, and a scan pays a
  * cache miss for each of its entries. Even a tiny one keeps every WAL file since its first write,
  * so all are flushed once the engine as a whole has come to rest. Called within the engine's gate.
@@ -30,7 +31,6 @@ final class RestingMemtables {
 
   private final RocksDB database;
   private final ColumnFamilyHandle[] families;
-  private final WalBypass wal;
   private final long[] entriesBefore;
   private final int[] quietLooks;
   private final LongAdder writtenBytes = new LongAdder();
@@ -38,9 +38,7 @@ final class RestingMemtables {
   private long walBytes;
   private long looks;
 
-  RestingMemtables(
-      RocksDB database, ColumnFamilyHandle[] families, WalBypass wal, long maxWalBytes) {
-    this.wal = wal;
+  RestingMemtables(RocksDB database, ColumnFamilyHandle[] families, long maxWalBytes) {
     this.maxWalBytes = maxWalBytes;
     this.database = database;
     this.families = families;
@@ -65,7 +63,9 @@ final class RestingMemtables {
     walBytes = Math.min(walBytes + recent, maxWalBytes);
     if (walBytes >= WAL_BYTES_MIN && recent <= walBytes / WAL_REST_SHARE) {
       walBytes = 0;
-      beginFlush();
+      for (ColumnFamilyHandle family : families) {
+        beginFlush(family);
+      }
     }
   }
 
@@ -78,7 +78,7 @@ final class RestingMemtables {
       } else if (++quietLooks[i] == LOOKS
           && entries > 0
           && bytesAtStake(families[i]) >= BYTES_MIN) {
-        beginFlush();
+        beginFlush(families[i]);
       }
     }
   }
@@ -92,9 +92,9 @@ final class RestingMemtables {
         + fileBytes * (tombstones / (double) Math.max(1, live + tombstones));
   }
 
-  private void beginFlush() {
-    try {
-      wal.flush(false);
+  private void beginFlush(ColumnFamilyHandle family) {
+    try (FlushOptions how = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
+      database.flush(how, family);
     } catch (RocksDBException e) {
       LOG.atInfo().addKeyValue("err", e.getMessage()).log("failed to flush an idle memtable");
     }

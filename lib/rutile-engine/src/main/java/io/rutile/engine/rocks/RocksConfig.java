@@ -125,12 +125,11 @@ public record RocksConfig(
         boolean writeStaging,
     @Setting(
             key = "wal-bypass-bytes-per-sec",
-            about =
-                "Write rate from which RocksDB's WAL is skipped, since the Raft log replays unflushed writes; 0 never skips it.",
-            byDefault = "4MB",
+            about = "Has no effect: every write goes through RocksDB's WAL.",
+            byDefault = "0",
             bytes = true,
             online = true)
-        long walBypassBytesPerSecond,
+        long unusedWalBypassRate,
     @Setting(
             about = "Maximum number of keys that a range deletion deletes one by one.",
             byDefault = "4096",
@@ -155,6 +154,7 @@ public record RocksConfig(
     @Section(
             value = "lockcf",
             defaults = {
+              "write-buffer-size=32MB",
               "max-bytes-for-level-base=128MB",
               "level0-file-num-compaction-trigger=1",
               "compression-per-level=no,no,no,no,no,no,no",

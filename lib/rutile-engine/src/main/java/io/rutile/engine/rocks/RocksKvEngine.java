@@ -1,6 +1,5 @@
 package io.rutile.engine.rocks;
 
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.api.CompactionFilter;
@@ -41,16 +40,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
+import org.rocksdb.WriteOptions;
 
 /**
  * The data engine on RocksDB.
@@ -63,8 +63,8 @@ import org.rocksdb.Snapshot;
  *
  * <p>A write batch is one array in RocksDB's own form ({@link EncodedBatch}), so a write is one
  * crossing into native code. Synced writes of several threads are grouped by RocksDB itself: the
- * first writer writes the WAL for all who wait, unless {@link WalBypass} skips it. Deletions of
- * ranges are written in a form that does not slow reads down ({@link RangeDeletions}).
+ * first writer writes the WAL for all who wait. Deletions of ranges are written in a form that does
+ * not slow reads down ({@link RangeDeletions}).
  *
  * <p>When the disk is full, RocksDB stops writes with an error of kind NO_SPACE, serves reads, and
  * resumes by itself within seconds after space has returned.
@@ -81,10 +81,10 @@ public final class RocksKvEngine implements KvEngine {
   private final Set<NativeChild> children = ConcurrentHashMap.newKeySet();
   private final PointReads pointReads = new PointReads(null);
   private final KeyLookups lookups;
-  private final WalBypass wal;
+  private final WriteOptions unsynced = new WriteOptions();
+  private final WriteOptions synced = new WriteOptions().setSync(true);
   private final WalArchive archive;
   private final RocksMetrics metrics;
-  private final SstCatalog catalog;
   private final RangeEstimates estimates;
   private final DeletedSpace deleted;
   private final LiveOptions live;
@@ -110,14 +110,13 @@ public final class RocksKvEngine implements KvEngine {
     this.lookups = new KeyLookups(name, database, families);
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
     this.metrics = new RocksMetrics(database, families, options);
-    this.catalog = new SstCatalog(path, database, options::forFiles);
+    SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
     this.estimates = new RangeEstimates(database, metrics, catalog);
     this.deleted = new DeletedSpace(catalog, families, estimates);
     this.blobs = new BlobGarbage(database, families);
     this.live = new LiveOptions(database, families, options, config);
-    this.wal = new WalBypass(database, families, options.flushed());
     this.archive = new WalArchive(path);
-    this.resting = new RestingMemtables(database, families, wal, config.maxTotalWalBytes());
+    this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =
         Map.of(Cf.DEFAULT, family(Cf.DEFAULT), Cf.WRITE, family(Cf.WRITE));
     this.blocks =
@@ -243,7 +242,7 @@ public final class RocksKvEngine implements KvEngine {
     }
     int slot = gate.enter();
     try (org.rocksdb.WriteBatch changes = new org.rocksdb.WriteBatch(batch.encoded())) {
-      wal.write(changes, batch.sizeBytes(), sync);
+      database.write(sync ? synced : unsynced, changes);
       resting.onWrite(batch.sizeBytes());
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": write failed", e);
@@ -255,22 +254,25 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void sync() {
-    run("failed to sync", wal::sync);
-  }
-
-  @Override
-  public BooleanSupplier syncLazily() {
-    return call("failed to sync", wal::syncLazily);
-  }
-
-  @Override
-  public boolean bypassesWal() {
-    return wal.isBypassed();
+    run("failed to sync", database::syncWal);
   }
 
   @Override
   public void flush() {
-    run("flush failed", () -> wal.flush(true));
+    for (Cf cf : Cf.values()) {
+      flush(cf);
+    }
+  }
+
+  void flush(Cf cf) {
+    run(
+        "flush failed",
+        () -> {
+          try (FlushOptions how =
+              new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
+            database.flush(how, family(cf));
+          }
+        });
   }
 
   @Override
@@ -292,15 +294,6 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
-    KeyRange range = new KeyRange(start, end);
-    long written = call("failed to read the sequence number", database::getLatestSequenceNumber);
-    return () ->
-        options.flushed().covers(written)
-            && call("failed to list files", () -> catalog.isCompacted(family(cf), range, written));
-  }
-
-  @Override
   public Optional<SparseRange> findDeletedSpace() {
     run("failed to look for garbage in blob files", () -> blobs.review(live.current()));
     return call("failed to look for deleted data", deleted::worst)
@@ -315,7 +308,6 @@ public final class RocksKvEngine implements KvEngine {
           boolean urgent =
               bytesPerSecond == 0
                   || level0Backlogged
-                  || wal.isBypassed()
                   || database.getLongProperty("rocksdb.num-running-flushes") > 0;
           options.writeRate().setPace(urgent ? 0 : bytesPerSecond);
         });
@@ -332,10 +324,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       run(
           "failed to delete files in range",
-          () -> {
-            wal.flushUnlogged();
-            database.deleteFilesInRanges(family(cf), range, false);
-          });
+          () -> database.deleteFilesInRanges(family(cf), range, false));
     } finally {
       changes.incrementAndGet();
     }
@@ -378,7 +367,6 @@ public final class RocksKvEngine implements KvEngine {
       run(
           "failed to ingest SST files " + names,
           () -> {
-            wal.flushUnlogged();
             try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
               how.setMoveFiles(move);
               how.setWriteGlobalSeqno(false); // others may have links to the file
@@ -439,10 +427,8 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void maintain() {
-    wal.review(live.current().walBypassBytesPerSecond());
     run("failed to read memtable properties", resting::look);
     level0Backlogged = call("failed to count L0 files", live::isLevel0Backlogged);
-    run("failed to change the L0 trigger", () -> live.setBulk(wal.isBypassed()));
     run("failed to delete old WAL files", archive::empty);
   }
 
@@ -459,7 +445,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public EngineStatistics basicStatistics() {
-    return call("failed to read statistics", () -> metrics.backlog(live));
+    return call("failed to read statistics", metrics::backlog);
   }
 
   @Override
@@ -481,7 +467,7 @@ public final class RocksKvEngine implements KvEngine {
     while (!children.isEmpty()) {
       children.forEach(NativeChild::close);
     }
-    NativeObjects.closeAll(List.of(blocks, pointReads, wal));
+    NativeObjects.closeAll(List.of(blocks, pointReads, unsynced, synced));
     CorruptionReports.remove(integrity);
     List<LiveFileMetaData> abandoned = integrity.abandoned();
     NativeObjects.closeAll(List.of(families));

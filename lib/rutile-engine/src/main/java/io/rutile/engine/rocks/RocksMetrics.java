@@ -175,18 +175,14 @@ final class RocksMetrics {
     return database.getLongProperty(family, "rocksdb.live-blob-file-size") - garbage;
   }
 
-  /**
-   * Only what flow control needs; sizes are zero. The extra L0 files of a bulk load are no backlog:
-   * throttling for them would wait for a compaction that is not due.
-   */
-  EngineStatistics backlog(LiveOptions live) throws RocksDBException {
+  /** Only what flow control needs; sizes are zero. */
+  EngineStatistics backlog() throws RocksDBException {
     Reading reading = new Reading();
     for (Cf cf : Cf.values()) {
       reading.pendingCompactionBytes +=
           reading.property(cf, "rocksdb.estimate-pending-compaction-bytes");
       reading.property(cf, "rocksdb.num-immutable-mem-table");
-      long files = filesAt(cf, 0, reading) - live.extraLevel0Files(cf);
-      reading.level0Files = Math.max(reading.level0Files, files);
+      reading.level0Files = Math.max(reading.level0Files, filesAt(cf, 0, reading));
     }
     return statistics(reading);
   }

@@ -58,7 +58,6 @@ final class RocksOptions implements AutoCloseable {
   private final ArrayDeque<AutoCloseable> owned = new ArrayDeque<>();
   private final Map<Cf, ColumnFamilyOptions> families = new EnumMap<>(Cf.class);
   private final ManifestMark manifest;
-  private final FlushedSequence flushed = own(new FlushedSequence());
   private final DBOptions database;
   private final Cache blockCache;
   private final WriteRate writeRate;
@@ -120,10 +119,6 @@ final class RocksOptions implements AutoCloseable {
     return manifest;
   }
 
-  FlushedSequence flushed() {
-    return flushed;
-  }
-
   WriteRate writeRate() {
     return writeRate;
   }
@@ -169,8 +164,6 @@ final class RocksOptions implements AutoCloseable {
         .setWalTtlSeconds(WalArchive.TTL_SECONDS)
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setEnablePipelinedWrite(false)
-        // Without the WAL, column families must not get ahead of each other.
-        .setAtomicFlush(true)
         // Otherwise closing an iterator, on an event loop too, may delete obsolete files.
         .setAvoidUnnecessaryBlockingIO(true)
         .setInfoLogLevel(InfoLogLevel.INFO_LEVEL)
@@ -179,7 +172,7 @@ final class RocksOptions implements AutoCloseable {
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
     database.setRateLimiter(writeRate.limiter());
-    database.setListeners(List.of(own(reports), manifest, flushed, writeRate));
+    database.setListeners(List.of(own(reports), manifest, writeRate));
     CompactionErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);

@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -272,12 +271,6 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   @Override
-  public BooleanSupplier syncLazily() {
-    drain();
-    return engine.syncLazily();
-  }
-
-  @Override
   public void flush() {
     drain();
     engine.flush();
@@ -290,12 +283,6 @@ public final class StagedEngine extends ForwardingEngine {
     snapshots.trim();
     engine.compactRange(cf, start, end, bottommost);
     snapshots.trim();
-  }
-
-  @Override
-  public BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
-    drain();
-    return engine.watchCompaction(cf, start, end);
   }
 
   @Override

@@ -24,7 +24,6 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -51,8 +50,6 @@ public final class MemoryKvEngine implements KvEngine {
   private volatile MemoryState current;
   private volatile long changes;
   private volatile boolean closed;
-  private boolean bypassesWal;
-  private int lazySyncs;
 
   public MemoryKvEngine() {
     this(MemoryState.EMPTY);
@@ -161,29 +158,6 @@ public final class MemoryKvEngine implements KvEngine {
   public synchronized void sync() {
     requireOpen();
     publish(current, true);
-  }
-
-  /** Acts like RocksDB under a bulk load: only every third lazy sync finds a flush done. */
-  public synchronized void setBypassingWal(boolean bypassing) {
-    bypassesWal = bypassing;
-  }
-
-  @Override
-  public synchronized boolean bypassesWal() {
-    return bypassesWal;
-  }
-
-  @Override
-  public synchronized BooleanSupplier syncLazily() {
-    if (!bypassesWal || ++lazySyncs % 3 == 0) {
-      sync();
-    }
-    long written = changes;
-    return () -> durableChanges() >= written;
-  }
-
-  private synchronized long durableChanges() {
-    return changes - unsynced.size();
   }
 
   @Override

@@ -14,7 +14,6 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -112,24 +111,6 @@ class DeletedSpaceTest {
 
     assertThat(cost.rangeBytes()).isBetween(40_000L, 70_000L);
     assertThat(cost.fileBytes()).isBetween(500_000L, 2_000_000L);
-  }
-
-  @Test
-  void aRangeIsCompactedOnceItsTombstonesReachTheLastLevelWhateverIsWrittenLater() {
-    byte[] middle = Numbers.longBytes(KEYS / 2);
-    deleteEvery(2);
-    BooleanSupplier compacted = engine.watchCompaction(Cf.DEFAULT, middle, Bytes.EMPTY);
-    assertThat(compacted.getAsBoolean()).as("in the memtable").isFalse();
-    engine.flush();
-    assertThat(compacted.getAsBoolean()).as("in L0").isFalse();
-
-    // The L0 file spans both halves, so compacting one compacts the other.
-    engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, middle, false);
-    deleteEvery(3);
-    engine.flush();
-
-    assertThat(compacted.getAsBoolean()).isTrue();
-    assertThat(engine.watchCompaction(Cf.DEFAULT, middle, Bytes.EMPTY).getAsBoolean()).isFalse();
   }
 
   private void deleteEvery(int step) {

@@ -7,9 +7,6 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.store.disk.DiskActivity.Io;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 
 /**
  * The data engine as the store's own threads use it: a change that finds no room on the disk waits
@@ -40,13 +37,6 @@ public final class PatientEngine extends ForwardingEngine {
   @Override
   public void sync() {
     disk.persist(() -> activity.run(Io.DATA_SYNC, super::sync));
-  }
-
-  @Override
-  public BooleanSupplier syncLazily() {
-    AtomicReference<BooleanSupplier> durable = new AtomicReference<>();
-    disk.persist(() -> activity.run(Io.DATA_SYNC, () -> durable.set(engine.syncLazily())));
-    return Objects.requireNonNull(durable.get());
   }
 
   @Override

@@ -125,7 +125,7 @@ final class HealthWatch implements Agent {
       store
           .workers()
           .background(() -> {
-            store.engine().syncLazily();
+            store.engine().sync();
             probingData.set(false);
           });
     }

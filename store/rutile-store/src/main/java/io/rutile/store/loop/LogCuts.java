@@ -4,11 +4,8 @@ import io.rutile.engine.api.EngineException;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.peer.StoreContext;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,10 +13,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Log entries that may be forgotten, but not before what they changed is on disk: the engine's
  * writes are not synced one by one, the log is what repeats them after a power loss. Gathers cuts
- * for a few ticks, has the engine make them durable (under a bulk load, with its next flush), then
- * lets the log writer cut, and has the log free its files. Regions whose entries keep the log above
- * its threshold are asked now and then to cut theirs, also where a follower lacks them. Safe for
- * use by any thread.
+ * for a few ticks, syncs the engine once for all of them, then lets the log writer cut, and has the
+ * log free its files. Regions whose entries keep the log above its threshold are asked now and then
+ * to cut theirs, also where a follower lacks them. Safe for use by any thread.
  */
 final class LogCuts {
   private static final Logger LOG = LoggerFactory.getLogger(LogCuts.class);
@@ -28,16 +24,10 @@ final class LogCuts {
   /** A cut needs a few ticks to free anything, so nobody is asked more often. */
   private static final int FORCE_TICKS = 10;
 
-  private record Waiting(List<LogCommand.Compact> cuts, BooleanSupplier durable) {}
-
   private final StoreContext store;
   private final Mailbox<LogCommand> logWriter;
   private final LongConsumer force;
   private List<LogCommand.Compact> gathered = new ArrayList<>();
-
-  /** Cuts that wait for a flush, oldest first. */
-  private final Queue<Waiting> waiting = new ArrayDeque<>();
-
   private int ticks;
 
   /**
@@ -63,20 +53,16 @@ final class LogCuts {
     store
         .workers()
         .background(() -> {
-          cut(cuts);
+          if (!cuts.isEmpty()) {
+            cut(cuts);
+          }
           purge(laggards);
         });
   }
 
   private void cut(List<LogCommand.Compact> cuts) {
-    List<Waiting> added =
-        cuts.isEmpty() ? List.of() : List.of(new Waiting(cuts, store.engine().syncLazily()));
-    synchronized (this) {
-      waiting.addAll(added);
-      while (!waiting.isEmpty() && waiting.element().durable.getAsBoolean()) {
-        waiting.remove().cuts.forEach(logWriter::offer);
-      }
-    }
+    store.engine().sync();
+    cuts.forEach(logWriter::offer);
   }
 
   /** What is moved to free a file needs room itself: on a full disk the next pass tries again. */

@@ -134,7 +134,7 @@ public final class Peer {
     this.appliedWaits = new AppliedWaits(replica, writes);
     AdminProposer proposer = new AdminProposer(replica, admin, writes, view);
     BucketKeeper buckets = new BucketKeeper(replica, leadership);
-    this.splits = new Splits(replica, leadership, proposer, reporter, reports, buckets, links);
+    this.splits = new Splits(replica, leadership, proposer, reporter, reports, buckets);
     this.merge =
         new PeerMerge(replica, start.state(), admin, proposer, links, reports, this::askWhatBecame);
     this.mergeTarget = new MergeTarget(replica, proposer, maxTs, splits, reports);

@@ -45,7 +45,6 @@ final class PeerMessages {
       case MsgSnapGenPrecheckResponse ->
           snapshots.onPrecheck(from, extra.getSnapGenPrecheckPassed());
       case MsgAvailabilityResponse -> votes.onMessage(message);
-      case MsgFlushMemtable -> SplitFlush.onRequest(replica.store());
       case MsgRegionWakeUp -> replica.wake();
       default -> {}
     }

@@ -50,7 +50,6 @@ final class Splits {
   private final RegionReporter reporter;
   private final RegionReports reports;
   private final BucketKeeper buckets;
-  private final PeerLinks links;
   private long writtenAtCheck;
   private boolean checkRunning;
   private boolean measured;
@@ -61,15 +60,13 @@ final class Splits {
       AdminProposer proposer,
       RegionReporter reporter,
       RegionReports reports,
-      BucketKeeper buckets,
-      PeerLinks links) {
+      BucketKeeper buckets) {
     this.replica = replica;
     this.leadership = leadership;
     this.proposer = proposer;
     this.reporter = reporter;
     this.reports = reports;
     this.buckets = buckets;
-    this.links = links;
   }
 
   private RaftstoreConfig.Split config() {
@@ -204,15 +201,10 @@ final class Splits {
       CompletableFuture<List<Region>> done) {
     long regionId = replica.regionId();
     PeerHost host = replica.host();
-    CompletableFuture<Void> flushed =
-        reason == SplitReason.ADMIN // These come in bursts, and their caller waits.
-            ? CompletableFuture.completedFuture(null)
-            : SplitFlush.onAllReplicas(replica.store(), links);
     replica
         .store()
         .pd()
         .askBatchSplit(replica.image().region(), keys.size(), reason)
-        .thenCombine(flushed, (ids, _) -> ids)
         .whenComplete((ids, failure) -> {
           if (ids != null) {
             host.post(regionId, new PeerCommand.SplitIds(regionId, epoch, keys, ids, done));

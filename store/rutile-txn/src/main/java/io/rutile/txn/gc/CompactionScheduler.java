@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>They run one at a time, the one with the most bytes freed per byte rewritten first. One that
  * would rewrite more than {@value #MAX_REWRITE_RATIO} times what it frees is declined, unless it is
- * small or overdue. One whose tombstones another compaction has taken to the last level is skipped.
+ * small or overdue.
  *
  * <p>All replicas of a region find the same garbage at the same time, and if they all compact, no
  * quorum is fast. So they take turns by the wall clock, which needs no messages, and a skewed clock
@@ -81,7 +81,6 @@ public final class CompactionScheduler {
       double rewrittenBytes,
       LocalRegions.Turn turn,
       long sinceNanos,
-      BooleanSupplier redundant,
       BooleanSupplier abandoned,
       Consumer<Outcome> done) {
     double gain() {
@@ -132,11 +131,7 @@ public final class CompactionScheduler {
     }
     LocalRegions.Turn turn = small ? LocalRegions.Turn.ALWAYS : turnAt(range.start());
     long now = parts.clock().monotonicNanos();
-    BooleanSupplier redundant =
-        compaction.filters()
-            ? () -> false
-            : parts.engine().watchCompaction(compaction.cf(), range.start(), range.end());
-    queue.add(new Queued(compaction, freed, rewritten, turn, now, redundant, abandoned, done));
+    queue.add(new Queued(compaction, freed, rewritten, turn, now, abandoned, done));
     if (!stepping) {
       stepping = true;
       onWorker(this::step);
@@ -191,9 +186,6 @@ public final class CompactionScheduler {
     KeyRange range = compaction.range();
     long began = parts.clock().monotonicNanos();
     try {
-      if (queued.redundant.getAsBoolean()) {
-        return Outcome.DONE;
-      }
       parts
           .engine()
           .compactRange(compaction.cf(), range.start(), range.end(), compaction.filters());

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +30,6 @@ class CompactionSchedulerTest {
   private final ManualTimers timers = new ManualTimers(1_700_000_000_123L);
   private final List<String> events = new ArrayList<>();
   private final QueuePool pool = new QueuePool();
-  private boolean inLastLevel;
 
   private CompactionScheduler scheduler(
       LocalRegions.Turn turn, long fileBytes, Consumer<byte[]> onCompaction) {
@@ -45,11 +43,6 @@ class CompactionSchedulerTest {
           @Override
           public void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost) {
             onCompaction.accept(start);
-          }
-
-          @Override
-          public BooleanSupplier watchCompaction(Cf cf, byte[] start, byte[] end) {
-            return () -> inLastLevel;
           }
         };
     LocalRegions regions =
@@ -81,34 +74,6 @@ class CompactionSchedulerTest {
 
     assertThat(events)
         .containsExactly("tenth DECLINED", "most DONE", "quarter DONE", "overdue DONE");
-  }
-
-  @Test
-  void whatAnEarlierCompactionHasCoveredIsCompactedAgainOnlyForAFilter() {
-    List<byte[]> compacted = new ArrayList<>();
-    CompactionScheduler scheduler =
-        scheduler(
-            LocalRegions.Turn.ALWAYS,
-            FILE_BYTES,
-            start -> {
-              compacted.add(start);
-              inLastLevel = true;
-            });
-    byte[] key = GcFixture.row("covered");
-
-    pool.resume(
-        Priority.LOW,
-        () -> {
-          scheduler.submit(
-              new Compaction(Cf.WRITE, new KeyRange(key, Bytes.next(key)), 0.5, false, false),
-              () -> false,
-              outcome -> events.add("covered " + outcome));
-          submit(scheduler, "first", 0.9, false);
-          submit(scheduler, "filtered", 0.3, false);
-        });
-
-    assertThat(events).containsExactly("first DONE", "covered DONE", "filtered DONE");
-    assertThat(compacted).containsExactly(GcFixture.row("first"), GcFixture.row("filtered"));
   }
 
   @Test

@@ -80,10 +80,7 @@ public final class ClusterMutants {
             "log cut before the engine is synced",
             STORE + "loop.LogCuts",
             "cut",
-            insteadOfCall("KvEngine", "syncLazily", code -> code.pop().aconst_null())
-                .andThen(
-                    insteadOfCall(
-                        "BooleanSupplier", "getAsBoolean", code -> code.pop().iconst_1()))),
+            insteadOfCall("KvEngine", "sync", CodeBuilder::pop)),
         new Mutant(
             "log not restarted behind what its leader had applied",
             STORE + "SnapshotRecovery",

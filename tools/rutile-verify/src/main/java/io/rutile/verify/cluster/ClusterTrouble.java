@@ -66,7 +66,6 @@ final class ClusterTrouble {
   void run(long untilNanos) {
     while (world.now() < untilNanos) {
       world.run(Math.min(untilNanos, world.now() + random.nextLong(4 * SimWorld.SECOND)));
-      cluster.data(random.nextInt(cluster.size())).setBypassingWal(random.nextBoolean());
       if (random.nextInt(3) == 0) {
         mendSome();
       } else {

@@ -24,14 +24,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Opens the directories that each release left after a crash, and reads every version in them. */
+/**
+ * Opens the directories that each release left after a crash, and reads every version in them.
+ * {@code 0.3.1-wal-bypassed} was killed while it skipped RocksDB's WAL, after an atomic flush.
+ */
 class ReleaseDataTest {
   private static final int LOG_FORMAT_OFFSET = Long.BYTES;
 
   @TempDir Path directory;
 
   @ParameterizedTest
-  @CsvSource({"0.1.0, 1", "0.2.0-encrypted,", "0.3.0, 2"})
+  @CsvSource({"0.1.0, 1", "0.2.0-encrypted,", "0.3.0, 2", "0.3.1, 2", "0.3.1-wal-bypassed, 2"})
   void everythingIsThereAndTakesNewWrites(String fixture, @Nullable Integer logFormat)
       throws IOException {
     List<Path> files = unpack(fixture);

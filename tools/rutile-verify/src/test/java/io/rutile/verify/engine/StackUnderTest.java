@@ -106,7 +106,6 @@ final class StackUnderTest implements AutoCloseable {
   private static Map<String, String> rocksSettings(SplittableRandom random) {
     Map<String, String> settings = new HashMap<>();
     settings.put("rocksdb.enable-block-reader", "" + mostly(random));
-    settings.put("rocksdb.wal-bypass-bytes-per-sec", random.nextBoolean() ? "1" : "0");
     settings.put("rocksdb.point-deletes-max", random.nextInt(4) == 0 ? "4096" : "4");
     for (String cf : List.of("rocksdb.defaultcf.", "rocksdb.writecf.", "rocksdb.lockcf.")) {
       settings.put(cf + "block-size", "1KB");

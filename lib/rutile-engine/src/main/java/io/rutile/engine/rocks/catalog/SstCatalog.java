@@ -1,6 +1,5 @@
 package io.rutile.engine.rocks.catalog;
 
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.rocks.ffi.LevelFiles;
 import java.io.IOException;
@@ -13,7 +12,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LevelMetaData;
@@ -136,24 +134,13 @@ public final class SstCatalog {
    * last level, whose tombstones RocksDB drops by itself.
    */
   public List<SstFileMetaData> mostTombstones(ColumnFamilyHandle family, int limit) {
-    return aboveLastLevel(family)
+    List<LevelMetaData> levels = database.getColumnFamilyMetaData(family).levels();
+    return levels.subList(0, levels.size() - 1).stream()
+        .flatMap(level -> level.files().stream())
         .filter(file -> file.numDeletions() > 0 && !file.beingCompacted())
         .sorted(Comparator.comparingLong(SstFileMetaData::numDeletions).reversed())
         .limit(limit)
         .toList();
-  }
-
-  /** Whether only the last level has files with a range's writes up to a sequence number. */
-  public boolean isCompacted(ColumnFamilyHandle family, KeyRange range, long sequence) {
-    return aboveLastLevel(family)
-        .filter(file -> file.smallestSeqno() <= sequence)
-        .map(file -> new KeyRange(file.smallestKey(), Bytes.next(file.largestKey())))
-        .noneMatch(range::overlaps);
-  }
-
-  private Stream<SstFileMetaData> aboveLastLevel(ColumnFamilyHandle family) {
-    List<LevelMetaData> levels = database.getColumnFamilyMetaData(family).levels();
-    return levels.subList(0, levels.size() - 1).stream().flatMap(level -> level.files().stream());
   }
 
   /** Null until a scan has {@linkplain #setNewest recorded} it. */
