@@ -78,6 +78,7 @@ public final class RocksKvEngine implements KvEngine {
   private final RocksDB database;
   private final ColumnFamilyHandle[] families;
   private final UseGate gate;
+  private final RocksCalls calls;
   private final Set<NativeChild> children = ConcurrentHashMap.newKeySet();
   private final PointReads pointReads = new PointReads(null);
   private final KeyLookups lookups;
@@ -109,6 +110,7 @@ public final class RocksKvEngine implements KvEngine {
     this.families = opened.families();
     this.lookups = new KeyLookups(name, database, families);
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
+    this.calls = new RocksCalls(name, gate);
     this.metrics = new RocksMetrics(database, families, options);
     SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
     this.estimates = new RangeEstimates(database, metrics, catalog);
@@ -240,21 +242,37 @@ public final class RocksKvEngine implements KvEngine {
       }
       return;
     }
-    int slot = gate.enter();
-    try (org.rocksdb.WriteBatch changes = new org.rocksdb.WriteBatch(batch.encoded())) {
-      database.write(sync ? synced : unsynced, changes);
+    try {
+      calls.run(
+          "write failed",
+          () -> {
+            try (org.rocksdb.WriteBatch changes = new org.rocksdb.WriteBatch(batch.encoded())) {
+              database.write(sync ? synced : unsynced, changes);
+            }
+          });
       resting.onWrite(batch.sizeBytes());
-    } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": write failed", e);
     } finally {
       changes.incrementAndGet();
-      gate.exit(slot);
     }
   }
 
   @Override
   public void sync() {
-    run("failed to sync", database::syncWal);
+    calls.run("failed to sync", this::syncWal);
+  }
+
+  private void syncWal() throws RocksDBException {
+    try {
+      database.syncWal();
+    } catch (RocksDBException e) {
+      if (!RocksErrors.followsFailedAppend(String.valueOf(e.getMessage()))) {
+        throw e;
+      }
+      // A write reports the original error, such as a full disk, or syncs if RocksDB has recovered.
+      try (org.rocksdb.WriteBatch empty = new org.rocksdb.WriteBatch()) {
+        database.write(synced, empty);
+      }
+    }
   }
 
   @Override
@@ -265,7 +283,7 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   void flush(Cf cf) {
-    run(
+    calls.run(
         "flush failed",
         () -> {
           try (FlushOptions how =
@@ -277,7 +295,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost) {
-    run(
+    calls.run(
         "compaction failed",
         () -> {
           try (CompactRangeOptions how = new CompactRangeOptions()) {
@@ -295,14 +313,15 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public Optional<SparseRange> findDeletedSpace() {
-    run("failed to look for garbage in blob files", () -> blobs.review(live.current()));
-    return call("failed to look for deleted data", deleted::worst)
+    calls.run("failed to look for garbage in blob files", () -> blobs.review(live.current()));
+    return calls
+        .get("failed to look for deleted data", deleted::worst)
         .filter(worst -> !live.current().of(worst.cf()).disableAutoCompactions());
   }
 
   @Override
   public void paceCompactions(long bytesPerSecond) {
-    run(
+    calls.run(
         "failed to pace compactions",
         () -> {
           boolean urgent =
@@ -315,14 +334,15 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
-    return call("failed to estimate a compaction", () -> estimates.cost(family(cf), start, end));
+    return calls.get(
+        "failed to estimate a compaction", () -> estimates.cost(family(cf), start, end));
   }
 
   @Override
   public void deleteFilesInRange(Cf cf, byte[] start, byte[] end) {
     List<byte[]> range = List.of(start, RangeEstimates.bound(end));
     try {
-      run(
+      calls.run(
           "failed to delete files in range",
           () -> database.deleteFilesInRanges(family(cf), range, false));
     } finally {
@@ -364,7 +384,7 @@ public final class RocksKvEngine implements KvEngine {
     List<String> names = files.stream().map(Path::toString).toList();
     ingestions.writeLock().lock();
     try {
-      run(
+      calls.run(
           "failed to ingest SST files " + names,
           () -> {
             try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
@@ -392,19 +412,20 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public long approximateSize(Cf cf, byte[] start, byte[] end) {
-    return call(
+    return calls.get(
         "failed to get approximate size", () -> estimates.bytes(cf, family(cf), start, end));
   }
 
   /** Entries of [start, end) in memtables, by RocksDB's estimate. */
   long keysInMemory(Cf cf, byte[] start, byte[] end) {
-    return call(
+    return calls.get(
         "failed to get memtable keys", () -> estimates.keysInMemory(family(cf), start, end));
   }
 
   @Override
   public long approximateKeys(Cf cf, byte[] start, byte[] end) {
-    return call("failed to get approximate keys", () -> estimates.keys(family(cf), start, end));
+    return calls.get(
+        "failed to get approximate keys", () -> estimates.keys(family(cf), start, end));
   }
 
   /**
@@ -412,7 +433,7 @@ public final class RocksKvEngine implements KvEngine {
    * cache. Other options stay as they were.
    */
   public synchronized void configure(RocksConfig changed) {
-    run(
+    calls.run(
         "failed to change options",
         () -> {
           blocks.setEnabled(changed.blockReader());
@@ -427,9 +448,9 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void maintain() {
-    run("failed to read memtable properties", resting::look);
-    level0Backlogged = call("failed to count L0 files", live::isLevel0Backlogged);
-    run("failed to delete old WAL files", archive::empty);
+    calls.run("failed to read memtable properties", resting::look);
+    level0Backlogged = calls.get("failed to count L0 files", live::isLevel0Backlogged);
+    calls.run("failed to delete old WAL files", archive::empty);
   }
 
   @Override
@@ -439,13 +460,13 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public EngineStatistics statistics() {
-    run("failed to trim the block reader", blocks::trim);
-    return call("failed to read statistics", metrics::read);
+    calls.run("failed to trim the block reader", blocks::trim);
+    return calls.get("failed to read statistics", metrics::read);
   }
 
   @Override
   public EngineStatistics basicStatistics() {
-    return call("failed to read statistics", metrics::backlog);
+    return calls.get("failed to read statistics", metrics::backlog);
   }
 
   @Override
@@ -455,8 +476,8 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public DiskUse diskUse() {
-    run("failed to trim the block reader", blocks::trim);
-    return call("failed to read disk usage", metrics::diskUse);
+    calls.run("failed to trim the block reader", blocks::trim);
+    return calls.get("failed to read disk usage", metrics::diskUse);
   }
 
   @Override
@@ -547,34 +568,5 @@ public final class RocksKvEngine implements KvEngine {
 
   private ColumnFamilyHandle family(Cf cf) {
     return families[cf.ordinal()];
-  }
-
-  private void run(String failure, Action action) {
-    call(
-        failure,
-        () -> {
-          action.run();
-          return true;
-        });
-  }
-
-  private <T> T call(String failure, Query<T> query) {
-    int slot = gate.enter();
-    try {
-      return query.get();
-    } catch (RocksDBException e) {
-      throw RocksErrors.translate(name + ": " + failure, e);
-    } finally {
-      gate.exit(slot);
-    }
-  }
-
-  private interface Query<T> {
-    T get() throws RocksDBException;
-  }
-
-  /** A call that may fail in RocksDB. */
-  private interface Action {
-    void run() throws RocksDBException;
   }
 }

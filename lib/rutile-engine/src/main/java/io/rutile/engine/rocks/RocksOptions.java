@@ -3,7 +3,7 @@ package io.rutile.engine.rocks;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.crypt.FileKeys;
-import io.rutile.engine.rocks.ffi.CompactionErrors;
+import io.rutile.engine.rocks.ffi.BackgroundErrors;
 import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
 import io.rutile.engine.rocks.ffi.NativeCompactionFilters;
 import io.rutile.engine.rocks.ffi.RowPrefix;
@@ -173,7 +173,7 @@ final class RocksOptions implements AutoCloseable {
         .setStatsPersistPeriodSec(0);
     database.setRateLimiter(writeRate.limiter());
     database.setListeners(List.of(own(reports), manifest, writeRate));
-    CompactionErrors.install(database);
+    BackgroundErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
       database.setStatistics(statistics);

@@ -78,6 +78,25 @@ class DiskFullTest {
     }
   }
 
+  /** RocksDB would take the sync of a WAL whose last append failed for a fatal error. */
+  @Test
+  void aSyncAfterARefusedWriteReportsTheFullDiskAndTheEngineResumes() throws Exception {
+    try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), RocksConfig.small())) {
+      Path filler = disk.resolve("filler");
+      Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace()]);
+      List<Runnable> operations = List.of(() -> put(engine, 0), engine::sync, engine::sync);
+      for (Runnable operation : operations) {
+        assertThatThrownBy(operation::run)
+            .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
+      }
+
+      Files.delete(filler);
+      putUntilAccepted(engine, 0);
+      engine.sync();
+      assertThat(engine.get(Cf.DEFAULT, key(0))).isEqualTo(value(0));
+    }
+  }
+
   @Test
   void longScansHonourARangeDeletionThatStaysInTheMemtable() throws IOException {
     RocksConfig config = RocksConfig.defaults(8 << 20);

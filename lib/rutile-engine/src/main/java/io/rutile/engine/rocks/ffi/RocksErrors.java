@@ -31,12 +31,55 @@ public final class RocksErrors {
     return status != null && status.getCode() == Status.Code.Incomplete;
   }
 
+  /**
+   * Whether the call changed nothing and may succeed if repeated. An ingest that raced with a flush
+   * gets {@code TryAgain}, and a stalled write that a background error released gets {@code
+   * Incomplete}. A full disk is left to the caller, which has to report it.
+   */
+  public static boolean isTransient(RocksDBException e) {
+    Status status = e.getStatus();
+    if (status == null || isFullDisk(e)) {
+      return false;
+    }
+    return switch (status.getCode()) {
+      case TryAgain, Busy, TimedOut, Incomplete -> true;
+      case Ok,
+          NotFound,
+          Corruption,
+          NotSupported,
+          InvalidArgument,
+          IOError,
+          MergeInProgress,
+          ShutdownInProgress,
+          Aborted,
+          Expired,
+          Undefined ->
+          false;
+    };
+  }
+
+  /** Whether a file was not synced only because an earlier append to it had failed. */
+  public static boolean followsFailedAppend(String message) {
+    return message.contains("Writer has previous error");
+  }
+
+  /**
+   * A stalled write gets only the text of the error, and Java has no code for a compaction that
+   * lacks space.
+   */
+  private static boolean isFullDisk(RocksDBException e) {
+    String message = String.valueOf(e.getMessage());
+    return e.getStatus().getSubCode() == Status.SubCode.NoSpace
+        || message.contains("No space left on device")
+        || message.startsWith("Compaction too large");
+  }
+
   public static EngineException.Kind kindOf(RocksDBException e) {
     Status status = e.getStatus();
     if (status == null) {
       return EngineException.Kind.IO;
     }
-    if (status.getSubCode() == Status.SubCode.NoSpace) {
+    if (isFullDisk(e)) {
       return EngineException.Kind.NO_SPACE;
     }
     return switch (status.getCode()) {

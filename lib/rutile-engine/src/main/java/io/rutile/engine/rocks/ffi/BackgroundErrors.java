@@ -16,9 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a database writable when a compaction meets a corrupt file. RocksDB would refuse all writes
- * until it is reopened, although a failed compaction has changed nothing. Only a listener of the C
- * API can clear that error; RocksDB then retries the compaction every second.
+ * Clears two errors after which RocksDB would refuse all writes until it is reopened. Only a
+ * listener of the C API can do that.
+ *
+ * <ul>
+ *   <li>A compaction met a corrupt file. It has changed nothing, and RocksDB retries it every
+ *       second.
+ *   <li>A WAL sync followed a failed append. The append's own error stays in force, and RocksDB
+ *       recovers from that if it was a full disk.
+ * </ul>
  *
  * <p>The upcall attaches RocksDB's thread to the JVM, which would hang the process at exit (see
  * {@link NativeCompactionFilters}). So a second listener is the JVM's function that detaches the
@@ -28,11 +34,14 @@ import org.slf4j.LoggerFactory;
  */
 // Calls into C are what this class is for; the upcall is found by name and has a fixed signature.
 @SuppressWarnings({"restricted", "UnusedMethod", "UnusedVariable"})
-public final class CompactionErrors {
-  private static final Logger LOG = LoggerFactory.getLogger(CompactionErrors.class);
+public final class BackgroundErrors {
+  private static final Logger LOG = LoggerFactory.getLogger(BackgroundErrors.class);
 
   /** RocksDB's {@code BackgroundErrorReason::kCompaction}. */
   private static final int COMPACTION = 1;
+
+  /** {@code kWriteCallback}, which RocksDB gives for errors of the WAL. */
+  private static final int WAL = 2;
 
   /** A listener is its state, its destructor and ten callbacks, none of which may be null. */
   private static final int LISTENER_ARGUMENTS = 12;
@@ -61,7 +70,7 @@ public final class CompactionErrors {
 
   private static final long ON_ERROR = upcall();
 
-  private CompactionErrors() {}
+  private BackgroundErrors() {}
 
   /** Call after {@link DBOptions#setListeners}, which replaces all listeners. */
   public static void install(DBOptions options) {
@@ -84,7 +93,8 @@ public final class CompactionErrors {
 
   private static void onError(long state, int reason, long status) {
     try {
-      if (reason == COMPACTION && CorruptionReports.onCompactionError(messageOf(status))) {
+      if ((reason == COMPACTION && CorruptionReports.onCompactionError(messageOf(status)))
+          || (reason == WAL && RocksErrors.followsFailedAppend(messageOf(status)))) {
         RESET.invokeExact(status);
       }
     } catch (Throwable e) {
@@ -111,7 +121,7 @@ public final class CompactionErrors {
     try {
       MethodHandle target =
           MethodHandles.lookup()
-              .findStatic(CompactionErrors.class, "onError", descriptor.toMethodType());
+              .findStatic(BackgroundErrors.class, "onError", descriptor.toMethodType());
       return Linker.nativeLinker().upcallStub(target, descriptor, Arena.global()).address();
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);

@@ -1,0 +1,72 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.ffi.RocksErrors;
+import java.util.concurrent.TimeUnit;
+import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls RocksDB within the engine's gate. A {@linkplain RocksErrors#isTransient transient} failure
+ * is retried until the call succeeds or the engine closes, since a store exits when a write or an
+ * ingest fails. Any other failure becomes an {@code EngineException}. Thread-safe.
+ *
+ * @param name the engine's directory, for messages
+ */
+record RocksCalls(String name, UseGate gate) {
+  private static final Logger LOG = LoggerFactory.getLogger(RocksCalls.class);
+  private static final long MAX_BACKOFF_MILLIS = 200;
+
+  interface Query<T> {
+    T get() throws RocksDBException;
+  }
+
+  interface Action {
+    void run() throws RocksDBException;
+  }
+
+  void run(String failure, Action action) {
+    get(
+        failure,
+        () -> {
+          action.run();
+          return true;
+        });
+  }
+
+  <T> T get(String failure, Query<T> query) {
+    for (long attempt = 1; ; attempt++) {
+      try {
+        return once(query);
+      } catch (RocksDBException e) {
+        if (!RocksErrors.isTransient(e) || !backOff(attempt)) {
+          throw RocksErrors.translate(name + ": " + failure, e);
+        }
+        if (Long.bitCount(attempt) == 1) {
+          LOG.atWarn()
+              .addKeyValue("attempt", attempt)
+              .addKeyValue("err", e.getMessage())
+              .log("{}; retrying", failure);
+        }
+      }
+    }
+  }
+
+  private <T> T once(Query<T> query) throws RocksDBException {
+    int slot = gate.enter();
+    try {
+      return query.get();
+    } finally {
+      gate.exit(slot);
+    }
+  }
+
+  /** False if interrupted. */
+  private static boolean backOff(long attempt) {
+    Clock clock = Clock.system();
+    long millis = Math.min(attempt, MAX_BACKOFF_MILLIS);
+    return clock.awaitMonotonic(clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(millis));
+  }
+}
