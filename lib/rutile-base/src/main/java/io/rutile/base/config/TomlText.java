@@ -26,11 +26,6 @@ final class TomlText {
     return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 
-  /** Whether the text is TOML without an error. */
-  static boolean isWhole(String text) {
-    return parse(text).filter(result -> result.errors().isEmpty()).isPresent();
-  }
-
   /** The complaint about a text that {@link #parse} gave up on. */
   static String unreadable(String source) {
     return source + ": invalid TOML: check for a control character or an unclosed inline table";

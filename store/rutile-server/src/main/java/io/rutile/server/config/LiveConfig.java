@@ -106,7 +106,8 @@ public final class LiveConfig implements OnlineConfig {
       Map<String, String> lines = new LinkedHashMap<>();
       items.keySet().forEach(key -> lines.put(key, mapper.toml(changed, key)));
       try {
-        ConfigFile.set(file, lines);
+
+        ConfigFile.set(file, lines, this::requireLoadable);
       } catch (ConfigException e) {
         publish(before);
         throw new ConfigException(
@@ -116,6 +117,14 @@ public final class LiveConfig implements OnlineConfig {
       }
     }
     log(before, changed, persist);
+  }
+
+  /**
+   * The file may differ from the running settings, after an edit or a change that was not saved.
+   */
+  private void requireLoadable(String text) {
+    Draft<TikvConfig> draft = mapper.parse(String.valueOf(file), text, _ -> {});
+    RegionLimits.requirePartsFit(TikvConfig.withRegionLimits(draft).config().raftstore().split());
   }
 
   /** Adds the limits of a region that have to grow with what is asked. */

@@ -117,9 +117,10 @@ class LiveConfigTest {
   void whatCannotBeWrittenDownChangesOnlyWhenThatIsNotWanted() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "log = {level = \"info\"}\n");
     LiveConfig live = started(file);
+    Files.writeString(file, "gc.batch-keys = 'many'\n");
     assertThatThrownBy(() -> live.change(Map.of("log.level", "debug"), true))
         .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("line 1", "persist=false");
+        .hasMessageContainingAll("gc.batch-keys", "persist=false");
     assertThat(live.current().log().level()).isEqualTo("info");
     live.change(Map.of("log.level", "debug"), false);
     assertThat(live.current().log().level()).isEqualTo("debug");
