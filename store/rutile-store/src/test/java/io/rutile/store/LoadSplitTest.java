@@ -2,7 +2,11 @@ package io.rutile.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.PeerStat;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
@@ -15,13 +19,17 @@ import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What is read of regions is reported, and a region that is read too much splits. */
 class LoadSplitTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int READS_PER_SECOND = 400;
+  private static final int ROWS = 600;
   @TempDir Path directory;
 
   private SimCluster cluster(long qpsThreshold) {
@@ -32,7 +40,7 @@ class LoadSplitTest {
     return new SimCluster(61, 1, config, directory);
   }
 
-  private static void read(SimCluster cluster, String key) {
+  private static void read(SimCluster cluster, String key, Consumer<RegionSnapshot> reader) {
     RegionHeartbeatRequest where = ReplicationTest.where(cluster, key);
     RegionContext context = SimClient.context(where);
     CompletableFuture<RegionSnapshot> done =
@@ -40,18 +48,33 @@ class LoadSplitTest {
     cluster.runUntil(done::isDone, SECOND);
     if (!done.isCompletedExceptionally()) {
       try (RegionSnapshot snapshot = done.join()) {
-        snapshot.get(Cf.DEFAULT, SimClient.bytes(key));
+        reader.accept(snapshot);
       }
     }
   }
 
   private static void readFor(SimCluster cluster, int seconds, int keys) {
     SplittableRandom random = new SplittableRandom(7);
+    repeatFor(
+        cluster,
+        seconds,
+        () -> {
+          for (int i = 0; i < READS_PER_SECOND / 10; i++) {
+            String key = key(random.nextInt(keys));
+            read(cluster, key, snapshot -> snapshot.get(Cf.DEFAULT, SimClient.bytes(key)));
+          }
+        });
+  }
+
+  private static String key(int row) {
+    return "key-%03d".formatted(row);
+  }
+
+  /** Runs the reads ten times a second. */
+  private static void repeatFor(SimCluster cluster, int seconds, Runnable reads) {
     long end = cluster.clock().monotonicNanos() + seconds * SECOND;
     while (cluster.clock().monotonicNanos() < end) {
-      for (int i = 0; i < READS_PER_SECOND / 10; i++) {
-        read(cluster, "key-%03d".formatted(random.nextInt(keys)));
-      }
+      reads.run();
       long next = cluster.clock().monotonicNanos() + SECOND / 10;
       while (cluster.clock().monotonicNanos() < next) {
         cluster.step(next);
@@ -73,6 +96,74 @@ class LoadSplitTest {
       Region right = ReplicationTest.where(cluster, "key-099").getRegion();
       assertThat(right.getStartKey().toStringUtf8()).isBetween("key-030", "key-070");
       assertThat(client.get("key-000") + client.get("key-099")).isEqualTo("valuevalue");
+    }
+  }
+
+  enum Shape {
+    SORTED_BATCH_GETS,
+    SCANS_WITH_A_LIMIT,
+    FULL_SCANS,
+    FULL_SCANS_IN_PLACE
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aHibernatedRegionSplitsNearTheMiddleOfTheRowsThatAreRead(Shape shape) {
+    try (SimCluster cluster = cluster(10)) {
+      SimClient client = new SimClient(cluster);
+      for (int i = 0; i < ROWS; i++) {
+        client.put(key(i), "value");
+      }
+      cluster.runNanos(30 * SECOND);
+      SplittableRandom random = new SplittableRandom(7);
+
+      repeatFor(
+          cluster,
+          25,
+          () -> {
+            for (int i = 0; i < 3 && cluster.store(0).regions().size() == 1; i++) {
+              read(cluster, key(0), snapshot -> read(shape, snapshot, random));
+            }
+          });
+
+      Region right = ReplicationTest.where(cluster, key(ROWS)).getRegion();
+      assertThat(right.getStartKey().toStringUtf8()).isBetween(key(ROWS / 3), key(2 * ROWS / 3));
+    }
+  }
+
+  private static void read(Shape shape, RegionSnapshot snapshot, SplittableRandom random) {
+    switch (shape) {
+      case SORTED_BATCH_GETS ->
+          snapshot.multiGet(
+              Cf.DEFAULT,
+              random
+                  .ints(100, 0, ROWS)
+                  .sorted()
+                  .mapToObj(row -> SimClient.bytes(key(row)))
+                  .toList());
+      case SCANS_WITH_A_LIMIT -> scan(snapshot, random.nextInt(ROWS), 5);
+      case FULL_SCANS -> scan(snapshot, 0, ROWS);
+      case FULL_SCANS_IN_PLACE -> {
+        try (InPlaceCursor rows =
+            snapshot.inPlace(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+          rows.hold();
+          for (boolean valid = rows.seekToFirst(); valid; valid = rows.next()) {
+            rows.value();
+          }
+          rows.release();
+        }
+      }
+    }
+  }
+
+  private static void scan(RegionSnapshot snapshot, int from, int limit) {
+    try (EngineIterator rows =
+        snapshot.iterator(
+            Cf.DEFAULT, SimClient.bytes(key(from)), Bytes.EMPTY, ReadOptions.DEFAULT)) {
+      rows.seekToFirst();
+      for (int i = 0; i < limit && rows.valid(); i++, rows.next()) {
+        rows.key();
+      }
     }
   }
 

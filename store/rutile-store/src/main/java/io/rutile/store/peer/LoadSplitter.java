@@ -19,6 +19,7 @@ import java.util.List;
  */
 final class LoadSplitter {
   private static final long LOOK_NANOS = 1_000_000_000L;
+  private static final long HIBERNATED_LOOK_NANOS = 5 * LOOK_NANOS;
   private static final long SAMPLES_PER_SECOND = 20;
 
   private final Replica replica;
@@ -40,6 +41,16 @@ final class LoadSplitter {
 
   private RaftstoreConfig.LoadSplit config() {
     return replica.store().config().split().load();
+  }
+
+  /**
+   * Lease reads need not wake a region. Most that hibernate are idle, so they are checked less
+   * often.
+   */
+  void tickAsleep() {
+    if (rounds > 0 || replica.host().turnNanos() - seenNanos >= HIBERNATED_LOOK_NANOS) {
+      tick();
+    }
   }
 
   void tick() {

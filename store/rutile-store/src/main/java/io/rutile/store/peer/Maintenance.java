@@ -30,6 +30,10 @@ final class Maintenance {
     resupply.tick();
   }
 
+  void tickAsleep() {
+    loadSplitter.tickAsleep();
+  }
+
   /** The peer goes: nobody who waits is left waiting. */
   void close() {
     forced.close();

@@ -421,6 +421,7 @@ public final class Peer {
     }
     if (hibernation.tick()) {
       periodic.tickAsleep();
+      maintenance.tickAsleep();
       return;
     }
     if (followed != store.config()) {

@@ -15,7 +15,6 @@ import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalRecords;
-import io.rutile.store.region.ReadRange;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
@@ -40,6 +39,10 @@ public final class ClampedSnapshot implements RegionSnapshot {
   private final boolean maxTsSynced;
   private final long flashbackStartTs;
   private final AtomicBoolean closed = new AtomicBoolean();
+
+  /** Null unless this read is sampled for a load-based split. */
+  private final @Nullable KeySampler sampler;
+
   private long readKeys;
   private long readBytes;
   private int gets;
@@ -56,6 +59,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
     this.dataVersion = dataVersion;
     this.maxTsSynced = view.maxTsSynced();
     this.flashbackStartTs = view.flashbackStartTs();
+    this.sampler = handle.load().wantsSample() ? new KeySampler() : null;
   }
 
   @Override
@@ -94,7 +98,10 @@ public final class ClampedSnapshot implements RegionSnapshot {
   public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     DataRange range = clamp(lower, upper);
     return new Cursor(
-        data.iterator(cf, range.lower, range.upper, options), range.lower, range.upper);
+        data.iterator(cf, range.lower, range.upper, options),
+        range.lower,
+        range.upper,
+        samplerOf(cf));
   }
 
   @Override
@@ -105,7 +112,13 @@ public final class ClampedSnapshot implements RegionSnapshot {
             ? options
             : options.withAround(
                 new KeyRange(DataKeys.of(image.start()), DataKeys.endOf(image.end())));
-    return new RegionCursor(data.inPlace(cf, range.lower, range.upper, how), this::onEntries);
+    return new RegionCursor(
+        data.inPlace(cf, range.lower, range.upper, how), this::onEntries, samplerOf(cf));
+  }
+
+  /** The next lock may lie far beyond the last row of a scan. */
+  private @Nullable KeySampler samplerOf(Cf cf) {
+    return cf == Cf.LOCK ? null : sampler;
   }
 
   private void onEntries(long entries, long bytes) {
@@ -152,7 +165,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
   }
 
   private Cursor clamped(EngineIterator unbounded) {
-    return new Cursor(unbounded, DataKeys.of(image.start()), DataKeys.endOf(image.end()));
+    return new Cursor(unbounded, DataKeys.of(image.start()), DataKeys.endOf(image.end()), null);
   }
 
   @Override
@@ -217,8 +230,10 @@ public final class ClampedSnapshot implements RegionSnapshot {
     }
   }
 
-  /** Only the first key is told: others of one snapshot were asked for by the same request. */
   private void onKey(byte[] key) {
+    if (sampler != null) {
+      sampler.add(1, () -> key);
+    }
     if (from == null) {
       from = key;
       to = key;
@@ -235,8 +250,9 @@ public final class ClampedSnapshot implements RegionSnapshot {
     if (buckets != null) {
       buckets.onRead(first, to, scans > 0 ? scans : Math.max(1, gets), readKeys, readBytes);
     }
-    if (load.wantsSample()) {
-      load.sample(new ReadRange(first, to));
+    load.advanceSampling(Math.max(0, gets - 1));
+    if (sampler != null) {
+      load.sample(scans > 0 ? List.of(sampler.asScan(first)) : sampler.asGets());
     }
   }
 
@@ -245,8 +261,10 @@ public final class ClampedSnapshot implements RegionSnapshot {
     private final EngineIterator inner;
     private final byte[] lower;
     private final byte[] upper;
+    private final @Nullable KeySampler sampler;
 
-    Cursor(EngineIterator inner, byte[] lower, byte[] upper) {
+    Cursor(EngineIterator inner, byte[] lower, byte[] upper, @Nullable KeySampler sampler) {
+      this.sampler = sampler;
       this.inner = inner;
       this.lower = lower;
       this.upper = upper;
@@ -300,6 +318,9 @@ public final class ClampedSnapshot implements RegionSnapshot {
     @Override
     public byte[] key() {
       byte[] key = DataKeys.origin(inner.key());
+      if (sampler != null) {
+        sampler.add(1, () -> key);
+      }
       readKeys++;
       readBytes += key.length;
       return key;

@@ -5,7 +5,6 @@ import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.HotRow;
 import io.rutile.region.HotRows;
-import io.rutile.store.region.ReadRange;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
@@ -23,6 +22,7 @@ public final class HotRegion implements HotRows {
   private final RegionHandle handle;
   private final ReadView view;
   private final BooleanSupplier leased;
+  private final @Nullable KeySampler sampler;
   private long readKeys;
   private long readBytes;
   private byte[] lastKey = Bytes.EMPTY;
@@ -36,6 +36,7 @@ public final class HotRegion implements HotRows {
     this.handle = handle;
     this.view = view;
     this.leased = leased;
+    this.sampler = handle.load().wantsSample() ? new KeySampler() : null;
   }
 
   @Override
@@ -47,6 +48,9 @@ public final class HotRegion implements HotRows {
     if (row != null) {
       readKeys++;
       lastKey = encodedKey;
+      if (sampler != null) {
+        sampler.add(1, () -> encodedKey);
+      }
       readBytes += encodedKey.length + row.value().length;
     }
     return row;
@@ -64,8 +68,9 @@ public final class HotRegion implements HotRows {
       if (buckets != null) {
         buckets.onRead(lastKey, lastKey, readKeys, readKeys, readBytes);
       }
-      if (load.wantsSample()) {
-        load.sample(new ReadRange(lastKey, lastKey));
+      load.advanceSampling((int) readKeys - 1);
+      if (sampler != null) {
+        load.sample(sampler.asGets());
       }
     }
     return true;

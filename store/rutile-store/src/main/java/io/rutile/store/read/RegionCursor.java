@@ -16,14 +16,18 @@ final class RegionCursor extends InPlaceCursor {
 
   private final InPlaceCursor inner;
   private final Counter counter;
+  private final @Nullable KeySampler sampler;
   private @Nullable EntriesAhead ahead;
   private long entries;
   private long bytes;
+  private long sampledEntries;
+  private long sampleAfter;
 
   /**
    * @param inner stays within the region by its own bounds
    */
-  RegionCursor(InPlaceCursor inner, Counter counter) {
+  RegionCursor(InPlaceCursor inner, Counter counter, @Nullable KeySampler sampler) {
+    this.sampler = sampler;
     this.inner = inner;
     this.counter = counter;
   }
@@ -75,6 +79,10 @@ final class RegionCursor extends InPlaceCursor {
       valueAddress = NOT_FETCHED;
       entries++;
       bytes += keyLength;
+      if (sampler != null && entries > sampleAfter) {
+        sampleAfter = entries + sampler.add(entries - sampledEntries, this::key);
+        sampledEntries = entries;
+      }
     }
     return valid;
   }

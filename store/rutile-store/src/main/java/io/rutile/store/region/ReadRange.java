@@ -3,7 +3,13 @@ package io.rutile.store.region;
 /**
  * What one read looked at, in encoded keys.
  *
- * @param from the first key
- * @param to where it ended; equal to {@code from} for a single key, empty for the end of the region
+ * @param from the lowest key
+ * @param middle the median key
+ * @param to the highest key, inclusive
+ * @param entries how many entries it read
  */
-public record ReadRange(byte[] from, byte[] to) {}
+public record ReadRange(byte[] from, byte[] middle, byte[] to, long entries) {
+  public static ReadRange point(byte[] key) {
+    return new ReadRange(key, key, key, 1);
+  }
+}

@@ -98,10 +98,18 @@ public final class RegionLoad {
     return left <= 0;
   }
 
-  public void sample(ReadRange range) {
+  /** Counts the further keys of a batch get toward the next sample. */
+  public void advanceSampling(int reads) {
+    if (sampleEvery != NEVER) {
+      untilSample -= reads;
+    }
+  }
+
+  /** Keeps all of a request's ranges or none, since the first ones of a sorted batch are biased. */
+  public void sample(List<ReadRange> ranges) {
     synchronized (samples) {
       if (samples.size() < SAMPLES_MAX) {
-        samples.add(range);
+        samples.addAll(ranges);
       }
     }
   }

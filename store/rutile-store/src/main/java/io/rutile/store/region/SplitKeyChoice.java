@@ -10,10 +10,16 @@ import org.jspecify.annotations.Nullable;
  * Finds the key that halves a load, from a sample of what was read, as a pure function.
  *
  * <p>The keys at which sampled reads began are candidates. One is good when about as many reads lie
- * left of it as right of it, and few reach over it, since those would become two.
+ * left of it as right of it, and few reach over it, since those would become two. If no key is good
+ * because long scans overlap, the range that they read is halved.
  */
 public final class SplitKeyChoice {
   private static final int CANDIDATES = 20;
+
+  /**
+   * Halving a shorter scan would add more overhead than it spreads work. This ends repeated splits.
+   */
+  private static final int LONG_SCAN_ENTRIES = 512;
 
   private SplitKeyChoice() {}
 
@@ -31,7 +37,17 @@ public final class SplitKeyChoice {
         best = candidate;
       }
     }
-    return best;
+    return best != null ? best : middleOfLongScans(reads);
+  }
+
+  private static byte @Nullable [] middleOfLongScans(List<ReadRange> reads) {
+    List<byte[]> middles =
+        reads.stream()
+            .filter(read -> read.entries() >= LONG_SCAN_ENTRIES)
+            .map(ReadRange::middle)
+            .sorted(Bytes.ORDER)
+            .toList();
+    return middles.size() > reads.size() / 2 ? middles.get(middles.size() / 2) : null;
   }
 
   private static List<byte[]> candidates(List<ReadRange> reads) {
@@ -54,7 +70,7 @@ public final class SplitKeyChoice {
     for (ReadRange read : reads) {
       if (Bytes.compare(read.from(), key) >= 0) {
         right++;
-      } else if (read.to().length > 0 && Bytes.compare(read.to(), key) < 0) {
+      } else if (Bytes.compare(read.to(), key) < 0) {
         left++;
       } else {
         across++;

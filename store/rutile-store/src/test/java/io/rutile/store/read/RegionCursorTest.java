@@ -46,7 +46,8 @@ class RegionCursorTest {
                       DataKeys.of(Bytes.EMPTY),
                       DataKeys.endOf(Bytes.EMPTY),
                       ReadOptions.DEFAULT),
-                  this::count)) {
+                  this::count,
+                  null)) {
         cursor.hold();
         int at = 0;
         for (boolean valid = cursor.seekToFirst(); valid; valid = cursor.next()) {

@@ -22,7 +22,7 @@ class SplitKeyChoiceTest {
   }
 
   private static ReadRange get(int number) {
-    return new ReadRange(key(number), key(number));
+    return ReadRange.point(key(number));
   }
 
   @Test
@@ -58,7 +58,7 @@ class SplitKeyChoiceTest {
   void scansOfEverythingWouldOnlyBecomeTwo() {
     List<ReadRange> reads = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      reads.add(new ReadRange(key(i % 5), i % 2 == 0 ? key(9_999) : new byte[0]));
+      reads.add(new ReadRange(key(i % 5), key(50), key(99), 100));
     }
     assertThat(chosen(reads)).isEqualTo(-1);
   }
@@ -68,7 +68,7 @@ class SplitKeyChoiceTest {
     List<ReadRange> reads = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       int from = i % 10 * 100;
-      reads.add(new ReadRange(key(from), key(from + 99)));
+      reads.add(new ReadRange(key(from), key(from + 50), key(from + 99), 100));
     }
     assertThat(chosen(reads)).isEqualTo(500);
   }
