@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.PdSim.Traffic;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("night")
 class PdSimCasesTest {
-  private static final long SEED = Long.getLong("rutile.seed", 42);
+  private static final long SEED = FirstSeed.get();
   private static final String[] ZONES = {"a", "b", "c", "d", "e"};
 
   private static PdSim sim(int stores, Map<String, ?> schedule, Map<String, ?> replication) {

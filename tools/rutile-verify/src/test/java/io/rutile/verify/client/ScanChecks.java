@@ -2,6 +2,7 @@ package io.rutile.verify.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyReader;
 import io.rutile.client.KeyValue;
@@ -19,7 +20,7 @@ final class ScanChecks {
   private ScanChecks() {}
 
   static SplittableRandom random() {
-    return new SplittableRandom(Long.getLong("rutile.seed", 1));
+    return new SplittableRandom(FirstSeed.get());
   }
 
   static Bytes key(Bytes prefix, SplittableRandom random) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.rutile.base.testing.FirstSeed;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -41,7 +42,7 @@ class DecoderFuzzTest {
   void noInputIsTakenForMoreThanItIs(String name) {
     Long seconds = Long.getLong("rutile.fuzz.seconds");
     Duration each = seconds == null ? Duration.ofMillis(MILLIS) : Duration.ofSeconds(seconds);
-    long seed = Long.getLong("rutile.seed", seconds == null ? 1 : System.nanoTime());
+    long seed = Long.getLong("rutile.seed", seconds == null ? FirstSeed.get() : System.nanoTime());
     try (FuzzTarget target = FuzzTargets.named(name, directory)) {
       long inputs = run(target, seed, each);
       System.out.printf("RESULT fuzz target=%s inputs=%d seed=%d%n", name, inputs, seed);
