@@ -40,4 +40,14 @@ case " $* " in
   *" -f"* | *" --file"*) ;;
   *) [ -f pom.xml ] || cd "$root" ;;
 esac
-exec "$home/bin/mvn" "$@"
+
+selection=
+for argument in "$@"; do
+  case $argument in -Dtest=*) selection=${argument#-Dtest=} ;; esac
+done
+[ -n "$selection" ] || exec "$home/bin/mvn" "$@"
+
+started=$(mktemp)
+trap 'rm -f "$started"' EXIT
+"$home/bin/mvn" "$@"
+"$root/bin/check-selection" "$selection" "$started"
