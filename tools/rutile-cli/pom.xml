@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.rutile</groupId>
     <artifactId>rutile-parent</artifactId>
-    <version>0.3.0</version>
+    <version>0.4.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -105,6 +105,34 @@
 
   <build>
     <plugins>
+      <!-- The launcher puts every jar in lib/ on the class path, so those of another version must go. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>stale-libraries</id>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/rutile/lib</directory>
+                  <includes>
+                    <include>rutile-*.jar</include>
+                  </includes>
+                  <excludes>
+                    <exclude>*-${project.version}.jar</exclude>
+                  </excludes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- The distribution: target/rutile/{bin,lib}. It runs without Maven, on any machine with a JDK. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
