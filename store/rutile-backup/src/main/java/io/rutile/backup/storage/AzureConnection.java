@@ -32,9 +32,6 @@ final class AzureConnection {
   /** Has every feature used here. The SDK's default is too new for some regions and emulators. */
   private static final BlobServiceVersion VERSION = BlobServiceVersion.V2023_11_03;
 
-  private static final int ATTEMPTS = 5;
-  private static final Duration FIRST_BACKOFF = Duration.ofMillis(100);
-  private static final Duration BACKOFF_MAX = Duration.ofSeconds(5);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -64,7 +61,8 @@ final class AzureConnection {
   private final @Nullable AzureIdentity identity;
   private final BlobContainerClient container;
 
-  AzureConnection(AzureBlobStorage given, Map<String, String> environment, HttpClient http) {
+  AzureConnection(
+      AzureBlobStorage given, Map<String, String> environment, HttpClient http, Retries retries) {
     azure = AzureOptions.complete(given.toBuilder(), environment).build();
     String endpoint =
         Endpoints.resolve(azure.getEndpoint())
@@ -81,7 +79,7 @@ final class AzureConnection {
     }
     try {
       identity = keyless ? new AzureIdentity(environment, http) : null;
-      container = client(endpoint, http, identity);
+      container = client(endpoint, http, identity, retries);
     } catch (RuntimeException e) {
       throw StorageException.refused(
           "invalid Azure options: " + redact(String.valueOf(e.getMessage()), azure));
@@ -94,7 +92,7 @@ final class AzureConnection {
   }
 
   private BlobContainerClient client(
-      String endpoint, HttpClient http, @Nullable AzureIdentity identity) {
+      String endpoint, HttpClient http, @Nullable AzureIdentity identity, Retries retries) {
     BlobServiceClientBuilder builder =
         new BlobServiceClientBuilder()
             .endpoint(endpoint)
@@ -102,7 +100,12 @@ final class AzureConnection {
             .serviceVersion(VERSION)
             .retryOptions(
                 new RequestRetryOptions(
-                    RetryPolicyType.EXPONENTIAL, ATTEMPTS, null, FIRST_BACKOFF, BACKOFF_MAX, null));
+                    RetryPolicyType.EXPONENTIAL,
+                    retries.attempts(),
+                    null,
+                    retries.firstBackoff(),
+                    retries.maxBackoff(),
+                    null));
     if (identity != null) {
       builder.credential(identity);
     } else if (!azure.getAccessSig().isEmpty()) {

@@ -49,17 +49,18 @@ final class AzureContainer implements ObjectStorage {
   private final @Nullable AccessTier tier;
   private final AzureConnection connection;
 
-  AzureContainer(AzureBlobStorage azure) {
-    this(azure, System.getenv(), AzureConnection.SharedHttp.CLIENT);
+  AzureContainer(AzureBlobStorage azure, Retries retries) {
+    this(azure, System.getenv(), AzureConnection.SharedHttp.CLIENT, retries);
   }
 
-  AzureContainer(AzureBlobStorage azure, Map<String, String> environment, HttpClient http) {
+  AzureContainer(
+      AzureBlobStorage azure, Map<String, String> environment, HttpClient http, Retries retries) {
     if (azure.getBucket().isEmpty()) {
       throw StorageException.unsupported("the request names no Azure container");
     }
     this.folder = StorageUrl.folder(azure.getPrefix());
     this.tier = tier(azure.getStorageClass());
-    this.connection = new AzureConnection(azure, environment, http);
+    this.connection = new AzureConnection(azure, environment, http, retries);
   }
 
   /** Null for the account's default. */

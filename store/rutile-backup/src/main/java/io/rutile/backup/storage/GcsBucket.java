@@ -18,6 +18,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -36,14 +37,16 @@ final class GcsBucket implements ObjectStorage {
   private final GCS gcs;
   private final String folder;
   private final GcsConnection connection;
+  private final Duration stallTimeout;
 
-  GcsBucket(GCS gcs) {
+  GcsBucket(GCS gcs, Retries retries) {
     if (gcs.getBucket().isEmpty()) {
       throw StorageException.unsupported("the request names no GCS bucket");
     }
     this.gcs = gcs;
     this.folder = StorageUrl.folder(gcs.getPrefix());
-    this.connection = new GcsConnection(gcs);
+    this.connection = new GcsConnection(gcs, retries);
+    this.stallTimeout = retries.stallTimeout();
   }
 
   @Override
@@ -66,15 +69,40 @@ final class GcsBucket implements ObjectStorage {
     connection.call(
         "failed to put object " + name,
         objects -> {
-          Storage.Objects.Insert insert = objects.insert(gcs.getBucket(), object, content);
-          insert.setPredefinedAcl(emptyToNull(gcs.getPredefinedAcl())).setDisableGZipContent(true);
-          insert.getMediaHttpUploader().setDirectUploadEnabled(true);
-          StorageObject stored = insert.execute();
+          StorageObject stored = insert(objects, object, content);
           if (stored == null || !checksum.equals(stored.getCrc32c())) {
             throw new IOException("the server did not confirm the CRC32C of the content");
           }
           return stored;
         });
+  }
+
+  private @Nullable StorageObject insert(
+      Storage.Objects objects, StorageObject object, AbstractInputStreamContent content)
+      throws IOException {
+    UploadWatchdog watchdog = new UploadWatchdog(stallTimeout);
+    // Not an InputStreamContent: the library reads the content twice, first to measure the request.
+    AbstractInputStreamContent watched =
+        new AbstractInputStreamContent(BINARY) {
+          @Override
+          public InputStream getInputStream() throws IOException {
+            return watchdog.watch(content.getInputStream());
+          }
+
+          @Override
+          public long getLength() throws IOException {
+            return content.getLength();
+          }
+
+          @Override
+          public boolean retrySupported() {
+            return true;
+          }
+        };
+    Storage.Objects.Insert insert = objects.insert(gcs.getBucket(), object, watched);
+    insert.setPredefinedAcl(emptyToNull(gcs.getPredefinedAcl())).setDisableGZipContent(true);
+    insert.getMediaHttpUploader().setDirectUploadEnabled(true);
+    return watchdog.run(insert::execute);
   }
 
   private static @Nullable String emptyToNull(String value) {

@@ -7,16 +7,13 @@ import com.google.api.client.http.HttpResponseException;
 import com.google.api.client.http.HttpTransport;
 import com.google.api.client.http.javanet.NetHttpTransport;
 import com.google.api.client.json.gson.GsonFactory;
-import com.google.api.client.util.BackOff;
-import com.google.api.client.util.BackOffUtils;
-import com.google.api.client.util.ExponentialBackOff;
-import com.google.api.client.util.Sleeper;
 import com.google.api.services.storage.Storage;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.text.Causes;
 import io.rutile.proto.backup.GCS;
 import java.io.IOException;
 import java.net.URI;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,11 +22,6 @@ import org.jspecify.annotations.Nullable;
  * Safe for use by any thread.
  */
 final class GcsConnection {
-  private static final int ATTEMPTS = 5;
-
-  /** The waits add up to over a second, since GCS allows one write per second to the same name. */
-  private static final int FIRST_BACKOFF_MILLIS = 200;
-
   private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
   private static final int READ_TIMEOUT_MILLIS = 60_000;
 
@@ -41,35 +33,36 @@ final class GcsConnection {
 
   private final HttpTransport transport = new NetHttpTransport();
   private final String root;
+  private final Retries retries;
   private final GcsCredentials credentials;
 
-  GcsConnection(GCS gcs) {
+  GcsConnection(GCS gcs, Retries retries) {
+    this.retries = retries;
     // BR's endpoint includes the path of the API, which the library adds by itself.
     root =
         Endpoints.resolve(gcs.getEndpoint())
             .map(URI::toString)
             .map(endpoint -> endpoint.replaceFirst("(/storage/v1)?/*$", "") + "/")
             .orElse(Storage.DEFAULT_ROOT_URL);
-    credentials = new GcsCredentials(gcs, root.startsWith("https:"), transport);
+    credentials = new GcsCredentials(gcs, root.startsWith("https:"), transport, System.getenv());
   }
 
   /**
    * @param what begins the message of a failure
    */
   <T extends @Nullable Object> T call(String what, Request<T> request) {
-    BackOff backOff =
-        new ExponentialBackOff.Builder()
-            .setInitialIntervalMillis(FIRST_BACKOFF_MILLIS)
-            .setMultiplier(2)
-            .build();
     for (int attempt = 1; ; attempt++) {
       try {
         return sendAuthorized(request);
       } catch (IOException | RuntimeException e) {
         StorageException failure = translate(what, e);
+        Duration limit =
+            e instanceof HttpResponseException || e instanceof StorageException
+                ? retries.maxBackoff()
+                : retries.networkBackoff();
         if (failure.category() != ErrorCategory.RETRY_LATER
-            || attempt == ATTEMPTS
-            || !await(backOff)) {
+            || attempt == retries.attempts()
+            || !retries.backOff(attempt, limit)) {
           throw failure;
         }
       }
@@ -104,18 +97,6 @@ final class GcsConnection {
         .setApplicationName("rutile")
         .build()
         .objects();
-  }
-
-  /** False if the thread was interrupted. */
-  private static boolean await(BackOff backOff) {
-    try {
-      return BackOffUtils.next(Sleeper.DEFAULT, backOff);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    } catch (IOException e) {
-      return false;
-    }
   }
 
   private StorageException translate(String what, Exception failure) {

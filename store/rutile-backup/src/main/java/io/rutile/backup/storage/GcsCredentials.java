@@ -40,18 +40,27 @@ final class GcsCredentials {
   private final List<String> secrets = new ArrayList<>();
   private final @Nullable GoogleCredentials credentials;
 
-  GcsCredentials(GCS gcs, boolean encrypted, HttpTransport transport) {
+  GcsCredentials(
+      GCS gcs, boolean encrypted, HttpTransport transport, Map<String, String> environment) {
     if (!gcs.getCredentialsBlob().isEmpty()) {
-      credentials = parse(gcs.getCredentialsBlob(), () -> transport).createScoped(SCOPE);
+      credentials =
+          parse(gcs.getCredentialsBlob(), () -> transport, environment).createScoped(SCOPE);
     } else {
       credentials = encrypted ? applicationDefault().createScoped(SCOPE) : null;
     }
   }
 
-  private GoogleCredentials parse(String blob, HttpTransportFactory http) {
+  private GoogleCredentials parse(
+      String blob, HttpTransportFactory http, Map<String, String> environment) {
     try {
       GenericJson json = GsonFactory.getDefaultInstance().fromString(blob, GenericJson.class);
       collectSecrets(json);
+      if (hasCredentialSource(json)
+          && !blob.strip().equals(GcsOptions.machineCredentials(environment).strip())) {
+        throw StorageException.unsupported(
+            "external_account credentials for GCS are accepted only if GOOGLE_APPLICATION_CREDENTIALS"
+                + " names a copy of the same file, for the command and on every store");
+      }
       InputStream in = new ByteArrayInputStream(blob.getBytes(StandardCharsets.UTF_8));
       return switch (String.valueOf(json.get("type"))) {
         case "service_account" -> ServiceAccountCredentials.fromStream(in, http);
@@ -60,12 +69,24 @@ final class GcsCredentials {
         case "authorized_user" -> UserCredentials.fromStream(in, http);
         default -> throw new IOException("unknown type");
       };
+    } catch (StorageException e) {
+      throw e;
     } catch (IOException | RuntimeException e) {
       // Not chained: a parser's message quotes the text.
       throw StorageException.refused(
           "invalid GCS credentials: expected the complete JSON of a service_account,"
               + " external_account, impersonated_service_account or authorized_user");
     }
+  }
+
+  /**
+   * A credential source is a file, URL or program whose output the library sends to another URL. A
+   * caller must not choose those for a store.
+   */
+  private static boolean hasCredentialSource(Map<?, ?> json) {
+    return json.get("credential_source") != null
+        || json.values().stream()
+            .anyMatch(value -> value instanceof Map<?, ?> nested && hasCredentialSource(nested));
   }
 
   private void collectSecrets(Map<?, ?> json) {

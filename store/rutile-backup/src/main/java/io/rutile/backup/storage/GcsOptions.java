@@ -29,6 +29,11 @@ final class GcsOptions {
         .setCredentialsBlob(file.isEmpty() ? "" : read(file));
   }
 
+  /** The content of this machine's own credentials file; empty if it has none. */
+  static String machineCredentials(Map<String, String> environment) {
+    return parse("", environment).getCredentialsBlob();
+  }
+
   /** Errors omit the name, which may be the credentials themselves, pasted in its place. */
   private static String read(String file) {
     String problem;

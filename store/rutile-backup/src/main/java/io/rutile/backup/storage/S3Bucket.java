@@ -1,5 +1,7 @@
 package io.rutile.backup.storage;
 
+import static java.net.HttpURLConnection.HTTP_FORBIDDEN;
+
 import io.rutile.proto.backup.S3;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.ContentStreamProvider;
 import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
@@ -35,10 +38,14 @@ import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 final class S3Bucket implements ObjectStorage {
   private static final int PARTS_MAX = 10_000;
 
+  /** A body up to this size fits into the socket's buffers, whether or not the server reads it. */
+  private static final int SMALL_BODY_BYTES = 16 << 10;
+
   private final S3 s3;
   private final String folder;
   private final long partBytes;
   private final S3Connection connection;
+  private volatile boolean probed;
 
   /**
    * @param partBytes size of a part; raised for a file that would have too many
@@ -88,6 +95,9 @@ final class S3Bucket implements ObjectStorage {
   }
 
   private void put(String name, ContentStreamProvider content, long length) {
+    if (length > SMALL_BODY_BYTES && !probed) {
+      probe(name);
+    }
     PutObjectRequest request =
         PutObjectRequest.builder()
             .bucket(s3.getBucket())
@@ -102,13 +112,34 @@ final class S3Bucket implements ObjectStorage {
         "failed to put object " + name, client -> client.putObject(request, body(content, length)));
   }
 
+  /**
+   * S3 may reject an upload by closing the connection, which hides the reason. A request without a
+   * body finds the bucket's region, or an expired token, beforehand.
+   */
+  private void probe(String name) {
+    connection.call(
+        "failed to put object " + name,
+        client -> {
+          try {
+            client.listObjectsV2(
+                list -> list.bucket(s3.getBucket()).prefix(folder + name).maxKeys(1));
+          } catch (AwsServiceException e) {
+            if (e.statusCode() != HTTP_FORBIDDEN) { // a writer need not be allowed to list
+              throw e;
+            }
+          }
+          return true;
+        });
+    probed = true;
+  }
+
   private static @Nullable String emptyToNull(String value) {
     return value.isEmpty() ? null : value;
   }
 
-  /** Only buckets with object lock demand it. */
+  /** Buckets with Object Lock require it. Only directory buckets do not support it. */
   private @Nullable String md5(ContentStreamProvider content) {
-    if (!s3.getObjectLockEnabled()) {
+    if (s3.getBucket().endsWith("--x-s3")) {
       return null;
     }
     try (DigestInputStream in =

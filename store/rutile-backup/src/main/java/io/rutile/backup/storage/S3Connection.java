@@ -17,6 +17,7 @@ import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
 import software.amazon.awssdk.retries.api.RetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
@@ -26,25 +27,29 @@ import software.amazon.awssdk.services.sts.StsClientBuilder;
 /**
  * The SDK client of one bucket. Safe for use by any thread.
  *
- * <p>Without a configured region, requests are signed for {@code us-east-1} until the server
+ * <p>Requests are signed for the configured region, or else {@code us-east-1}, until the server
  * rejects one and reveals the bucket's region. SDK exceptions may quote credentials, so they never
  * leave this class, not even as a cause.
  */
 final class S3Connection implements AutoCloseable {
   private static final Set<Integer> MAYBE_WRONG_REGION = Set.of(301, 307, 400);
-  private static final int ATTEMPTS = 5;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
 
   private final S3 s3;
+  private final Retries retries;
+  private final S3HttpClient http;
   private final @Nullable URI endpoint;
   private final S3Credentials credentials;
 
   /** The last one is current; an earlier one may still have requests in flight. */
   private final List<S3Client> clients = new CopyOnWriteArrayList<>();
 
-  S3Connection(S3 s3) {
+  S3Connection(S3 s3, Retries retries) {
+    S3Options.validateRole(s3);
     this.s3 = s3;
+    this.retries = retries;
+    this.http = new S3HttpClient(http().build(), retries.stallTimeout());
     this.endpoint = S3Endpoint.resolve(s3).orElse(null);
     Region region = s3.getRegion().isBlank() ? Region.US_EAST_1 : Region.of(s3.getRegion());
     try {
@@ -59,7 +64,7 @@ final class S3Connection implements AutoCloseable {
   private S3Client newClient(Region region) {
     S3ClientBuilder builder =
         S3Client.builder()
-            .httpClientBuilder(http())
+            .httpClient(http)
             .region(region)
             .credentialsProvider(credentials)
             // OSS supports only the virtual-hosted style.
@@ -68,8 +73,12 @@ final class S3Connection implements AutoCloseable {
             // Services other than Amazon's support neither its newer checksums nor signed chunks.
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .serviceConfiguration(service -> service.chunkedEncodingEnabled(false))
-            .overrideConfiguration(client -> client.retryStrategy(retries()));
+            .serviceConfiguration(service ->
+                service
+                    .chunkedEncodingEnabled(false)
+                    // The JDK drops the body of an error that answers "Expect: 100-continue".
+                    .expectContinueEnabled(false))
+            .overrideConfiguration(client -> client.retryStrategy(retryStrategy()));
     return (endpoint == null ? builder : builder.endpointOverride(endpoint)).build();
   }
 
@@ -84,8 +93,18 @@ final class S3Connection implements AutoCloseable {
         .socketTimeout(READ_TIMEOUT);
   }
 
-  private static RetryStrategy retries() {
-    return AwsRetryStrategy.standardRetryStrategy().toBuilder().maxAttempts(ATTEMPTS).build();
+  private RetryStrategy retryStrategy() {
+    return AwsRetryStrategy.standardRetryStrategy().toBuilder()
+        .maxAttempts(retries.attempts())
+        .circuitBreakerEnabled(false)
+        .treatAsThrottling(AwsServiceException.class::isInstance)
+        .throttlingBackoffStrategy(backoff(retries.maxBackoff()))
+        .backoffStrategy(backoff(retries.networkBackoff()))
+        .build();
+  }
+
+  private BackoffStrategy backoff(Duration limit) {
+    return BackoffStrategy.exponentialDelayHalfJitter(retries.firstBackoff(), limit);
   }
 
   /**
@@ -108,7 +127,10 @@ final class S3Connection implements AutoCloseable {
 
   /** A client for the bucket's region, if the request failed for being sent to another one. */
   private Optional<S3Client> inBucketRegion(S3Client used, AwsServiceException failure) {
-    if (!s3.getRegion().isBlank() || !MAYBE_WRONG_REGION.contains(failure.statusCode())) {
+    // Other providers may report a region that they do not accept.
+    boolean discovers =
+        s3.getRegion().isBlank() || s3.getProvider().isEmpty() || s3.getProvider().equals("aws");
+    if (!discovers || !MAYBE_WRONG_REGION.contains(failure.statusCode())) {
       return Optional.empty();
     }
     return bucketRegion(failure)
@@ -142,6 +164,11 @@ final class S3Connection implements AutoCloseable {
 
   private StorageException translate(String what, RuntimeException failure) {
     String text = what + ": " + credentials.redact(String.valueOf(failure.getMessage()));
+    if (text.contains("service module must be on the class path")) {
+      return StorageException.unsupported(
+          "AWS profiles that use SSO or 'aws login' are not supported; set the variables that"
+              + " 'aws configure export-credentials --format env' prints instead");
+    }
     IOException cause = Secrets.withoutMessage(failure);
     if (failure instanceof AwsServiceException answer) {
       return isExpired(answer)
@@ -162,5 +189,6 @@ final class S3Connection implements AutoCloseable {
   @Override
   public void close() {
     clients.forEach(S3Client::close); // closes the credentials too
+    http.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.backup.storage;
 
 import io.rutile.proto.backup.S3;
+import io.rutile.proto.backup.S3OrBuilder;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -66,7 +67,16 @@ final class S3Options {
     }
     setCredentials(s3, environment);
     S3Endpoint.validate(s3);
+    validateRole(s3);
     return s3;
+  }
+
+  /** Only Amazon's STS is supported, and it does not know the roles of other clouds. */
+  static void validateRole(S3OrBuilder s3) {
+    if (!s3.getRoleArn().isEmpty()
+        && Set.of(OSS_PROVIDER, KS3_PROVIDER).contains(s3.getProvider())) {
+      throw StorageUrl.invalid("role-arn is not supported with oss:// and ks3://; use access keys");
+    }
   }
 
   private void setCredentials(S3.Builder s3, Map<String, String> environment) {

@@ -10,6 +10,7 @@ import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -89,6 +90,20 @@ public final class StorageUrl {
                   + scheme
                   + ":// is not supported; use a directory, s3://, gcs:// or azure://");
     };
+  }
+
+  /**
+   * Parses the URL of a log backup task. The task would outlive temporary AWS credentials from the
+   * environment, so they are left out and each machine uses its own.
+   */
+  public static StorageBackend parseForTask(String text, Map<String, String> environment) {
+    Map<String, String> lasting = new HashMap<>(environment);
+    if (!environment.getOrDefault("AWS_SESSION_TOKEN", "").isEmpty()) {
+      lasting
+          .keySet()
+          .removeAll(Set.of("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"));
+    }
+    return parse(text, lasting);
   }
 
   /** Names a storage for messages and logs, without options or credentials. */

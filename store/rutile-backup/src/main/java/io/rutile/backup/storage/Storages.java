@@ -29,12 +29,17 @@ public final class Storages {
    * @param partBytes see {@code backup.s3-multi-part-size}
    */
   public static ObjectStorage open(StorageBackend backend, long partBytes) {
+    return open(backend, partBytes, Retries.DEFAULT);
+  }
+
+  static ObjectStorage open(StorageBackend backend, long partBytes, Retries retries) {
     return switch (backend.getBackendCase()) {
       case LOCAL -> new LocalFolder(Path.of(backend.getLocal().getPath()));
-      case S3 -> new S3Bucket(backend.getS3(), partBytes, new S3Connection(backend.getS3()));
+      case S3 ->
+          new S3Bucket(backend.getS3(), partBytes, new S3Connection(backend.getS3(), retries));
       case NOOP -> new NoopStorage();
-      case GCS -> new GcsBucket(backend.getGcs());
-      case AZURE_BLOB_STORAGE -> new AzureContainer(backend.getAzureBlobStorage());
+      case GCS -> new GcsBucket(backend.getGcs(), retries);
+      case AZURE_BLOB_STORAGE -> new AzureContainer(backend.getAzureBlobStorage(), retries);
       case HDFS ->
           throw StorageException.unsupported("HDFS is not supported; use a mounted directory");
       case CLOUD_DYNAMIC -> throw StorageException.unsupported("cloud_dynamic is not supported");

@@ -44,7 +44,8 @@ class AzureRequestsTest {
     return new AzureContainer(
         StorageUrl.parse(url, Map.of()).getAzureBlobStorage(),
         environment,
-        request -> Mono.fromCallable(() -> answer(request)));
+        request -> Mono.fromCallable(() -> answer(request)),
+        Retries.DEFAULT);
   }
 
   private HttpResponse answer(HttpRequest request) {

@@ -10,6 +10,7 @@ import io.rutile.proto.backup.GCS;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The credentials in a request become access tokens, and never part of an error. */
 class GcsCredentialsTest {
   @AutoClose private GoogleTokenService service;
+  private Map<String, String> environment = Map.of();
 
   @BeforeEach
   void start() throws IOException {
@@ -28,12 +30,13 @@ class GcsCredentialsTest {
 
   private GcsCredentials credentials(String blob) {
     return new GcsCredentials(
-        GCS.newBuilder().setCredentialsBlob(blob).build(), false, service.transport());
+        GCS.newBuilder().setCredentialsBlob(blob).build(), false, service.transport(), environment);
   }
 
   @Test
   void aWorkloadExchangesItsCurrentToken(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("token"), "first");
+    configureMachine(directory, service.externalAccount(file));
     GcsCredentials credentials = credentials(service.externalAccount(file));
     assertThat(credentials.authorization(false)).isEqualTo("Bearer " + TOKEN + 1);
     assertThat(credentials.authorization(false)).isEqualTo("Bearer " + TOKEN + 1);
@@ -42,6 +45,24 @@ class GcsCredentialsTest {
     assertThat(service.requests().getFirst()).contains("subject_token=first", "cloud-platform");
     assertThat(service.requests().getLast()).contains("subject_token=rotated");
     assertThat(credentials.redact("bad " + TOKEN + 2)).isEqualTo("bad xxxxxx");
+  }
+
+  private void configureMachine(Path directory, String json) throws IOException {
+    Path file = Files.writeString(directory.resolve("own.json"), json);
+    environment = Map.of("GOOGLE_APPLICATION_CREDENTIALS", file.toString());
+  }
+
+  @Test
+  void aCallerCannotChooseTheCredentialSource(@TempDir Path directory) throws IOException {
+    String external = service.externalAccount(Files.writeString(directory.resolve("other"), "x"));
+    String nested =
+        "{\"type\": \"impersonated_service_account\", \"source_credentials\": " + external + "}";
+    assertThatThrownBy(() -> credentials(external)).hasMessageContaining("accepted only if");
+
+    configureMachine(directory, service.externalAccount(directory.resolve("token")));
+    assertThatThrownBy(() -> credentials(external)).hasMessageContaining("accepted only if");
+    assertThatThrownBy(() -> credentials(nested)).hasMessageContaining("accepted only if");
+    assertThat(service.requests()).isEmpty();
   }
 
   @Test

@@ -171,7 +171,8 @@ class ObjectStorageTest {
   void aBucketInTrouble() throws Exception {
     AtomicInteger calls = new AtomicInteger();
     HttpServer server = troubled(500, 3, calls);
-    try (ObjectStorage storage = Storages.open(bucket(server.getAddress().getPort()))) {
+    try (ObjectStorage storage =
+        StorageContract.openWithShortBackoff(bucket(server.getAddress().getPort()))) {
       storage.write("meta", new byte[1]);
       assertThat(calls).hasValue(4);
       calls.set(-1000);

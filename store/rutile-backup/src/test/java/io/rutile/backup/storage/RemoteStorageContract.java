@@ -79,7 +79,7 @@ abstract class RemoteStorageContract extends StorageContract {
     proxy().inject(0, Integer.MAX_VALUE, new Fault.Answer(500, "", ""));
     assertThatThrownBy(() -> storage.exists("meta"))
         .hasMessageContainingAll(RETRYABLE, "meta", "500");
-    assertThat(proxy().injected()).isEqualTo(5);
+    assertThat(proxy().injected()).isEqualTo(10);
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -37,7 +38,17 @@ abstract class StorageContract {
 
   @BeforeEach
   void open(TestInfo test) throws Exception {
-    storage = Storages.open(backend(test.getTestMethod().orElseThrow().getName()));
+    storage = openWithShortBackoff(backend(test.getTestMethod().orElseThrow().getName()));
+  }
+
+  static ObjectStorage openWithShortBackoff(StorageBackend backend) {
+    Retries retries =
+        new Retries(
+            Retries.DEFAULT.attempts(),
+            Duration.ofMillis(2),
+            Duration.ofMillis(10),
+            Retries.DEFAULT.stallTimeout());
+    return Storages.open(backend, Storages.PART_BYTES, retries);
   }
 
   @AfterEach

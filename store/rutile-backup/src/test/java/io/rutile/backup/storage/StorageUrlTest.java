@@ -97,6 +97,23 @@ class StorageUrlTest {
   }
 
   @Test
+  void aTaskDoesNotKeepTemporaryCredentialsFromTheEnvironment() {
+    Map<String, String> environment =
+        new HashMap<>(Map.of("AWS_ACCESS_KEY_ID", "a", "AWS_SECRET_ACCESS_KEY", "s"));
+    assertThat(StorageUrl.parseForTask("s3://b", environment).getS3().getAccessKey())
+        .isEqualTo("a");
+    environment.put("AWS_SESSION_TOKEN", "t");
+    assertThat(StorageUrl.parseForTask("s3://b", environment).getS3()).isEqualTo(s3("s3://b"));
+  }
+
+  @Test
+  void rolesOfOtherCloudsAreRefused() {
+    assertThatThrownBy(() -> s3("oss://b?region=r&role-arn=r")).hasMessageContaining("role-arn");
+    assertThatThrownBy(() -> s3("ks3://b?endpoint=http://h&role-arn=r"))
+        .hasMessageContaining("role-arn");
+  }
+
+  @Test
   void ossHasAnEndpointPerRegion() {
     S3 oss = s3("oss://b/p?region=cn-beijing");
     assertThat(oss.getProvider()).isEqualTo("oss-sdk");

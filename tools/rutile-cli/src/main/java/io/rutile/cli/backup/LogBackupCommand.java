@@ -62,7 +62,7 @@ public final class LogBackupCommand implements Runnable {
       @Mixin Cluster.Flags flags,
       @Mixin StorageFlags.OfLog crypter) {
     CipherInfo cipher = crypter.cipher();
-    StorageBackend backend = StorageUrl.parse(location, System.getenv());
+    StorageBackend backend = StorageUrl.parseForTask(location, System.getenv());
     try (Cluster cluster = new Cluster(flags)) {
       for (Store store : cluster.members()) {
         if (!cluster.stores().logsChanges(store.getId())) {
@@ -72,6 +72,11 @@ public final class LogBackupCommand implements Runnable {
       }
       long startTs = cluster.logAdmin().start(cluster.pd().clusterId(), backend, cipher);
       print("log backup started; logging changes since " + Timestamps.format(startTs));
+      if (!backend.getS3().getSessionToken().isEmpty()) {
+        print("warning: the log will stop when the session-token in its URL expires");
+      } else if (backend.hasS3() && backend.getS3().getAccessKey().isEmpty()) {
+        print("each store uses its own AWS credentials; confirm with rutile log-backup status");
+      }
     }
   }
 
