@@ -2,6 +2,7 @@ package io.rutile.engine.crypt;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
+import io.rutile.base.clock.Timers;
 import io.rutile.engine.api.EngineException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>Data keys are never deleted, not even when encryption is turned off: no search can prove that
  * no file needs them, since it does not see a disk that is not mounted.
  *
- * <p>The master key stays in memory, so a KMS is needed only to open the keys, not to rotate them.
+ * <p>The master key stays in memory, so a KMS outage does not affect a running store.
  */
 public final class FileKeys {
   /** Length of what an encrypted file begins with. */
@@ -33,27 +34,30 @@ public final class FileKeys {
   private static final String FILE = "encryption.keys";
 
   private final KeyFile file;
-  private final MasterKey master;
+  private final MasterKeySource source;
   private final DataCipher method;
   private final Duration rotation;
   private final Clock clock;
   private final SecureRandom random = Randoms.secure();
   private final Map<Long, SecretKeySpec> keys = new ConcurrentHashMap<>();
   private final List<KeyFile.Entry> entries; // guarded by this
+  private MasterKey master; // guarded by this
+  private boolean rewrapStopped; // guarded by this
 
   private FileKeys(
       KeyFile file,
-      MasterKey master,
+      MasterKeySource source,
+      Unsealed contents,
       DataCipher method,
       Duration rotation,
-      Clock clock,
-      List<KeyFile.Entry> entries) {
+      Clock clock) {
     this.file = file;
-    this.master = master;
+    this.source = source;
+    this.master = contents.master();
     this.method = method;
     this.rotation = rotation;
     this.clock = clock;
-    this.entries = entries;
+    this.entries = contents.entries();
     entries.forEach(this::keep);
   }
 
@@ -114,13 +118,14 @@ public final class FileKeys {
     KeyFile file = new KeyFile(fileIn(directory));
     KeyFile.Sealed sealed = file.sealed().orElse(null);
     if (sealed == null) {
-      return new FileKeys(file, master.sealingKey(), method, rotation, clock, new ArrayList<>());
+      Unsealed empty = new Unsealed(master.sealingKey(), new ArrayList<>());
+      return new FileKeys(file, master, empty, method, rotation, clock);
     }
     List<String> refusals = new ArrayList<>();
     Unsealed current = unseal(sealed, master, refusals).orElse(null);
     if (current != null) {
       file.sync();
-      return new FileKeys(file, current.master(), method, rotation, clock, current.entries());
+      return new FileKeys(file, master, current, method, rotation, clock);
     }
     List<KeyFile.Entry> entries =
         previous
@@ -129,7 +134,63 @@ public final class FileKeys {
             .entries();
     MasterKey next = master.sealingKey();
     file.write(next, entries);
-    return new FileKeys(file, next, method, rotation, clock, entries);
+    return new FileKeys(file, master, new Unsealed(next, entries), method, rotation, clock);
+  }
+
+  /**
+   * Seals the data keys under the current version of the KMS key, so that older versions can be
+   * destroyed. The caller must hold the store's directory lock.
+   *
+   * @throws KmsException if the KMS does not provide a working key; the key file is unchanged then
+   */
+  public void rewrap() {
+    source.refresh(); // outside the lock, which every new file needs
+    reseal(source.sealingKey());
+  }
+
+  private synchronized void reseal(MasterKey next) {
+    WrappedKey wrapped = next.wrapped();
+    if (rewrapStopped || wrapped == null || wrapped.hasSameVersion(master.wrapped())) {
+      return;
+    }
+    file.write(next, entries);
+    master = next;
+    LOG.atInfo()
+        .addKeyValue("key_version", wrapped.keyVersion())
+        .log("rewrapped data keys with the current KMS key");
+  }
+
+  /**
+   * Calls {@link #rewrap} now and periodically. Close the result before releasing the directory
+   * lock: a late rewrap would drop the data keys that the next owner has added.
+   *
+   * @param timers not shared, because KMS calls block
+   */
+  public AutoCloseable followKmsRotation(Timers timers) {
+    scheduleRewrap(timers, Duration.ZERO);
+    return this::stopRewrapping;
+  }
+
+  private synchronized void stopRewrapping() {
+    rewrapStopped = true;
+  }
+
+  private synchronized void scheduleRewrap(Timers timers, Duration delay) {
+    if (!rewrapStopped && master.wrapped() != null) {
+      timers.after(delay.toNanos(), () -> rewrapAndReschedule(timers));
+    }
+  }
+
+  private void rewrapAndReschedule(Timers timers) {
+    try {
+      rewrap();
+    } catch (KmsException | EngineException e) {
+      LOG.atWarn()
+          .addKeyValue("err", e.getMessage())
+          .log("failed to follow KMS key rotation, will retry; keep older key versions enabled");
+    } finally {
+      scheduleRewrap(timers, MasterKeySource.REFRESH_PERIOD);
+    }
   }
 
   private record Unsealed(MasterKey master, List<KeyFile.Entry> entries) {}
@@ -163,6 +224,9 @@ public final class FileKeys {
     WrappedKey wrapped = sealed.wrapped();
     if (wrapped != null) {
       message.append("; it needs a KMS key of vendor ").append(wrapped.vendor());
+      if (!wrapped.keyVersion().isEmpty()) {
+        message.append(", version ").append(wrapped.keyVersion());
+      }
     }
     refusals.forEach(refusal -> message.append("; ").append(refusal));
     return new EngineException(EngineException.Kind.INVALID_ARGUMENT, message.toString());

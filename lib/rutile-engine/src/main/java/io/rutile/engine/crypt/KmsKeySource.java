@@ -29,15 +29,27 @@ final class KmsKeySource implements MasterKeySource {
   @Override
   public synchronized MasterKey sealingKey() {
     if (sealing == null) {
-      Kms.GeneratedKey generated = kms.generate();
-      // With permission to encrypt but not to decrypt, we would seal what we can never open.
-      if (!MessageDigest.isEqual(generated.plaintext(), kms.unwrap(generated.wrapped()))) {
-        throw new KmsException(
-            KmsException.Kind.REFUSED, "the KMS did not decrypt a key that it had just encrypted");
-      }
-      sealing = MasterKey.unwrapped(generated.plaintext(), generated.wrapped());
+      sealing = verified(kms.generate());
     }
     return sealing;
+  }
+
+  /** Generating a key reveals the current version without a further permission. */
+  @Override
+  public synchronized void refresh() {
+    Kms.GeneratedKey generated = kms.generate();
+    if (sealing == null || !generated.wrapped().hasSameVersion(sealing.wrapped())) {
+      sealing = verified(generated);
+    }
+  }
+
+  /** With permission to encrypt but not to decrypt, we would seal what we can never open. */
+  private MasterKey verified(Kms.GeneratedKey generated) {
+    if (!MessageDigest.isEqual(generated.plaintext(), kms.unwrap(generated.wrapped()))) {
+      throw new KmsException(
+          KmsException.Kind.REFUSED, "the KMS did not decrypt a key that it had just encrypted");
+    }
+    return MasterKey.unwrapped(generated.plaintext(), generated.wrapped());
   }
 
   @Override

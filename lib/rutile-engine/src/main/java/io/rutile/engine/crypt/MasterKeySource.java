@@ -1,16 +1,27 @@
 package io.rutile.engine.crypt;
 
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Where master keys come from: a key file or a KMS. Safe for use by any thread. */
 public interface MasterKeySource {
+  /** How often long-running users call {@link #refresh}. */
+  Duration REFRESH_PERIOD = Duration.ofMinutes(10);
+
   /**
    * The key to seal with.
    *
    * @throws KmsException if a KMS does not provide it
    */
   MasterKey sealingKey();
+
+  /**
+   * Replaces the sealing key if the KMS key behind it has been rotated.
+   *
+   * @throws KmsException if the KMS cannot tell; the sealing key is unchanged then
+   */
+  default void refresh() {}
 
   /**
    * The key that may open sealed bytes; empty if they come from another kind of source.

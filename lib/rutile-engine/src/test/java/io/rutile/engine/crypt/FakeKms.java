@@ -4,11 +4,21 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Randoms;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Set;
 
 /** A KMS that has every key. Its ciphertext is the key's ID and the plaintext. For one thread. */
 public final class FakeKms implements Kms.Connector {
   public boolean down;
   public boolean deniesDecryption;
+
+  /** The version of every key that encrypts. */
+  public String version = "v1";
+
+  public final Set<String> destroyedVersions = new HashSet<>();
+
+  /** Runs during every call. */
+  public Runnable onCall = () -> {};
 
   public static MasterKeySettings key(String id) {
     return new MasterKeySettings(
@@ -35,9 +45,12 @@ public final class FakeKms implements Kms.Connector {
       @Override
       public GeneratedKey generate() {
         call();
+        if (destroyedVersions.contains(version)) {
+          throw new KmsException(KmsException.Kind.REFUSED, "the key is destroyed");
+        }
         byte[] key = new byte[MasterKey.KEY_BYTES];
         Randoms.secure().nextBytes(key);
-        return new GeneratedKey(key, new WrappedKey(vendor(), Bytes.concat(id, key), "v1"));
+        return new GeneratedKey(key, new WrappedKey(vendor(), Bytes.concat(id, key), version));
       }
 
       @Override
@@ -46,7 +59,9 @@ public final class FakeKms implements Kms.Connector {
         if (deniesDecryption) {
           throw new KmsException(KmsException.Kind.REFUSED, "access denied");
         }
-        if (!Bytes.startsWith(key.ciphertext(), id) || !key.keyVersion().equals("v1")) {
+        if (!Bytes.startsWith(key.ciphertext(), id)
+            || key.keyVersion().isEmpty()
+            || destroyedVersions.contains(key.keyVersion())) {
           throw new KmsException(KmsException.Kind.REFUSED, "incorrect key " + settings.keyId());
         }
         return Arrays.copyOfRange(key.ciphertext(), id.length, key.ciphertext().length);
@@ -55,6 +70,7 @@ public final class FakeKms implements Kms.Connector {
   }
 
   private void call() {
+    onCall.run();
     if (down) {
       throw new KmsException(KmsException.Kind.UNAVAILABLE, "the KMS is unavailable");
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.clock.ManualClock;
+import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.engine.api.EngineException;
 import java.io.IOException;
@@ -26,6 +27,7 @@ class KmsMasterKeyTest {
 
   private final FakeKms kms = new FakeKms();
   private final ManualClock clock = new ManualClock(0);
+  private final ManualTimers timers = new ManualTimers(0);
   private final Map<Long, Path> inUse = new HashMap<>();
 
   @Test
@@ -113,6 +115,71 @@ class KmsMasterKeyTest {
           .as("%d bytes", length)
           .isInstanceOf(EngineException.class);
     }
+  }
+
+  @Test
+  void aRunningStoreFollowsARotationOnceTheNewVersionWorks() throws Exception {
+    FileKeys keys = start(key("a"), NONE);
+    use(keys);
+    byte[] before = Files.readAllBytes(keyFile());
+    try (AutoCloseable _ = keys.followKmsRotation(timers)) {
+      passRefreshPeriod();
+      kms.version = "v2";
+      kms.down = true;
+      passRefreshPeriod();
+      kms.down = false;
+      kms.deniesDecryption = true;
+      passRefreshPeriod();
+      assertThat(keyFile()).hasBinaryContent(before);
+
+      kms.deniesDecryption = false;
+      kms.destroyedVersions.add("v1");
+      assertThatThrownBy(() -> start(key("a"), NONE)).hasMessageContaining("version v1");
+      passRefreshPeriod();
+      assertThat(start(key("a"), NONE)).isNotNull();
+      rotateDataKey(keys);
+    }
+
+    assertThat(start(key("a"), NONE)).isNotNull();
+  }
+
+  @Test
+  void aRewrapAtStartKeepsDataKeysThatAreAddedMeanwhile() throws Exception {
+    use(start(key("a"), NONE));
+    kms.version = "v2";
+    FileKeys keys = start(key("a"), NONE);
+    kms.onCall = () -> rotateDataKey(keys);
+    try (AutoCloseable _ = keys.followKmsRotation(timers)) {
+      timers.advanceNanos(0);
+    }
+    kms.onCall = () -> {};
+    kms.destroyedVersions.add("v1");
+
+    assertThat(inUse).hasSizeGreaterThan(1);
+    assertThat(start(key("a"), NONE)).isNotNull();
+  }
+
+  @Test
+  void aLateRewrapLeavesTheKeysOfTheNextStartAlone() throws Exception {
+    FileKeys stopped = start(key("a"), NONE);
+    use(stopped);
+    stopped.followKmsRotation(timers).close();
+    rotateDataKey(start(key("a"), NONE));
+    byte[] before = Files.readAllBytes(keyFile());
+    kms.version = "v2";
+
+    passRefreshPeriod();
+
+    assertThat(keyFile()).hasBinaryContent(before);
+  }
+
+  private void passRefreshPeriod() {
+    timers.advanceNanos(MasterKeySource.REFRESH_PERIOD.toNanos());
+  }
+
+  private void rotateDataKey(FileKeys keys) {
+    clock.advanceMillis(PERIOD.toMillis());
+    use(keys);
   }
 
   private void assertUnavailable(MasterKeySettings master, MasterKeySettings previous) {

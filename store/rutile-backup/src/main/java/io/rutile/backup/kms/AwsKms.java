@@ -1,5 +1,6 @@
 package io.rutile.backup.kms;
 
+import io.rutile.backup.storage.Retries;
 import io.rutile.backup.storage.Secrets;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.crypt.Kms;
@@ -9,9 +10,11 @@ import io.rutile.engine.crypt.MasterKeySettings;
 import io.rutile.engine.crypt.WrappedKey;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Function;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -24,11 +27,27 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.kms.KmsClient;
 import software.amazon.awssdk.services.kms.KmsClientBuilder;
 import software.amazon.awssdk.services.kms.model.DataKeySpec;
+import software.amazon.awssdk.services.kms.model.DecryptResponse;
 import software.amazon.awssdk.services.kms.model.GenerateDataKeyResponse;
+import software.amazon.awssdk.services.kms.model.IncorrectKeyException;
 
 /** A key in AWS KMS. Like TiKV, it needs {@code kms:GenerateDataKey} and {@code kms:Decrypt}. */
-record AwsKms(MasterKeySettings settings) implements Kms {
+record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredentials)
+    implements Kms {
   private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Their backoff adds up to at most 13 s, well within the deadline of a call. */
+  private static final int CREDENTIAL_LOOKUPS = 7;
+
+  AwsKms(MasterKeySettings settings) {
+    this(settings, AwsKms::fromDefaultChain);
+  }
+
+  private static AwsCredentials fromDefaultChain() {
+    try (DefaultCredentialsProvider chain = DefaultCredentialsProvider.builder().build()) {
+      return chain.resolveCredentials();
+    }
+  }
 
   @Override
   public String vendor() {
@@ -41,19 +60,28 @@ record AwsKms(MasterKeySettings settings) implements Kms {
         call(client ->
             client.generateDataKey(
                 request -> request.keyId(settings.keyId()).keySpec(DataKeySpec.AES_256)));
+    String arn = Objects.requireNonNullElse(key.keyId(), "");
     return new GeneratedKey(
         key.plaintext().asByteArray(),
-        new WrappedKey(vendor(), key.ciphertextBlob().asByteArray(), ""));
+        new WrappedKey(vendor(), key.ciphertextBlob().asByteArray(), arn));
   }
 
-  /** Names the key, or AWS would use the one in the ciphertext and no rotation would happen. */
   @Override
   public byte[] unwrap(WrappedKey key) {
     SdkBytes ciphertext = SdkBytes.fromByteArray(key.ciphertext());
-    return call(client ->
-            client.decrypt(request -> request.keyId(settings.keyId()).ciphertextBlob(ciphertext)))
-        .plaintext()
-        .asByteArray();
+    return call(client -> decrypt(client, ciphertext)).plaintext().asByteArray();
+  }
+
+  private DecryptResponse decrypt(KmsClient client, SdkBytes ciphertext) {
+    try {
+      return client.decrypt(request -> request.keyId(settings.keyId()).ciphertextBlob(ciphertext));
+    } catch (IncorrectKeyException e) {
+      if (!settings.keyId().contains("alias/")) {
+        throw e;
+      }
+      // The alias has moved to a new key. AWS finds the old one from the ciphertext.
+      return client.decrypt(request -> request.ciphertextBlob(ciphertext));
+    }
   }
 
   private <T> T call(Function<KmsClient, T> request) {
@@ -80,13 +108,18 @@ record AwsKms(MasterKeySettings settings) implements Kms {
     if (!keys.accessKey().isEmpty()) {
       return AwsBasicCredentials.create(keys.accessKey(), keys.secretAccessKey());
     }
-    try (DefaultCredentialsProvider chain = DefaultCredentialsProvider.builder().build()) {
-      return chain.resolveCredentials();
-    } catch (SdkClientException e) {
-      throw new KmsException(
-          Kind.MISCONFIGURED,
-          "found no credentials in the settings, the environment, a profile, a web identity token"
-              + " or the role of the container or instance");
+    // The chain reports an outage of STS or the metadata service like an absence of credentials.
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return machineCredentials.resolveCredentials();
+      } catch (SdkClientException e) {
+        if (attempt == CREDENTIAL_LOOKUPS || !Retries.DEFAULT.backOff(attempt)) {
+          throw new KmsException(
+              Kind.UNAVAILABLE,
+              "found no credentials in the settings, the environment, a profile (SSO is not supported),"
+                  + " a web identity token or the role of the container or instance");
+        }
+      }
     }
   }
 

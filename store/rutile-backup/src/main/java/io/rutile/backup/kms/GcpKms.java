@@ -29,6 +29,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +59,8 @@ record GcpKms(MasterKeySettings settings) implements Kms {
     EncryptRequest request = new EncryptRequest().encodePlaintext(key).setPlaintextCrc32c(crc(key));
     EncryptResponse response = call((keys, name) -> keys.encrypt(name, request).execute());
     byte[] ciphertext = verified(response.decodeCiphertext(), response.getCiphertextCrc32c());
-    return new GeneratedKey(key, new WrappedKey(vendor(), ciphertext, ""));
+    String version = Objects.requireNonNullElse(response.getName(), "");
+    return new GeneratedKey(key, new WrappedKey(vendor(), ciphertext, version));
   }
 
   @Override

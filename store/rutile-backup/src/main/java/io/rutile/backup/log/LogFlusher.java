@@ -4,6 +4,7 @@ import io.rutile.backup.log.RegionLog.Taken;
 import io.rutile.backup.log.TaskHealth.Job;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.engine.crypt.MasterKeySource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -23,11 +24,13 @@ final class LogFlusher {
   private final SealedKeys sealer = new SealedKeys();
   private List<Taken> pending = List.of();
   private long flushedNanos;
+  private long keysRefreshedNanos;
 
   LogFlusher(TaskContext context, FlushSignals signals) {
     this.context = context;
     this.signals = signals;
     this.flushedNanos = context.clock.monotonicNanos();
+    this.keysRefreshedNanos = flushedNanos;
   }
 
   void tick() {
@@ -82,6 +85,11 @@ final class LogFlusher {
   private void flushPending() {
     if (pending.isEmpty()) {
       return;
+    }
+    long now = context.clock.monotonicNanos();
+    if (now - keysRefreshedNanos >= MasterKeySource.REFRESH_PERIOD.toNanos()) {
+      keysRefreshedNanos = now;
+      sealer.refresh();
     }
     LogTask task = context.task();
     LogCipher cipher = LogCipher.of(task.info().getSecurityConfig(), sealer);

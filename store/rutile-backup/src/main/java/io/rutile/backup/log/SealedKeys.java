@@ -19,6 +19,8 @@ import java.util.SequencedMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Seals the key of a log's files with a master key, in the envelope that TiKV and BR write and
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * and a restore does not ask once per file. Safe for use by any thread.
  */
 public final class SealedKeys {
+  private static final Logger LOG = LoggerFactory.getLogger(SealedKeys.class);
   private static final String METHOD = "method";
   private static final String NONCE = "iv";
   private static final String TAG = "aes_gcm_tag";
@@ -55,6 +58,26 @@ public final class SealedKeys {
   /** Forgets all keys and credentials. */
   public synchronized void clear() {
     kmsSources.clear();
+  }
+
+  /**
+   * Follows rotations of the KMS keys. A key that its KMS now refuses is forgotten, because what it
+   * seals might never be opened.
+   */
+  synchronized void refresh() {
+    kmsSources.values().removeIf(source -> source.filter(SealedKeys::staysUsable).isEmpty());
+  }
+
+  private static boolean staysUsable(MasterKeySource source) {
+    try {
+      source.refresh();
+      return true;
+    } catch (KmsException e) {
+      LOG.atWarn()
+          .addKeyValue("err", e.getMessage())
+          .log("failed to follow KMS key rotation for log backup");
+      return e.kind() != KmsException.Kind.REFUSED;
+    }
   }
 
   /** Seals by the first master key that can be used. */

@@ -32,6 +32,7 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("night")
 class GcpKmsTest {
   private static final String KEYS = "projects/p/locations/global/keyRings/r/cryptoKeys/";
+  private static final String VERSION = KEYS + "a/cryptoKeyVersions/1";
   private static final String TOKEN = SECRET + "-token";
 
   private final AtomicInteger throttled = new AtomicInteger();
@@ -70,6 +71,7 @@ class GcpKmsTest {
 
     assertThat(key.plaintext()).hasSize(32);
     assertThat(key.wrapped().vendor()).isEqualTo("gcp");
+    assertThat(key.wrapped().keyVersion()).isEqualTo(VERSION);
     assertThat(kms("a/").unwrap(key.wrapped())).isEqualTo(key.plaintext());
     assertFails(Kind.REFUSED, () -> kms("b").unwrap(key.wrapped()))
         .hasMessageContainingAll("Google Cloud KMS refused to decrypt", "ciphertext is invalid");
@@ -135,7 +137,14 @@ class GcpKmsTest {
     String checksum = crc(bytes);
     bytes[0] ^= (byte) (corruptsResponses ? 1 : 0);
     return new Response(
-        200, Map.of(field, Base64.getEncoder().encodeToString(bytes), field + "Crc32c", checksum));
+        200,
+        Map.of(
+            field,
+            Base64.getEncoder().encodeToString(bytes),
+            field + "Crc32c",
+            checksum,
+            "name",
+            VERSION));
   }
 
   private static Response error(int status, String message) {

@@ -168,6 +168,24 @@ class LogCipherTest {
         .hasMessageContainingAll("error during dispatch", "the KMS is unavailable");
   }
 
+  @Test
+  void newFilesFollowARotationAndAreNotSealedByADestroyedKey() throws IOException {
+    cipher(under(inKms("a")));
+    kms.version = "v2";
+    kms.destroyedVersions.add("v1");
+    sealer.refresh();
+    kms.down = true;
+    sealer.refresh();
+    byte[] stored = cipher(under(inKms("a"))).encrypt(FILE, description);
+    kms.down = false;
+    assertThat(decrypt(stored, description.getFileEncryptionInfo(), having(inKms("a"))))
+        .isEqualTo(FILE);
+
+    kms.destroyedVersions.add("v2");
+    sealer.refresh();
+    assertThatThrownBy(() -> cipher(under(inKms("a")))).hasMessageContaining("destroyed");
+  }
+
   private LogCipher cipher(StreamBackupTaskSecurityConfig task) {
     return LogCipher.of(task, sealer);
   }

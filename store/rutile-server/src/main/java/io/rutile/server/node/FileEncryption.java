@@ -52,6 +52,10 @@ public final class FileEncryption {
       if (isCurrentEncrypted(config)) {
         EngineDirectory.requireRightKeys(config.engineDir(), keys);
       }
+      if (encrypted && config.encryption().previousMasterKey().isSet()) {
+        // An AWS alias also opens what another key sealed, which has then not been replaced yet.
+        keys.rewrap();
+      }
       // Once converted, what a power cut has left could no longer be told from corruption.
       TornWrites.repair(config.engineDir(), keys);
       fileSets(config).forEach(set -> Conversion.run(set.directory, set.names, keys, encrypted));

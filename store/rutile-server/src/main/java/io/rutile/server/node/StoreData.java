@@ -78,6 +78,11 @@ record StoreData(
         .labels()
         .callback(() -> rows == null ? 0 : rows.sizeBytes());
     SegmentRaftLog log = replay.await().orElseGet(() -> createLog(config, engine, keys, owner));
+    if (keys != null) {
+      ThreadTimers kmsTimers = new ThreadTimers("kms-rotation");
+      owner.accept(kmsTimers);
+      owner.accept(keys.followKmsRotation(kmsTimers));
+    }
     SpaceReserve.hold(directory, config.storage().reservedBytes());
     FileDiskSpace space =
         new FileDiskSpace(

@@ -1,5 +1,6 @@
 package io.rutile.verify.server;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -112,6 +113,24 @@ class KmsStoreTest {
   }
 
   @Test
+  void aStoreFollowsItsAliasToANewKey() throws IOException {
+    String alias = "{\"AliasName\": \"alias/store\", \"TargetKeyId\": \"%s\"}";
+    Map<String, String> items = encryption(inKms("alias/store"), Map.of());
+    String next = kms.createKey();
+    kms.call("CreateAlias", alias.formatted(kms.createKey()));
+    try (PdServer pd =
+        PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0))) {
+      run(pd, items);
+      kms.call("UpdateAlias", alias.formatted(next));
+      try (StoreNode _ = start(pd, items)) {
+        Path keys = directory.resolve("tikv/encryption.keys");
+        await().atMost(PATIENCE).until(() -> Files.readString(keys, ISO_8859_1).contains(next));
+      }
+      run(pd, encryption(inKms(next), Map.of()));
+    }
+  }
+
+  @Test
   void aLogBackupUnderAKmsKeyIsRestored() throws IOException {
     MasterKey master = message(kms.createKey());
     Path folder = Files.createDirectory(directory.resolve("log"));
@@ -192,7 +211,8 @@ class KmsStoreTest {
     EncryptedContent envelope =
         file.info().getFileEncryptionInfo().getMasterKeyBased().getDataKeyEncryptedContent(0);
     assertThat(envelope.getMetadataMap())
-        .containsOnlyKeys("method", "iv", "aes_gcm_tag", "kms_vendor", "kms_ciphertext_key")
+        .containsOnlyKeys(
+            "method", "iv", "aes_gcm_tag", "kms_vendor", "kms_ciphertext_key", "kms_key_version")
         .containsEntry("kms_vendor", ByteString.copyFromUtf8("AWS"));
     String ciphertext =
         Base64.getEncoder()
