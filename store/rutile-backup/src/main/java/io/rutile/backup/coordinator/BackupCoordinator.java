@@ -193,8 +193,7 @@ public final class BackupCoordinator {
     done.forEach(scan::complete);
     Runnable checkpoint =
         () -> storage.saveCheckpoint(header.toBuilder().addAllRanges(scan.completed()).build());
-    checkpoint.run();
-    storage.lock();
+    storage.begin(header);
     KeyFormat keys = new KeyFormat(spec.raw(), header.getApiVersion());
     long regions =
         context.regionWalk(cluster).list(keys.encode(span.start()), keys.encode(span.end())).size();

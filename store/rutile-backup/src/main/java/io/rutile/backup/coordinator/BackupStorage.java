@@ -5,6 +5,7 @@ import io.rutile.backup.coordinator.BackupException.Kind;
 import io.rutile.backup.storage.FileCipher;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.Sha256;
+import io.rutile.backup.storage.StorageException;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Randoms;
@@ -17,6 +18,8 @@ import io.rutile.proto.backup.StorageBackend;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The metadata objects of a backup, in BR's format: {@code backup.lock} from the start, {@code
@@ -24,6 +27,7 @@ import java.util.Optional;
  * the lock, so an interrupted backup can always resume.
  */
 final class BackupStorage {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupStorage.class);
   private static final String LOCK = "backup.lock";
   private static final String META = "backupmeta";
   private static final String CHECKPOINT = "checkpoints/backup";
@@ -52,12 +56,26 @@ final class BackupStorage {
     return Optional.empty();
   }
 
-  void lock() {
-    storage.write(LOCK, "a backup by rutile".getBytes(StandardCharsets.UTF_8));
+  /** Claims the location, unless the interrupted backup that is being resumed has done so. */
+  void begin(BackupMeta header) {
+    if (!storage.exists(CHECKPOINT)) {
+      storage.write(CHECKPOINT, encrypt(header.toByteArray()));
+    }
+    if (!storage.exists(LOCK)) {
+      storage.write(LOCK, "a backup by rutile".getBytes(StandardCharsets.UTF_8));
+    }
   }
 
+  /**
+   * A bucket with a retention policy refuses to replace the checkpoint. That only makes a resumed
+   * backup repeat its ranges.
+   */
   void saveCheckpoint(BackupMeta checkpoint) {
-    storage.write(CHECKPOINT, encrypt(checkpoint.toByteArray()));
+    try {
+      storage.write(CHECKPOINT, encrypt(checkpoint.toByteArray()));
+    } catch (StorageException e) {
+      LOG.debug("failed to update the backup checkpoint at {}: {}", location, e.what());
+    }
   }
 
   void saveMeta(BackupMeta meta) {

@@ -41,6 +41,7 @@ public final class LogAdmin {
       throw alreadyExists(existing.getFirst().name());
     }
     StreamBackupTaskInfo info = taskInfo(backend, cluster.timestamp(), cipher);
+    TaskChecks.requireRestorable(info);
     try (ObjectStorage storage = storages.create(backend)) {
       requireUnused(storage);
       if (!SafePointKeeper.hold(cluster, info, info.getStartTs(), STARTUP_TTL)) {

@@ -10,6 +10,8 @@ public final class LogBackupException extends RutileException {
   public enum Kind {
     /** A task exists already, or the storage holds another backup. */
     IN_USE("InUse", ErrorCategory.CALLER),
+    /** The task asks for a log that could not be restored. */
+    UNSUPPORTED("Unsupported", ErrorCategory.CALLER),
     /** The storage holds no log. */
     NO_LOG("NoLog", ErrorCategory.CALLER),
     /** A timestamp lies beyond the log's checkpoint. */

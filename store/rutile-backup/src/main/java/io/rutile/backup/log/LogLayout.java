@@ -1,6 +1,7 @@
 package io.rutile.backup.log;
 
 import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageException;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.text.Texts;
 import java.nio.ByteBuffer;
@@ -39,6 +40,7 @@ final class LogLayout {
   private static final String CENTRAL = "v1/global_checkpoint/central_global";
   private static final String SHARED_CHECKPOINT = CENTRAL + ".ts";
   private static final String ADVANCER_CHECKPOINTS = CENTRAL + "_";
+  private static final String WRITE_ONCE_CHECKPOINTS = ADVANCER_CHECKPOINTS + "at_";
   private static final Pattern DATA_OBJECT =
       Pattern.compile("v1/\\d{8}/\\d\\d/\\d+/(?:schema-meta/)?\\d+-([0-9a-f]{16})(?:-\\d+)?\\.log");
 
@@ -74,19 +76,47 @@ final class LogLayout {
 
   /**
    * Each advancer has a file of its own, so a slow one cannot lower the largest. The shared file is
-   * the one that TiDB writes and earlier releases read.
+   * the one that TiDB writes and earlier releases read. Where objects cannot be replaced, as under
+   * a retention policy, each checkpoint gets a new file.
    */
   static void raiseCheckpoint(ObjectStorage storage, long storeId, long checkpoint) {
+    byte[] content =
+        ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).putLong(checkpoint).array();
     for (String name : List.of(ADVANCER_CHECKPOINTS + storeId + ".ts", SHARED_CHECKPOINT)) {
-      if (!storage.exists(name) || readCheckpoint(storage, name) < checkpoint) {
-        storage.write(
-            name,
-            ByteBuffer.allocate(Long.BYTES)
-                .order(ByteOrder.LITTLE_ENDIAN)
-                .putLong(checkpoint)
-                .array());
+      if (!storage.exists(name)) {
+        storage.write(name, content);
+      } else if (readCheckpoint(storage, name) < checkpoint
+          && !replace(storage, name, content)
+          && !storage.exists(writeOnceCheckpoint(checkpoint))) {
+        storage.write(writeOnceCheckpoint(checkpoint), content);
       }
     }
+  }
+
+  /** Returns false if the storage refuses. */
+  private static boolean replace(ObjectStorage storage, String name, byte[] content) {
+    try {
+      storage.write(name, content);
+      return true;
+    } catch (StorageException e) {
+      if (e.category().isTransient()) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** These names sort by checkpoint, and after the advancers' own files. */
+  private static String writeOnceCheckpoint(long checkpoint) {
+    return WRITE_ONCE_CHECKPOINTS + Texts.format("%016X.ts", checkpoint);
+  }
+
+  /** Deletes the write-once checkpoints below a timestamp that the log has reached. */
+  static void deleteCheckpointsBefore(ObjectStorage storage, long timestamp) {
+    String bound = writeOnceCheckpoint(timestamp);
+    storage.list(WRITE_ONCE_CHECKPOINTS).stream()
+        .filter(name -> name.compareTo(bound) < 0)
+        .forEach(storage::delete);
   }
 
   /**
@@ -95,7 +125,9 @@ final class LogLayout {
    * store never count: earlier releases put that store's own checkpoint there.
    */
   static long checkpoint(ObjectStorage storage) {
-    return storage.list(ADVANCER_CHECKPOINTS).stream()
+    List<String> names = storage.list(ADVANCER_CHECKPOINTS);
+    return names.stream()
+        .filter(name -> !name.startsWith(WRITE_ONCE_CHECKPOINTS) || name.equals(names.getLast()))
         .mapToLong(name -> readCheckpoint(storage, name))
         .max()
         .orElseGet(() ->

@@ -30,6 +30,12 @@ final class LogSession {
   }
 
   void start(FlushSignals signals) {
+    try {
+      TaskChecks.requireRestorable(context.task().info());
+    } catch (LogBackupException e) {
+      context.health.onFatal(e);
+      return;
+    }
     repeat(Job.FLUSH, FLUSH_TICK, new LogFlusher(context, signals)::tick);
     repeat(Job.SCAN, SCAN_TICK, new InitialScanner(context)::tick);
     repeat(Job.ADVANCE, ADVANCE_TICK, new CheckpointAdvancer(context)::tick);

@@ -58,6 +58,7 @@ public final class LogTruncation {
     truncation.deleteFlushes(keepFromTs);
     truncation.deleteOrphans(keepFromTs);
     truncation.deleteGaps(untilTs);
+    LogLayout.deleteCheckpointsBefore(storage, untilTs);
     return new Result(Math.max(untilTs, log.truncatedTs()), truncation.deletedObjects);
   }
 

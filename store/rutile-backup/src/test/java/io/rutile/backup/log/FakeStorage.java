@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Objects in memory, with a hook before each change. */
-final class FakeStorage implements ObjectStorage {
+public final class FakeStorage implements ObjectStorage {
   final SortedMap<String, byte[]> objects = new TreeMap<>();
   Consumer<String> beforeChange = name -> {};
 
@@ -21,6 +21,16 @@ final class FakeStorage implements ObjectStorage {
         name -> {
           if (name.startsWith(prefix)) {
             throw StorageException.refused(message);
+          }
+        };
+  }
+
+  /** From now on, objects can be neither replaced nor deleted, as under a retention policy. */
+  public void retain() {
+    beforeChange =
+        name -> {
+          if (exists(name)) {
+            throw StorageException.refused("retentionPolicyNotMet: " + name);
           }
         };
   }

@@ -3,12 +3,16 @@ package io.rutile.backup.log;
 import static io.rutile.backup.log.LogFixture.LIMIT_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.rutile.backup.storage.StorageException;
+import io.rutile.backup.storage.StorageUrl;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
+import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.StreamBackupError;
+import io.rutile.proto.backup.StreamBackupTaskInfo;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.metapb.Region;
@@ -224,6 +228,52 @@ class LogSessionTest {
     assertCatchesUp();
     assertThat(store.serviceSafePoints.values()).containsExactly(store.task().globalCheckpoint());
     store.admin.stop();
+    assertThat(store.serviceSafePoints).isEmpty();
+  }
+
+  @Test
+  void theCheckpointAdvancesUnderARetentionPolicy() {
+    store.storage.retain();
+    for (int i = 0; i < 3; i++) {
+      write(1);
+      assertCatchesUp();
+    }
+    long checkpoint = store.task().storageCheckpoint();
+    assertThat(store.serviceSafePoints.values()).containsExactly(checkpoint);
+
+    store.storage.recover();
+    LogTruncation.run(store.storage, checkpoint);
+    assertThat(store.storage.list("v1/global_checkpoint/central_global_at_")).hasSize(1);
+    assertThat(store.archive().checkpoint()).isEqualTo(checkpoint);
+    long later = store.round();
+    assertThat(store.archive().checkpoint()).isEqualTo(later);
+  }
+
+  @Test
+  void aTaskUnderAnAzureMasterKeyIsStopped() {
+    StreamBackupTaskInfo.Builder task = store.task().info().toBuilder();
+    task.getSecurityConfigBuilder()
+        .getMasterKeyConfigBuilder()
+        .addMasterKeysBuilder()
+        .getKmsBuilder()
+        .setVendor("azure");
+    store.admin.stop();
+    new LogTasks(store.board).create(task.build());
+
+    assertThat(errors()).contains("BR cannot restore");
+    assertThat(store.task().state()).isEqualTo(LogTask.State.FAILED);
+  }
+
+  @Test
+  void aTaskInAnArchiveTierIsRefused() {
+    store.admin.stop();
+    for (String url :
+        List.of("azure://c?account-name=a&access-tier=Archive", "s3://b?storage-class=GLACIER")) {
+      assertThatThrownBy(() ->
+              store.admin.start(
+                  7, StorageUrl.parse(url, Map.of()), CipherInfo.getDefaultInstance()))
+          .hasMessageContaining("must be able to read its files");
+    }
     assertThat(store.serviceSafePoints).isEmpty();
   }
 
