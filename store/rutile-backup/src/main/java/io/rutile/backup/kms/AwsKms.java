@@ -11,6 +11,7 @@ import io.rutile.engine.crypt.WrappedKey;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -29,12 +30,13 @@ import software.amazon.awssdk.services.kms.KmsClientBuilder;
 import software.amazon.awssdk.services.kms.model.DataKeySpec;
 import software.amazon.awssdk.services.kms.model.DecryptResponse;
 import software.amazon.awssdk.services.kms.model.GenerateDataKeyResponse;
-import software.amazon.awssdk.services.kms.model.IncorrectKeyException;
 
 /** A key in AWS KMS. Like TiKV, it needs {@code kms:GenerateDataKey} and {@code kms:Decrypt}. */
 record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredentials)
     implements Kms {
   private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
+  private static final Set<String> WRONG_KEY =
+      Set.of("IncorrectKeyException", "AccessDeniedException");
 
   /** Their backoff adds up to at most 13 s, well within the deadline of a call. */
   private static final int CREDENTIAL_LOOKUPS = 7;
@@ -75,11 +77,12 @@ record AwsKms(MasterKeySettings settings, AwsCredentialsProvider machineCredenti
   private DecryptResponse decrypt(KmsClient client, SdkBytes ciphertext) {
     try {
       return client.decrypt(request -> request.keyId(settings.keyId()).ciphertextBlob(ciphertext));
-    } catch (IncorrectKeyException e) {
-      if (!settings.keyId().contains("alias/")) {
+    } catch (AwsServiceException e) {
+      if (!settings.keyId().contains("alias/")
+          || !WRONG_KEY.contains(String.valueOf(e.awsErrorDetails().errorCode()))) {
         throw e;
       }
-      // The alias has moved to a new key. AWS finds the old one from the ciphertext.
+      // The alias may have moved to a new key. AWS finds the old one from the ciphertext.
       return client.decrypt(request -> request.ciphertextBlob(ciphertext));
     }
   }

@@ -32,6 +32,7 @@ class AwsKmsTest {
       new MasterKeySettings.Aws(SECRET + "-id", SECRET + "-key");
 
   private volatile String aliasTarget = "old";
+  private volatile String wrongKeyCode = "IncorrectKeyException";
 
   @ParameterizedTest
   @CsvSource({
@@ -63,8 +64,10 @@ class AwsKmsTest {
     }
   }
 
-  @Test
-  void anAliasOpensWhatItsFormerKeySealed() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"IncorrectKeyException", "AccessDeniedException"})
+  void anAliasOpensWhatItsFormerKeySealed(String code) throws IOException {
+    wrongKeyCode = code;
     try (MockService service = new MockService(this::answer)) {
       Kms kms = new CloudKms(settings(service.url()));
       Kms.GeneratedKey old = kms.generate();
@@ -104,7 +107,7 @@ class AwsKmsTest {
     return key.isEmpty() || given.equals(ciphertext)
         ? new Response(
             200, Map.of("KeyId", key, "CiphertextBlob", given, "Plaintext", new byte[32]))
-        : new Response(400, Map.of("__type", "IncorrectKeyException"));
+        : new Response(400, Map.of("__type", wrongKeyCode));
   }
 
   private static MasterKeySettings settings(String endpoint) {
