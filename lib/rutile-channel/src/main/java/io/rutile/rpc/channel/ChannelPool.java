@@ -10,10 +10,13 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.rutile.rpc.netty.EventLoops;
+import java.net.InetAddress;
 import java.net.SocketAddress;
+import java.net.UnknownHostException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,7 +37,16 @@ public final class ChannelPool implements AutoCloseable {
 
   private static final long CLOSE_SECONDS_MAX = 5;
 
+  /** Netty's 30 s would keep a channel on a deleted pod's IP address long after DNS has changed. */
+  private static final int CONNECT_MILLIS = 3_000;
+
+  /** Resolves host names. */
+  public interface Dns {
+    InetAddress[] lookUp(String host) throws UnknownHostException;
+  }
+
   private final ChannelOptions options;
+  private final Dns dns;
   private final @Nullable EventLoops loops;
   private final ConcurrentHashMap<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
@@ -49,7 +61,12 @@ public final class ChannelPool implements AutoCloseable {
    *     own
    */
   public ChannelPool(ChannelOptions options, @Nullable EventLoops loops) {
+    this(options, loops, InetAddress::getAllByName);
+  }
+
+  public ChannelPool(ChannelOptions options, @Nullable EventLoops loops, Dns dns) {
     this.options = options;
+    this.dns = dns;
     this.loops = loops;
   }
 
@@ -71,6 +88,20 @@ public final class ChannelPool implements AutoCloseable {
       channel.resetConnectBackoff();
     }
     return channel;
+  }
+
+  /**
+   * Closes the connections to {@code address}, so that the next call resolves its name again. The
+   * channels stay usable. Calls in flight finish on their old connection, since they may have
+   * reached the right server; the caller ends those that have not.
+   */
+  public void reconnect(String address) {
+    String prefix = withoutScheme(address) + '#';
+    channels.forEach((key, channel) -> {
+      if (key.startsWith(prefix)) {
+        channel.enterIdle();
+      }
+    });
   }
 
   /**
@@ -115,9 +146,12 @@ public final class ChannelPool implements AutoCloseable {
     return bare.endsWith("/") ? bare.substring(0, bare.length() - 1) : bare;
   }
 
+  @SuppressWarnings("deprecation") // The alternative registers a resolver for the whole JVM.
   private ManagedChannel open(String target) {
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forTarget(target)
+        NettyChannelBuilder.forTarget("dns:///rutile")
+            .nameResolverFactory(HostResolver.factory(target, dns))
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
             .directExecutor()
             .keepAliveTime(options.keepAliveMillis(), TimeUnit.MILLISECONDS)
             .keepAliveTimeout(options.keepAliveTimeoutMillis(), TimeUnit.MILLISECONDS)

@@ -1,0 +1,111 @@
+package io.rutile.rpc.channel;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ServerCalls;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ChannelPoolTest {
+  private static final MethodDescriptor<String, String> WHO =
+      MethodDescriptor.newBuilder(new Text(), new Text())
+          .setType(MethodDescriptor.MethodType.UNARY)
+          .setFullMethodName("test/Who")
+          .build();
+
+  private final List<Server> servers = new ArrayList<>();
+  private volatile String ip = "127.0.0.1";
+  private final ChannelPool pool =
+      new ChannelPool(ChannelOptions.DEFAULT, null, host -> InetAddress.getAllByName(ip));
+
+  @AfterEach
+  void close() {
+    pool.close();
+    servers.forEach(Server::shutdownNow);
+  }
+
+  @Test
+  void reconnectResolvesTheNameAgain() throws IOException {
+    int port = serve("127.0.0.1", 0);
+    serve("127.0.0.2", port);
+    Channel channel = pool.channel("db_tikv:" + port, "raft");
+    assertThat(who(channel)).isEqualTo("127.0.0.1");
+    ip = "127.0.0.2";
+    assertThat(who(channel)).isEqualTo("127.0.0.1");
+
+    pool.reconnect("http://db_tikv:" + port);
+
+    assertThat(who(channel)).isEqualTo("127.0.0.2");
+  }
+
+  @Test
+  void malformedAddressFailsTheCall() {
+    for (String address : List.of("", "a b:1", "host:port", "host:65536")) {
+      Channel channel = pool.channel(address);
+      assertThatThrownBy(() -> who(channel))
+          .hasMessageContainingAll("UNAVAILABLE", "expected host:port");
+    }
+  }
+
+  @Test
+  void parsesAddressesAndUrls() {
+    assertThat(HostPort.parse("http://db_pd:2379/pd?a=b")).isEqualTo(new HostPort("db_pd", 2379));
+    assertThat(HostPort.parse("db_tikv.1.9xk")).isEqualTo(new HostPort("db_tikv.1.9xk", -1));
+    assertThat(HostPort.parse("[::1]:0")).isEqualTo(new HostPort("[::1]", 0));
+  }
+
+  private int serve(String host, int port) throws IOException {
+    var service =
+        ServerServiceDefinition.builder("test")
+            .addMethod(
+                WHO,
+                ServerCalls.asyncUnaryCall((request, response) -> {
+                  response.onNext(host);
+                  response.onCompleted();
+                }))
+            .build();
+    Server server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
+            .addService(service)
+            .build();
+    servers.add(server.start());
+    return server.getPort();
+  }
+
+  private static String who(Channel channel) {
+    return ClientCalls.blockingUnaryCall(channel, WHO, CallOptions.DEFAULT, "");
+  }
+
+  private static final class Text implements MethodDescriptor.Marshaller<String> {
+    @Override
+    public InputStream stream(String value) {
+      return new ByteArrayInputStream(value.getBytes(UTF_8));
+    }
+
+    @Override
+    public String parse(InputStream stream) {
+      try {
+        return new String(stream.readAllBytes(), UTF_8);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+}
