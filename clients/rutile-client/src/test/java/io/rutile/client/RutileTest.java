@@ -125,6 +125,26 @@ class RutileTest {
   }
 
   @Test
+  void anAtomicPutThatReachesTheWrongStoreIsRetried() {
+    cluster.storeId = ScriptedCluster.SECOND.getStoreId();
+    db.raw().atomic().put(KEY, KEY);
+    assertThat(cluster.received)
+        .map(request -> request.getRawPut().getContext().getPeer())
+        .containsExactly(ScriptedCluster.SECOND);
+  }
+
+  @Test
+  void storeNotMatchOpensNewConnections() {
+    Response.Builder wrong = Response.newBuilder();
+    wrong.getRawPutBuilder().getRegionErrorBuilder().getStoreNotMatchBuilder();
+    // PD and the two stores account for three connections.
+    cluster.script =
+        request -> cluster.connections.get() > 3 ? succeed(request) : completedFuture(wrong);
+    db.raw().atomic().put(KEY, KEY);
+    assertThat(cluster.connections).hasValueGreaterThan(3);
+  }
+
+  @Test
   void aStaleCommandLeavesTheOutcomeOfAWriteOpen() {
     Error.Builder stale = Error.newBuilder().setStaleCommand(StaleCommand.getDefaultInstance());
     once(

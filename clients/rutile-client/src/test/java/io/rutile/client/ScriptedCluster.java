@@ -1,6 +1,8 @@
 package io.rutile.client;
 
+import io.grpc.Attributes;
 import io.grpc.Server;
+import io.grpc.ServerTransportFilter;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.rutile.proto.metapb.Peer;
@@ -26,6 +28,7 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.channel.IdentityCheck;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -47,6 +50,8 @@ final class ScriptedCluster implements AutoCloseable {
   final AtomicInteger regionLookups = new AtomicInteger();
   volatile Peer leader = FIRST;
   volatile long safePoint;
+  final AtomicInteger connections = new AtomicInteger();
+  volatile long storeId;
 
   /** A future that never completes is a frozen store; a failed one ends the stream. */
   volatile Function<Request, CompletableFuture<Response.Builder>> script;
@@ -59,6 +64,15 @@ final class ScriptedCluster implements AutoCloseable {
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Pd())
             .addService(new Stores())
+            .intercept(new IdentityCheck(() -> 7, () -> storeId))
+            .addTransportFilter(
+                new ServerTransportFilter() {
+                  @Override
+                  public Attributes transportReady(Attributes attributes) {
+                    connections.incrementAndGet();
+                    return attributes;
+                  }
+                })
             .build()
             .start();
   }

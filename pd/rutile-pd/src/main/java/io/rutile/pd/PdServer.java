@@ -84,6 +84,7 @@ import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.IdentityCheck;
 import io.rutile.rpc.diagnostics.DiagnosticsService;
 import io.rutile.rpc.http.BodyQuota;
 import io.rutile.rpc.http.ConnectionLimit;
@@ -298,6 +299,7 @@ public final class PdServer implements AutoCloseable {
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members))
+        .interceptor(new IdentityCheck(cycle::clusterId, () -> 0))
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(new MemberForwarding(store, memberId, channels))
         .service(new PdService(gate, members))

@@ -1,9 +1,9 @@
 package io.rutile.cli;
 
+import io.rutile.rpc.channel.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -18,10 +18,10 @@ final class FreePort {
 
   /** Returns as soon as nobody listens where the URL says. */
   static void await(String url) throws InterruptedException {
-    URI address = URI.create(url);
+    HostPort address = HostPort.parse(url);
     CountDownLatch never = new CountDownLatch(1);
     boolean told = false;
-    while (isTaken(address.getHost(), Math.max(0, address.getPort()))) {
+    while (isTaken(address.host(), Math.max(0, address.port()))) {
       if (!told) {
         LOG.atWarn()
             .addKeyValue("url", url)

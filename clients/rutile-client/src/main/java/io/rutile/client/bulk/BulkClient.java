@@ -30,6 +30,7 @@ import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,7 +63,7 @@ public final class BulkClient {
     String address =
         addresses.computeIfAbsent(storeId, id -> PdClient.await(pd.getStore(id)).getAddress());
     try {
-      return request.apply(channels.channel(address));
+      return request.apply(channels.channel(new ServerTarget(pd.clusterId(), storeId, address)));
     } catch (StatusRuntimeException e) {
       addresses.remove(storeId);
       throw new BulkException(

@@ -9,7 +9,6 @@ import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.ReportBucketsRequest;
 import io.rutile.proto.pdpb.ReportBucketsResponse;
 import io.rutile.proto.pdpb.RequestHeader;
-import io.rutile.rpc.channel.ChannelPool;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -26,13 +25,12 @@ final class BucketReports {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReports.class);
   private static final long CALL_SECONDS = 10;
 
-  private final ChannelPool channels;
   private final LeaderTracker leaders;
   private Map<Long, ReportBucketsRequest> waiting = new LinkedHashMap<>();
   private boolean underWay;
 
-  BucketReports(ChannelPool channels, LeaderTracker leaders) {
-    this.channels = channels;
+  BucketReports(LeaderTracker leaders) {
+
     this.leaders = leaders;
   }
 
@@ -77,7 +75,7 @@ final class BucketReports {
     RequestHeader header = RequestHeader.newBuilder().setClusterId(clusterId).build();
     StreamObserver<ReportBucketsRequest> call =
         ClientCalls.asyncClientStreamingCall(
-            channels
+            leaders
                 .channel(leader)
                 .newCall(
                     PDGrpc.getReportBucketsMethod(),

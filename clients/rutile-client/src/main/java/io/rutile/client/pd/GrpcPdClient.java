@@ -92,26 +92,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrpcPdClient implements PdClient {
   private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
-  private static final long MEMBERS_SECONDS = 60;
+
+  /** Shorter than it takes to replace all members. */
+  private static final long MEMBERS_SECONDS = 2;
 
   private final LeaderTracker leaders;
   private final UnaryCalls calls;
   private final SafePointCalls safePoints;
   private final TimestampBatcher timestamps;
   private final BucketReports buckets;
-  private final ChannelPool channels;
   private final Clock clock;
   private final ScheduledExecutorService timer;
 
   private GrpcPdClient(ChannelPool channels, List<String> endpoints, Clock clock) {
-    this.channels = channels;
+
     this.clock = clock;
     this.timer = Executors.newSingleThreadScheduledExecutor(new DaemonThreads("pd-client"));
     this.leaders = new LeaderTracker(channels, endpoints);
-    this.calls = new UnaryCalls(channels, leaders, timer, clock, REQUEST_MAX.toNanos());
+    this.calls = new UnaryCalls(leaders, timer, clock, REQUEST_MAX.toNanos());
     this.safePoints = new SafePointCalls(calls);
-    this.timestamps = new TimestampBatcher(channels, leaders, timer);
-    this.buckets = new BucketReports(channels, leaders);
+    this.timestamps = new TimestampBatcher(leaders, timer);
+    this.buckets = new BucketReports(leaders);
     timer.scheduleWithFixedDelay(
         leaders::refresh, MEMBERS_SECONDS, MEMBERS_SECONDS, TimeUnit.SECONDS);
   }
@@ -247,7 +248,7 @@ public final class GrpcPdClient implements PdClient {
 
   @Override
   public RegionHeartbeats regionHeartbeats(RegionHeartbeats.Listener listener) {
-    HeartbeatStream stream = new HeartbeatStream(channels, leaders, timer, clock, listener);
+    HeartbeatStream stream = new HeartbeatStream(leaders, timer, clock, listener);
     stream.open();
     return stream;
   }

@@ -10,7 +10,6 @@ import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.RequestHeader;
-import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +26,6 @@ final class HeartbeatStream implements RegionHeartbeats {
   private static final long RETRY_MILLIS = 200;
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
-  private final ChannelPool channels;
   private final LeaderTracker leaders;
   private final ScheduledExecutorService timer;
   private final RegionHeartbeats.Listener listener;
@@ -37,12 +35,11 @@ final class HeartbeatStream implements RegionHeartbeats {
   private boolean closed;
 
   HeartbeatStream(
-      ChannelPool channels,
       LeaderTracker leaders,
       ScheduledExecutorService timer,
       Clock clock,
       RegionHeartbeats.Listener listener) {
-    this.channels = channels;
+
     this.leaders = leaders;
     this.timer = timer;
     this.listener = listener;
@@ -91,7 +88,7 @@ final class HeartbeatStream implements RegionHeartbeats {
     Stream opened = new Stream(clusterId, leader);
     stream = opened;
     ClientCalls.asyncBidiStreamingCall(
-        channels.channel(leader).newCall(PDGrpc.getRegionHeartbeatMethod(), CallOptions.DEFAULT),
+        leaders.channel(leader).newCall(PDGrpc.getRegionHeartbeatMethod(), CallOptions.DEFAULT),
         opened);
   }
 

@@ -1,6 +1,7 @@
 package io.rutile.client.pd;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
@@ -11,13 +12,17 @@ import io.rutile.proto.pdpb.Member;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
+import io.rutile.rpc.channel.WrongServerException;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The leader that failed last is believed again only when most members have answered and none
  * names another: those that have not noticed yet still name it.
+ *
+ * <p>Addresses may be retired or reused, so a failure says nothing about the others. A discovery
+ * waits for all of them unless a member has answered, and an answer that arrives late still counts.
  *
  * <p>Safe for use by any thread; nothing blocks.
  */
@@ -64,34 +72,65 @@ final class LeaderTracker {
     return known.leader() == null ? discover() : CompletableFuture.completedFuture(known);
   }
 
-  /** Forgets {@code url} as leader, so that the next request looks for the leader anew. */
-  void suspect(String url) {
-    Members known = members;
-    if (url.equals(known.leader())) {
-      suspected = url;
-      members = new Members(known.clusterId(), known.urls(), null);
-    }
+  /** A channel that only a member of this cluster answers, once the cluster is known. */
+  Channel channel(String url) {
+    return channels.channel(target(url));
+  }
+
+  private ServerTarget target(String url) {
+    return new ServerTarget(members.clusterId(), 0, url);
   }
 
   /**
-   * Has the leader name the members again. They may all be replaced while one leader lives, and who
-   * knows only those that are gone would never find the next.
+   * Forgets {@code url} as leader, so that the next request starts a discovery. Also reconnects,
+   * because a follower may have taken over the leader's IP address.
    */
-  CompletableFuture<Void> refresh() {
+  void suspect(String url) {
+    channels.reconnect(target(url));
+    synchronized (this) {
+      if (url.equals(members.leader())) {
+        suspected = url;
+        members = new Members(members.clusterId(), members.urls(), null);
+      }
+    }
+  }
+
+  /** Updates the member list, so that even an idle client outlives all the members that it knew. */
+  CompletableFuture<Members> refresh() {
     Members known = members;
     String leader = known.leader();
     if (leader == null) {
-      return CompletableFuture.completedFuture(null); // the next call looks for them all
+      return discover();
     }
     return askForMembers(leader)
-        .handle((response, failure) -> {
-          if (failure == null
-              && members == known
-              && response.getHeader().getClusterId() == known.clusterId()) {
-            members = new Members(known.clusterId(), urlsOf(response), leader);
-          }
-          return null;
-        });
+        .handle((response, failure) ->
+            failure == null
+                    && response.getHeader().getClusterId() == known.clusterId()
+                    && leader.equals(leaderOf(response))
+                ? CompletableFuture.completedFuture(
+                    replace(known, new Members(known.clusterId(), urlsOf(response), leader)))
+                : discover())
+        .thenCompose(Function.identity());
+  }
+
+  private synchronized Members replace(Members expected, Members found) {
+    if (members == expected) {
+      members = found;
+    }
+    return members;
+  }
+
+  private static @Nullable String leaderOf(GetMembersResponse response) {
+    return response.getLeader().getClientUrlsCount() == 0
+        ? null
+        : response.getLeader().getClientUrls(0);
+  }
+
+  private static List<String> union(List<String> first, List<String> second) {
+    Map<String, String> byAddress = new LinkedHashMap<>();
+    Stream.concat(first.stream(), second.stream())
+        .forEach(url -> byAddress.putIfAbsent(ChannelPool.withoutScheme(url), url));
+    return List.copyOf(byAddress.values());
   }
 
   private CompletableFuture<GetMembersResponse> askForMembers(String url) {
@@ -99,7 +138,7 @@ final class LeaderTracker {
         CallOptions.DEFAULT.withDeadlineAfter(DISCOVERY_MILLIS, TimeUnit.MILLISECONDS);
     return Futures.of(
         ClientCalls.futureUnaryCall(
-            channels.channel(url).newCall(PDGrpc.getGetMembersMethod(), options),
+            channel(url).newCall(PDGrpc.getGetMembersMethod(), options),
             GetMembersRequest.getDefaultInstance()));
   }
 
@@ -118,24 +157,25 @@ final class LeaderTracker {
     if (running != null) {
       return running;
     }
-    Set<String> urls = new LinkedHashSet<>(members.urls());
-    urls.addAll(endpoints);
-    Discovery started = new Discovery(List.copyOf(urls), mine);
+    List<String> urls = union(members.urls(), endpoints);
+    Discovery started = new Discovery(urls, mine);
     urls.forEach(started::ask);
     return mine;
   }
 
-  /** One question to all members. State is guarded by {@code this}. */
+  /** One request to all addresses. State is guarded by the tracker. */
   private final class Discovery {
     private final List<String> urls;
     private final CompletableFuture<Members> result;
     private final List<String> failures = new ArrayList<>();
 
-    /** Names the leader that failed last. */
-    private @Nullable GetMembersResponse doubtful;
+    /** The leader that failed last, if a member still names it. */
+    private @Nullable String doubtful;
 
-    private volatile boolean denied;
-    private int answers;
+    private @Nullable String leader;
+    private boolean memberAnswered;
+    private boolean denied;
+    private int foreign;
     private boolean ended;
 
     Discovery(List<String> urls, CompletableFuture<Members> result) {
@@ -146,85 +186,102 @@ final class LeaderTracker {
     void ask(String url) {
       askForMembers(url)
           .whenComplete((response, failure) -> {
-            if (failure != null) {
-              if (UnaryCalls.toPdException(failure).kind() == Kind.PERMISSION_DENIED) {
-                denied = true;
-              }
-              failed(url, CallFailures.describe(failure));
-            } else if (!response.hasLeader() || response.getLeader().getClientUrlsCount() == 0) {
-              failed(url, "knows no leader");
-            } else if (response.getHeader().getClusterId() == 0) { // it has only just started
-              failed(url, "has no cluster ID yet");
+            if (failure == null) {
+              onResponse(url, response);
             } else {
-              named(url, response);
+              onFailure(url, failure);
             }
+            finishIfDecided();
           });
     }
 
-    private void named(String url, GetMembersResponse response) {
-      String leader = response.getLeader().getClientUrls(0);
-      if (leader.equals(suspected)) {
-        synchronized (this) {
-          doubtful = response;
-        }
-        failed(url, "reports leader " + leader + ", which failed");
-      } else if (end()) {
-        adopt(response, result);
+    private void onFailure(String url, Throwable failure) {
+      synchronized (LeaderTracker.this) {
+        denied |= UnaryCalls.toPdException(failure).kind() == Kind.PERMISSION_DENIED;
+        foreign += WrongServerException.caused(failure) ? 1 : 0;
+        failures.add(url + ": " + CallFailures.describe(failure));
       }
     }
 
-    /** When more than half have said nothing new, the others are not waited for. */
-    private void failed(String url, String reason) {
-      GetMembersResponse named;
-      List<String> all;
-      synchronized (this) {
-        failures.add(url + ": " + reason);
-        if (++answers <= urls.size() / 2 || ended) {
+    private void onResponse(String url, GetMembersResponse response) {
+      long clusterId = response.getHeader().getClusterId();
+      String mismatch;
+      synchronized (LeaderTracker.this) {
+        long expected = members.clusterId();
+        if (clusterId == 0) { // It has only just started.
+          failures.add(url + ": has no cluster ID yet");
+          return;
+        }
+        if (expected == 0 || expected == clusterId) {
+          learn(url, clusterId, response);
+          return;
+        }
+        mismatch = "cluster ID mismatch: expected " + expected + ", reached " + clusterId;
+        foreign++;
+        failures.add(url + ": " + mismatch);
+      }
+      channels.onWrongServer(target(url), mismatch);
+    }
+
+    /** The member's list may be stale, so it only adds addresses; {@link #refresh} drops them. */
+    private void learn(String url, long clusterId, GetMembersResponse response) {
+      memberAnswered = true;
+      String named = leaderOf(response);
+      String current = members.leader();
+      if (named == null) {
+        failures.add(url + ": knows no leader");
+      } else if (named.equals(suspected)) {
+        doubtful = named;
+        failures.add(url + ": reports leader " + named + ", which failed");
+      } else if (leader == null) {
+        leader = named;
+        current = named;
+      }
+      if (ended && current == null) {
+        current = named;
+      }
+      // Until a leader is found, no answer binds the client to a cluster.
+      members =
+          new Members(
+              named == null ? members.clusterId() : clusterId,
+              union(urlsOf(response), members.urls()),
+              current);
+    }
+
+    private void finishIfDecided() {
+      Members found;
+      PdException failure = null;
+      synchronized (LeaderTracker.this) {
+        int awaited = memberAnswered || denied ? urls.size() / 2 + 1 : urls.size();
+        if (ended || (leader == null && failures.size() < awaited)) {
           return;
         }
         ended = true;
-        named = doubtful;
-        all = List.copyOf(failures);
+        found =
+            new Members(members.clusterId(), members.urls(), leader != null ? leader : doubtful);
+        if (found.leader() != null) {
+          members = found;
+        } else {
+          failure = failure();
+        }
       }
-      if (named != null) {
-        adopt(named, result);
-      } else if (denied) {
-        finish(result, new PdException(Kind.PERMISSION_DENIED, String.join(", ", all)));
+      discovery.set(null);
+      if (failure == null) {
+        result.complete(found);
       } else {
-        finish(
-            result,
-            new PdException(Kind.UNAVAILABLE, "no leader among PD members " + urls + ": " + all));
+        result.completeExceptionally(failure);
       }
     }
 
-    /** Whether this is the first end. */
-    private synchronized boolean end() {
-      boolean first = !ended;
-      ended = true;
-      return first;
+    private PdException failure() {
+      if (denied || foreign == urls.size()) {
+        return new PdException(
+            denied ? Kind.PERMISSION_DENIED : Kind.CLUSTER_ID_MISMATCH,
+            String.join(", ", failures));
+      }
+      return new PdException(
+          Kind.UNAVAILABLE, "no leader among PD members " + urls + ": " + failures);
     }
-  }
-
-  private void adopt(GetMembersResponse response, CompletableFuture<Members> result) {
-    long clusterId = response.getHeader().getClusterId();
-    long known = members.clusterId();
-    if (known != 0 && clusterId != known) {
-      finish(
-          result,
-          new PdException(
-              Kind.CLUSTER_ID_MISMATCH,
-              "PD members belong to cluster " + clusterId + ", expected " + known));
-      return;
-    }
-    Members found = new Members(clusterId, urlsOf(response), response.getLeader().getClientUrls(0));
-    members = found;
-    discovery.set(null);
-    result.complete(found);
-  }
-
-  private void finish(CompletableFuture<Members> result, PdException failure) {
-    discovery.set(null);
-    result.completeExceptionally(failure);
   }
 
   /**

@@ -10,7 +10,6 @@ import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RequestHeader;
 import io.rutile.proto.pdpb.TsoRequest;
 import io.rutile.proto.pdpb.TsoResponse;
-import io.rutile.rpc.channel.ChannelPool;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -46,7 +45,6 @@ final class TimestampBatcher {
 
   private record Waiter(int count, CompletableFuture<Long> result) {}
 
-  private final ChannelPool channels;
   private final LeaderTracker leaders;
   private final ScheduledExecutorService timer;
   private final Deque<Waiter> waiting = new ArrayDeque<>();
@@ -59,8 +57,8 @@ final class TimestampBatcher {
   /** Looks at the request under way since it was sent. */
   private int looks;
 
-  TimestampBatcher(ChannelPool channels, LeaderTracker leaders, ScheduledExecutorService timer) {
-    this.channels = channels;
+  TimestampBatcher(LeaderTracker leaders, ScheduledExecutorService timer) {
+
     this.leaders = leaders;
     this.timer = timer;
     timer.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
@@ -162,7 +160,7 @@ final class TimestampBatcher {
   private void open(long clusterId, String leader) {
     Stream opened = new Stream(clusterId, leader);
     ClientCalls.asyncBidiStreamingCall(
-        channels.channel(leader).newCall(PDGrpc.getTsoMethod(), CallOptions.DEFAULT), opened);
+        leaders.channel(leader).newCall(PDGrpc.getTsoMethod(), CallOptions.DEFAULT), opened);
     synchronized (this) {
       if (opened.ended) {
         return; // its end was reported already

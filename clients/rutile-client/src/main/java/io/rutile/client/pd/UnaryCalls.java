@@ -7,7 +7,6 @@ import io.grpc.stub.ClientCalls;
 import io.rutile.base.clock.Clock;
 import io.rutile.client.pd.PdException.Kind;
 import io.rutile.proto.pdpb.ResponseHeader;
-import io.rutile.rpc.channel.ChannelPool;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -23,7 +22,6 @@ final class UnaryCalls {
   private static final long ATTEMPT_MILLIS = 3_000;
   private static final long RETRY_MILLIS = 100;
 
-  private final ChannelPool channels;
   private final LeaderTracker leaders;
   private final ScheduledExecutorService timer;
   private final Clock clock;
@@ -32,13 +30,8 @@ final class UnaryCalls {
   /**
    * @param limitNanos how long a request is tried in all
    */
-  UnaryCalls(
-      ChannelPool channels,
-      LeaderTracker leaders,
-      ScheduledExecutorService timer,
-      Clock clock,
-      long limitNanos) {
-    this.channels = channels;
+  UnaryCalls(LeaderTracker leaders, ScheduledExecutorService timer, Clock clock, long limitNanos) {
+
     this.leaders = leaders;
     this.timer = timer;
     this.clock = clock;
@@ -96,7 +89,7 @@ final class UnaryCalls {
       CompletableFuture<A> answer =
           Futures.of(
               ClientCalls.futureUnaryCall(
-                  channels
+                  leaders
                       .channel(leader)
                       .newCall(
                           method,
@@ -152,8 +145,6 @@ final class UnaryCalls {
       Kind kind =
           switch (status.getStatus().getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED -> Kind.UNAVAILABLE;
-            case FAILED_PRECONDITION ->
-                text.contains("mismatch cluster id") ? Kind.CLUSTER_ID_MISMATCH : Kind.UNKNOWN;
             case CANCELLED -> Kind.CLOSED;
             case UNIMPLEMENTED -> Kind.UNIMPLEMENTED;
             case INVALID_ARGUMENT -> Kind.INVALID_ARGUMENT;

@@ -91,6 +91,7 @@ class OnePhaseCommitTest {
                   case "tso" -> CompletableFuture.completedFuture(timestamps.addAndGet(10));
                   case "getRegion" ->
                       CompletableFuture.completedFuture(Optional.of(region((byte[]) arguments[0])));
+                  case "clusterId" -> 7L;
                   case "getStore" ->
                       CompletableFuture.completedFuture(
                           Store.newBuilder()

@@ -205,6 +205,7 @@ class RawClientTest {
                             new PdException(PdException.Kind.UNAVAILABLE, "gone"))
                         : CompletableFuture.completedFuture(Optional.of(region));
                   }
+                  case "clusterId" -> 7L;
                   case "getStore" ->
                       CompletableFuture.completedFuture(
                           Store.newBuilder()

@@ -2,6 +2,7 @@ package io.rutile.rpc.channel;
 
 import io.grpc.Attributes;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -13,15 +14,19 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.rutile.base.clock.Clock;
 import io.rutile.rpc.netty.EventLoops;
 import java.net.InetAddress;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Channels by address ({@code host:port}), made on first use and kept until {@link #close()}. gRPC
@@ -29,6 +34,14 @@ import org.jspecify.annotations.Nullable;
  * must not block. Safe for use by any thread.
  */
 public final class ChannelPool implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ChannelPool.class);
+
+  /** Keeps a burst of refused calls from opening a connection each. */
+  private static final long RECONNECT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** Mismatches that are closer together than this are one incident, which is logged once. */
+  private static final long INCIDENT_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   /**
    * gRPC keeps a call's messages for a transparent retry until the server responds. A stream that
    * gets no response, such as the liveness heartbeats, would keep 1 MB of them for hours.
@@ -49,6 +62,8 @@ public final class ChannelPool implements AutoCloseable {
   private final Dns dns;
   private final @Nullable EventLoops loops;
   private final ConcurrentHashMap<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+  private final Map<String, Long> lastReconnectNanos = new ConcurrentHashMap<>();
+  private final Map<String, Long> lastMismatchNanos = new ConcurrentHashMap<>();
 
   private final Set<Channel> sockets = ConcurrentHashMap.newKeySet();
 
@@ -88,6 +103,54 @@ public final class ChannelPool implements AutoCloseable {
       channel.resetConnectBackoff();
     }
     return channel;
+  }
+
+  /** The shared connection to a server; see {@link #channel(ServerTarget, String)}. */
+  public io.grpc.Channel channel(ServerTarget target) {
+    return channel(target, "");
+  }
+
+  /**
+   * A connection whose calls only {@code target} accepts. A call that reaches another server fails
+   * with a {@link WrongServerException} as its cause, and the name is resolved again.
+   */
+  public io.grpc.Channel channel(ServerTarget target, String use) {
+    return ClientInterceptors.intercept(
+        channel(target.address(), target.storeId() + "#" + use),
+        new IdentityCheck.Caller(target, this));
+  }
+
+  /** Reports that another server answered at the target's address, and reconnects. */
+  public void onWrongServer(ServerTarget target, String reason) {
+    long now = Clock.system().monotonicNanos();
+    Long last = lastMismatchNanos.put(keyPrefix(target), now);
+    if (last == null || now - last > INCIDENT_GAP_NANOS) {
+      LOG.warn(
+          "reached the wrong server at {}, resolving the address again: {}",
+          target.address(),
+          reason);
+    }
+    reconnect(target);
+  }
+
+  /** Like {@link #reconnect(String)} for the target's established connections, and rate-limited. */
+  public void reconnect(ServerTarget target) {
+    String prefix = keyPrefix(target);
+    long now = Clock.system().monotonicNanos();
+    Long last = lastReconnectNanos.get(prefix);
+    if (last != null && now - last < RECONNECT_INTERVAL_NANOS) {
+      return;
+    }
+    lastReconnectNanos.put(prefix, now);
+    channels.forEach((key, channel) -> {
+      if (key.startsWith(prefix) && channel.getState(false) == ConnectivityState.READY) {
+        channel.enterIdle();
+      }
+    });
+  }
+
+  private static String keyPrefix(ServerTarget target) {
+    return withoutScheme(target.address()) + '#' + target.storeId() + '#';
   }
 
   /**

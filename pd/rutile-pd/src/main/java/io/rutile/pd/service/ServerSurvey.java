@@ -13,6 +13,7 @@ import io.rutile.proto.accesspb.EnforcerGrpc;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,12 +45,20 @@ public final class ServerSurvey implements Supplier<List<ServerReport>> {
       List<CompletableFuture<ServerReport>> reports = new ArrayList<>();
       for (Member member : members.members()) {
         String url = member.getClientUrlsCount() == 0 ? "" : member.getClientUrls(0);
-        reports.add(ask(channels, "PD member " + member.getName(), url));
+        reports.add(
+            ask(
+                channels,
+                "PD member " + member.getName(),
+                new ServerTarget(session.clusterId(), 0, url)));
       }
       if (session.isBootstrapped()) {
         for (StoreInfo store : session.cluster().image().storeList()) {
           if (!store.isRemoved()) {
-            reports.add(ask(channels, "store " + store.id(), store.meta().getAddress()));
+            reports.add(
+                ask(
+                    channels,
+                    "store " + store.id(),
+                    new ServerTarget(session.clusterId(), store.id(), store.meta().getAddress())));
           }
         }
       }
@@ -58,15 +67,11 @@ public final class ServerSurvey implements Supplier<List<ServerReport>> {
   }
 
   private static CompletableFuture<ServerReport> ask(
-      ChannelPool channels, String server, String address) {
+      ChannelPool channels, String server, ServerTarget target) {
     Answer answer = new Answer(server, new CompletableFuture<>());
-    try {
-      EnforcerGrpc.newStub(channels.channel(address))
-          .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-          .describe(DescribeRequest.getDefaultInstance(), answer);
-    } catch (IllegalArgumentException e) {
-      answer.report.complete(new ServerReport.Unverified(server, "has no valid address"));
-    }
+    EnforcerGrpc.newStub(channels.channel(target))
+        .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .describe(DescribeRequest.getDefaultInstance(), answer);
     return answer.report;
   }
 

@@ -7,6 +7,7 @@ import io.rutile.importer.ReplicaFiles;
 import io.rutile.proto.importsstpb.ImportSSTGrpc;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.importsstpb.UploadRequest;
+import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.rpc.channel.UploadStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -56,14 +57,14 @@ final class GrpcReplicaFiles implements ReplicaFiles {
         .resolve()
         .apply(storeId)
         .thenAcceptAsync(
-            address -> {
+            target -> {
               try {
-                if (!has(address, meta)) {
+                if (!has(target, meta)) {
                   LOG.atInfo()
                       .addKeyValue("store_id", storeId)
                       .addKeyValue("path", file)
                       .log("sending SST file to a replica that lacks it");
-                  send(address, meta, file);
+                  send(target, meta, file);
                 }
               } catch (IOException | ExecutionException | TimeoutException e) {
                 peers.invalidate().accept(storeId);
@@ -76,9 +77,9 @@ final class GrpcReplicaFiles implements ReplicaFiles {
             executor);
   }
 
-  private boolean has(String address, SSTMeta meta)
+  private boolean has(ServerTarget target, SSTMeta meta)
       throws InterruptedException, ExecutionException, TimeoutException {
-    try (UploadStream<UploadRequest> probe = open(address, PROBE_TIMEOUT)) {
+    try (UploadStream<UploadRequest> probe = open(target, PROBE_TIMEOUT)) {
       probe.send(header(meta, WRONG_CRC));
       probe.finish(PROBE_TIMEOUT);
     } catch (ExecutionException e) {
@@ -93,10 +94,10 @@ final class GrpcReplicaFiles implements ReplicaFiles {
     return false;
   }
 
-  private void send(String address, SSTMeta meta, Path file)
+  private void send(ServerTarget target, SSTMeta meta, Path file)
       throws IOException, InterruptedException, ExecutionException, TimeoutException {
     int crc = crc32(file);
-    try (UploadStream<UploadRequest> upload = open(address, SEND_TIMEOUT);
+    try (UploadStream<UploadRequest> upload = open(target, SEND_TIMEOUT);
         InputStream in = files.read(file)) {
       upload.send(header(meta, crc));
       for (byte[] chunk = in.readNBytes(CHUNK_BYTES);
@@ -120,11 +121,11 @@ final class GrpcReplicaFiles implements ReplicaFiles {
     return UploadRequest.newBuilder().setMeta(meta.toBuilder().setCrc32(crc32)).build();
   }
 
-  private UploadStream<UploadRequest> open(String address, Duration timeout) {
+  private UploadStream<UploadRequest> open(ServerTarget target, Duration timeout) {
     return new UploadStream<>(
         peers
             .channels()
-            .channel(address)
+            .channel(target)
             .newCall(ImportSSTGrpc.getUploadMethod(), CallOptions.DEFAULT),
         timeout);
   }

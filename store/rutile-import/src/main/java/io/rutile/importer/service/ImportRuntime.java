@@ -7,6 +7,7 @@ import io.rutile.engine.api.DataFiles;
 import io.rutile.importer.Importer;
 import io.rutile.importer.ReplicaFiles;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -34,7 +35,7 @@ public final class ImportRuntime implements AutoCloseable {
    */
   public record Peers(
       ChannelPool channels,
-      LongFunction<CompletableFuture<String>> resolve,
+      LongFunction<CompletableFuture<ServerTarget>> resolve,
       LongConsumer invalidate) {}
 
   public ReplicaFiles replicaFiles(Peers peers, DataFiles files) {

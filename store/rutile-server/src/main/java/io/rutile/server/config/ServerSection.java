@@ -1,5 +1,6 @@
 package io.rutile.server.config;
 
+import io.rutile.base.config.ConfigException;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
@@ -87,7 +88,15 @@ public record ServerSection(
    * Refuses addresses that others would be told and cannot use. A status address needs no advice:
    * its host is that of the store.
    */
-  void requireReachable() {
+  void requireReachable(boolean tls) {
+    String advertised = advertiseAddr.isEmpty() ? addr : advertiseAddr;
+    if (tls && advertised.contains("_")) {
+      throw new ConfigException(
+          "cannot advertise \""
+              + advertised
+              + "\" with TLS: certificates cannot name a host with an underscore;"
+              + " set server.advertise-addr to another name");
+    }
     if (advertiseAddr.isEmpty()) {
       Addresses.requireReachable("server.addr", addr, "server.advertise-addr");
     } else {

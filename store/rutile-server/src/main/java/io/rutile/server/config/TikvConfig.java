@@ -158,7 +158,7 @@ public record TikvConfig(
   private static TikvConfig complete(
       Draft<TikvConfig> file, Map<String, String> items, Machine machine) {
     Draft<TikvConfig> draft = withRegionLimits(file.with(items));
-    draft.config().server.requireReachable();
+    draft.config().server.requireReachable(draft.config().security.tls().isPresent());
     RegionLimits.requirePartsFit(draft.config().raftstore.split());
     return draft.complete(draft.config().derived(machine, draft.open()));
   }

@@ -1,8 +1,8 @@
 package io.rutile.server.join;
 
+import io.rutile.rpc.channel.HostPort;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -33,7 +33,7 @@ final class JsonPage {
     String scheme = tls == null ? "http://" : "https://";
     String url = (address.contains("://") ? address : scheme + address) + path;
     try (HttpClient client = builder.build()) {
-      HttpRequest request = HttpRequest.newBuilder(URI.create(url)).timeout(PATIENCE).build();
+      HttpRequest request = HttpRequest.newBuilder(HostPort.httpUri(url)).timeout(PATIENCE).build();
       HttpResponse<String> page = client.send(request, BodyHandlers.ofString());
       if (page.statusCode() != OK) {
         throw new IOException("unexpected HTTP status " + page.statusCode());

@@ -10,13 +10,13 @@ import io.rutile.proto.deadlock.DeadlockResponse;
 import io.rutile.proto.deadlock.WaitForEntry;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.txn.deadlock.DeadlockTransport;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,8 +49,8 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
     Stream stream = new Stream(listener);
     pd.getRegion(SMALLEST_KEY)
         .thenApply(GrpcDeadlockTransport::leaderStore)
-        .thenCompose(
-            storeId -> addresses.of(storeId).thenApply(address -> stream.connect(storeId, address)))
+        .thenCompose(addresses::of)
+        .thenAccept(stream::connect)
         .whenComplete((connected, failure) -> {
           if (failure != null) {
             LOG.debug("failed to find the deadlock detector leader", failure);
@@ -88,13 +88,12 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
       this.listener = listener;
     }
 
-    synchronized CompletableFuture<Void> connect(long store, String address) {
-      storeId = store;
+    synchronized void connect(ServerTarget target) {
+      storeId = target.storeId();
       if (!ended) {
-        DeadlockGrpc.newStub(channels.channel(address)).detect(this);
+        DeadlockGrpc.newStub(channels.channel(target)).detect(this);
         sendWaiting();
       }
-      return CompletableFuture.completedFuture(null);
     }
 
     private synchronized void sendWaiting() {

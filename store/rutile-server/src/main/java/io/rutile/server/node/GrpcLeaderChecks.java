@@ -7,6 +7,7 @@ import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
 import io.rutile.proto.kvrpcpb.CheckLeaderResponse;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.server.resolvedts.LeaderChecks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,14 +28,14 @@ final class GrpcLeaderChecks implements LeaderChecks {
 
   @Override
   public CompletionStage<CheckLeaderResponse> ask(long storeId, CheckLeaderRequest request) {
-    return addresses.of(storeId).thenCompose(address -> call(storeId, address, request));
+    return addresses.of(storeId).thenCompose(target -> call(target, request));
   }
 
   private CompletableFuture<CheckLeaderResponse> call(
-      long storeId, String address, CheckLeaderRequest request) {
+      ServerTarget target, CheckLeaderRequest request) {
     CompletableFuture<CheckLeaderResponse> result = new CompletableFuture<>();
     Futures.addCallback(
-        TikvGrpc.newFutureStub(channels.channel(address))
+        TikvGrpc.newFutureStub(channels.channel(target))
             .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .checkLeader(request),
         new FutureCallback<>() {
@@ -45,7 +46,7 @@ final class GrpcLeaderChecks implements LeaderChecks {
 
           @Override
           public void onFailure(Throwable failure) {
-            addresses.suspect(storeId);
+            addresses.suspect(target.storeId());
             result.completeExceptionally(failure);
           }
         },

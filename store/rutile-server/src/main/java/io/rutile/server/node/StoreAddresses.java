@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.store.pd.PdGateway;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -11,22 +12,22 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class StoreAddresses {
   private final PdGateway pd;
-  private final Map<Long, String> known = new ConcurrentHashMap<>();
+  private final Map<Long, ServerTarget> known = new ConcurrentHashMap<>();
 
   StoreAddresses(PdGateway pd) {
     this.pd = pd;
   }
 
-  /** {@code host:port} of the store. */
-  CompletableFuture<String> of(long storeId) {
-    String address = known.get(storeId);
-    if (address != null) {
-      return CompletableFuture.completedFuture(address);
+  CompletableFuture<ServerTarget> of(long storeId) {
+    ServerTarget cached = known.get(storeId);
+    if (cached != null) {
+      return CompletableFuture.completedFuture(cached);
     }
     return pd.store(storeId)
         .thenApply(store -> {
-          known.put(storeId, store.getAddress());
-          return store.getAddress();
+          ServerTarget target = new ServerTarget(pd.clusterId(), storeId, store.getAddress());
+          known.put(storeId, target);
+          return target;
         })
         .toCompletableFuture();
   }

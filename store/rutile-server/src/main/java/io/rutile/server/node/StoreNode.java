@@ -23,6 +23,7 @@ import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.Gzip;
+import io.rutile.rpc.channel.IdentityCheck;
 import io.rutile.rpc.http.HttpServer;
 import io.rutile.rpc.http.Router;
 import io.rutile.rpc.netty.EventLoops;
@@ -49,7 +50,6 @@ import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.StoreIdentity;
 import io.rutile.store.StoreOptions;
-import io.rutile.store.transport.ClusterIdHeader;
 import io.rutile.store.transport.GrpcRaftTransport;
 import io.rutile.txn.groups.BackgroundQuota;
 import io.rutile.txn.pool.TaskPools;
@@ -119,7 +119,7 @@ public final class StoreNode implements AutoCloseable {
   private String address = "";
   private String statusAddress = "";
   private String version = TIKV_VERSION;
-  private long storeId;
+  private volatile long storeId;
   private volatile long clusterId;
 
   private StoreNode(LiveConfig live, Fatal fatal) {
@@ -264,7 +264,7 @@ public final class StoreNode implements AutoCloseable {
     BackgroundQuota quota = storage.resourceGroups().quota();
     opened(new BackgroundPacing(metrics, live, data.engine(), transport, quota).start(clock));
     dashboard.bind(activity(store, movement));
-    knownStores.bind(gateway::allStores);
+    knownStores.bind(clusterId, gateway::allStores);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
     serving.set(store);
     LOG.atInfo()
@@ -403,7 +403,7 @@ public final class StoreNode implements AutoCloseable {
             .direct(TikvGrpc.getBatchRaftMethod())
             .direct(LivenessGrpc.getHeartbeatsMethod())
             .notServingYet()
-            .interceptor(new ClusterIdHeader(() -> clusterId))
+            .interceptor(new IdentityCheck(() -> clusterId, () -> storeId))
             .interceptor(
                 StoreServices.forwarding(
                     endpoint.advertisedAt(endpoint.port()),

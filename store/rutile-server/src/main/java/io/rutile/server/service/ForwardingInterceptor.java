@@ -9,6 +9,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.rpc.server.CallProxy;
 import io.rutile.rpc.server.DeferredListener;
 import java.util.Set;
@@ -63,14 +64,14 @@ final class ForwardingInterceptor implements ServerInterceptor {
     DeferredListener<Q> listener = new DeferredListener<>();
     Context context = Context.current(); // carries the deadline to the onward call
     stores
-        .contains(target)
+        .find(target)
         .whenComplete((known, failure) -> {
           if (failure != null) {
             refuse(call, Status.UNAVAILABLE, target, "the store list is not available from PD");
-          } else if (!known) {
+          } else if (known.isEmpty()) {
             refuse(call, Status.INVALID_ARGUMENT, target, "it is not a store of this cluster");
           } else {
-            context.run(() -> listener.handTo(forward(call, headers, target)));
+            context.run(() -> listener.handTo(forward(call, headers, known.get())));
           }
         });
     return listener;
@@ -84,14 +85,9 @@ final class ForwardingInterceptor implements ServerInterceptor {
   }
 
   private <Q, R> ServerCall.Listener<Q> forward(
-      ServerCall<Q, R> call, Metadata headers, String target) {
+      ServerCall<Q, R> call, Metadata headers, ServerTarget target) {
     int connection = Math.floorMod(turns.getAndIncrement(), connectionsPerAddress);
-    try {
-      return CallProxy.start(call, headers, channels.channel(target, connection));
-    } catch (IllegalArgumentException e) {
-      refuse(call, Status.INVALID_ARGUMENT, target, "the address is malformed");
-      return new ServerCall.Listener<>() {};
-    }
+    return CallProxy.start(call, headers, channels.channel(target, "forward-" + connection));
   }
 
   private static void refuse(ServerCall<?, ?> call, Status status, String target, String reason) {

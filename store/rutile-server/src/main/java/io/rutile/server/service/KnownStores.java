@@ -5,8 +5,10 @@ import io.rutile.base.clock.Timers;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +17,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether an address belongs to a store of this cluster, according to PD.
+ * Tells which store of this cluster an address belongs to, according to PD.
  *
  * <p>A known address is answered from the cache, even when PD is unreachable, since forwarding
  * exists for network partitions; an old cache is refreshed in the background. An unknown address
@@ -26,18 +28,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KnownStores {
   static final long LOOKUP_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Clock clock;
   private final Timers timers;
+  private volatile long clusterId;
   private volatile Supplier<CompletionStage<List<Store>>> source =
       () -> CompletableFuture.failedFuture(new IllegalStateException("the store is starting"));
 
   // Guarded by this.
-  private Set<String> addresses = Set.of();
+  private Map<String, ServerTarget> addresses = Map.of();
   private long refreshedNanos;
   private boolean busy;
-  private @Nullable CompletableFuture<Set<String>> nextLookup;
+  private @Nullable CompletableFuture<Map<String, ServerTarget>> nextLookup;
 
   public KnownStores(Clock clock, Timers timers) {
     this.clock = clock;
@@ -45,25 +48,26 @@ public final class KnownStores {
   }
 
   /** Connects to PD, which a store does only after it has opened its port. */
-  public void bind(Supplier<CompletionStage<List<Store>>> allStores) {
+  public void bind(long clusterId, Supplier<CompletionStage<List<Store>>> allStores) {
+    this.clusterId = clusterId;
     source = allStores;
   }
 
   /** Fails if the address is not cached and PD cannot be asked. */
-  CompletableFuture<Boolean> contains(String address) {
-    CompletableFuture<Boolean> answer;
+  CompletableFuture<Optional<ServerTarget>> find(String address) {
+    CompletableFuture<Optional<ServerTarget>> answer;
     synchronized (this) {
-      boolean known = addresses.contains(address);
-      if (known && clock.monotonicNanos() - refreshedNanos < MAX_AGE_NANOS) {
-        return CompletableFuture.completedFuture(true);
+      Optional<ServerTarget> known = Optional.ofNullable(addresses.get(address));
+      if (known.isPresent() && clock.monotonicNanos() - refreshedNanos < MAX_AGE_NANOS) {
+        return CompletableFuture.completedFuture(known);
       }
       if (nextLookup == null) {
         nextLookup = new CompletableFuture<>();
       }
       answer =
-          known
-              ? CompletableFuture.completedFuture(true)
-              : nextLookup.thenApply(found -> found.contains(address));
+          known.isPresent()
+              ? CompletableFuture.completedFuture(known)
+              : nextLookup.thenApply(found -> Optional.ofNullable(found.get(address)));
       if (busy) {
         return answer;
       }
@@ -74,7 +78,7 @@ public final class KnownStores {
   }
 
   private void lookUp() {
-    CompletableFuture<Set<String>> waiting = takeNextLookup();
+    CompletableFuture<Map<String, ServerTarget>> waiting = takeNextLookup();
     if (waiting == null) {
       return;
     }
@@ -91,19 +95,26 @@ public final class KnownStores {
         });
   }
 
-  private synchronized @Nullable CompletableFuture<Set<String>> takeNextLookup() {
-    CompletableFuture<Set<String>> waiting = nextLookup;
+  private synchronized @Nullable CompletableFuture<Map<String, ServerTarget>> takeNextLookup() {
+    CompletableFuture<Map<String, ServerTarget>> waiting = nextLookup;
     nextLookup = null;
     busy = waiting != null;
     return waiting;
   }
 
-  private synchronized Set<String> remember(List<Store> stores) {
+  private synchronized Map<String, ServerTarget> remember(List<Store> stores) {
     addresses =
         stores.stream()
             .filter(store -> store.getState() != StoreState.Tombstone)
-            .map(store -> ChannelPool.withoutScheme(store.getAddress()))
-            .collect(Collectors.toUnmodifiableSet());
+            .map(store ->
+                new ServerTarget(
+                    clusterId, store.getId(), ChannelPool.withoutScheme(store.getAddress())))
+            // A replacement shares its address with the store that is being removed.
+            .collect(
+                Collectors.toUnmodifiableMap(
+                    ServerTarget::address,
+                    target -> target,
+                    (a, b) -> a.storeId() > b.storeId() ? a : b));
     refreshedNanos = clock.monotonicNanos();
     return addresses;
   }

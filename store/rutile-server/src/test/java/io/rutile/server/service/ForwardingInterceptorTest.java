@@ -28,6 +28,7 @@ import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.IdentityCheck;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -52,7 +53,12 @@ class ForwardingInterceptorTest {
   @BeforeEach
   void start() throws Exception {
     far =
-        listener().addTransportFilter(new Counting()).addService(new Named("far")).build().start();
+        listener()
+            .addTransportFilter(new Counting())
+            .addService(new Named("far"))
+            .intercept(new IdentityCheck(() -> 7, () -> 2))
+            .build()
+            .start();
     near =
         listener()
             .addService(new Named("near"))
@@ -61,7 +67,7 @@ class ForwardingInterceptorTest {
             .build()
             .start();
     members.add(Store.newBuilder().setAddress(address(far)).build());
-    stores.bind(() -> CompletableFuture.supplyAsync(() -> List.copyOf(members)));
+    stores.bind(7, () -> CompletableFuture.supplyAsync(() -> List.copyOf(members)));
     channel = NettyChannelBuilder.forTarget(address(near)).usePlaintext().build();
   }
 
@@ -120,6 +126,13 @@ class ForwardingInterceptorTest {
       assertThat(to(target).rawGet(RawGetRequest.getDefaultInstance()).getError())
           .isEqualTo("near");
     }
+  }
+
+  @Test
+  void anotherStoreAtTheTargetAddressRefusesTheCall() {
+    members.set(0, members.getFirst().toBuilder().setId(3).build());
+    assertThatThrownBy(() -> to(address(far)).rawGet(RawGetRequest.getDefaultInstance()))
+        .hasMessage("UNAVAILABLE: store ID mismatch: expected 3, reached 2");
   }
 
   @Test

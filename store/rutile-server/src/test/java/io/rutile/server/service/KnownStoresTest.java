@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreState;
+import io.rutile.rpc.channel.ServerTarget;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,16 +24,18 @@ class KnownStoresTest {
 
   @BeforeEach
   void bind() {
-    stores.bind(() -> {
-      lookups.add(new CompletableFuture<>());
-      return lookups.getLast();
-    });
+    stores.bind(
+        7,
+        () -> {
+          lookups.add(new CompletableFuture<>());
+          return lookups.getLast();
+        });
   }
 
   @Test
   void aStoreThatJoinsDuringALookupIsFoundByTheNextOne() {
-    CompletableFuture<Boolean> first = stores.contains("a:1");
-    CompletableFuture<Boolean> joined = stores.contains("b:1");
+    CompletableFuture<Boolean> first = contains("a:1");
+    CompletableFuture<Boolean> joined = contains("b:1");
     lookups.getLast().complete(List.of(A));
     assertThat(first).isCompletedWithValue(true);
     assertThat(joined).isNotDone();
@@ -43,7 +47,7 @@ class KnownStoresTest {
   @Test
   void anyNumberOfUnknownAddressesShareOneLookup() {
     List<CompletableFuture<Boolean>> answers =
-        IntStream.range(0, 1000).mapToObj(i -> stores.contains("c:" + i)).toList();
+        IntStream.range(0, 1000).mapToObj(i -> contains("c:" + i)).toList();
     lookups.getLast().complete(List.of(A));
     timers.advanceNanos(KnownStores.LOOKUP_PAUSE_NANOS);
     lookups.getLast().complete(List.of(A));
@@ -54,21 +58,34 @@ class KnownStoresTest {
 
   @Test
   void aStoreStaysKnownWhilePdIsDownAndIsForgottenOnceRemoved() {
-    CompletableFuture<Boolean> first = stores.contains("a:1");
+    CompletableFuture<Boolean> first = contains("a:1");
     lookups.getLast().complete(List.of(A));
     assertThat(first).isCompletedWithValue(true);
     timers.advanceNanos(KnownStores.MAX_AGE_NANOS);
-    CompletableFuture<Boolean> unknown = stores.contains("b:1");
+    CompletableFuture<Boolean> unknown = contains("b:1");
     lookups.getLast().completeExceptionally(new IllegalStateException("PD is down"));
     assertThat(unknown).isCompletedExceptionally();
-    assertThat(stores.contains("a:1")).isCompletedWithValue(true);
+    assertThat(contains("a:1")).isCompletedWithValue(true);
 
     timers.advanceNanos(KnownStores.LOOKUP_PAUSE_NANOS);
     List<Store> removed = List.of(A.toBuilder().setState(StoreState.Tombstone).build());
     lookups.getLast().complete(removed);
     timers.advanceNanos(KnownStores.LOOKUP_PAUSE_NANOS);
-    CompletableFuture<Boolean> last = stores.contains("a:1");
+    CompletableFuture<Boolean> last = contains("a:1");
     lookups.getLast().complete(removed);
     assertThat(last).isCompletedWithValue(false);
+  }
+
+  @Test
+  void aReplacementOwnsTheAddressOfItsPredecessor() {
+    var found = stores.find("a:1");
+    lookups
+        .getLast()
+        .complete(List.of(A.toBuilder().setId(9).build(), A.toBuilder().setId(4).build()));
+    assertThat(found.join()).contains(new ServerTarget(7, 9, "a:1"));
+  }
+
+  private CompletableFuture<Boolean> contains(String address) {
+    return stores.find(address).thenApply(Optional::isPresent);
   }
 }

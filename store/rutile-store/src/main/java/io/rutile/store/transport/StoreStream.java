@@ -13,6 +13,7 @@ import io.rutile.base.clock.Timers;
 import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.DirectSender;
+import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.store.pd.PdGateway;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,8 @@ abstract class StoreStream<F extends MessageLite, R> {
   /** The shortest backoff, and the time for which a stream must last to end an outage. */
   private static final long STEP_NANOS = 200_000_000L;
 
-  private static final int BACKOFF_STEPS_MAX = 16;
+  /** Short, because finding a store at a new IP address takes two attempts. */
+  private static final int BACKOFF_STEPS_MAX = 5;
 
   /** What streams need to connect; all of it belongs to the caller. */
   record Dialer(ChannelPool channels, PdGateway pd, Timers timers) {}
@@ -155,11 +157,11 @@ abstract class StoreStream<F extends MessageLite, R> {
 
   /** The connection that all calls to the address share. */
   final Channel sharedChannel(String address) {
-    return namingCluster(dialer.channels().channel(address));
+    return dialer.channels().channel(target(address));
   }
 
-  private Channel namingCluster(Channel channel) {
-    return ClusterIdHeader.attach(channel, dialer.pd().clusterId());
+  private ServerTarget target(String address) {
+    return new ServerTarget(dialer.pd().clusterId(), storeId, address);
   }
 
   /** Where a store listens to others. */
@@ -180,21 +182,19 @@ abstract class StoreStream<F extends MessageLite, R> {
   private void connect() {
     state = State.CONNECTING;
     store()
-        .whenComplete((store, failure) -> {
-          if (failure == null) {
-            open(store);
-          } else {
+        .thenAccept(this::open)
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
             fail(
                 Status.UNAVAILABLE.withDescription(
-                    "failed to resolve the store address through PD: " + failure.getMessage()));
+                    "failed to look up or connect to the store: " + failure.getMessage()));
           }
         });
   }
 
   private void open(Store store) {
     String address = addressOf(store);
-    String use = method.getBareMethodName() + "-" + storeId;
-    Channel own = namingCluster(dialer.channels().channel(address, use));
+    Channel own = dialer.channels().channel(target(address), method.getFullMethodName());
     Call opened = new Call(address, own.newCall(method, CallOptions.DEFAULT));
     ClientCalls.asyncClientStreamingCall(opened.grpc, opened);
     synchronized (this) {

@@ -95,9 +95,20 @@ class StoreLinkTest {
       for (int attempt = 0; attempt < 7; attempt++) {
         backoffs.add(millisUntilAttempt(link, timers));
       }
-      assertThat(backoffs).containsExactly(0, 200, 400, 800, 1_600, 3_200, 3_200);
+      assertThat(backoffs).containsExactly(0, 200, 400, 800, 1_000, 1_000, 1_000);
       link.onHeard();
       assertThat(millisUntilAttempt(link, timers)).isEqualTo(200);
+      assertThat(reported).containsExactly(1L);
+    }
+  }
+
+  @Test
+  void anExceptionWhileOpeningIsAFailedAttempt() {
+    List<Long> reported = new ArrayList<>();
+    PdGateway broken = pd(CompletableFuture.completedFuture(null));
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
+      var dialer = new StoreStream.Dialer(channels, broken, new ManualTimers(0));
+      new StoreLink(1, dialer, () -> 256, reported::add).send(List.of(large));
       assertThat(reported).containsExactly(1L);
     }
   }

@@ -2,8 +2,8 @@ package io.rutile.bench.load;
 
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.metapb.Store;
+import io.rutile.rpc.channel.HostPort;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -49,7 +49,7 @@ final class ProcessorTime implements DoubleSupplier {
   private double secondsOf(String address) {
     try {
       HttpRequest request =
-          HttpRequest.newBuilder(URI.create("http://" + address + "/metrics"))
+          HttpRequest.newBuilder(HostPort.httpUri("http://" + address + "/metrics"))
               .timeout(PATIENCE)
               .build();
       String page = client.send(request, HttpResponse.BodyHandlers.ofString()).body();

@@ -1,5 +1,6 @@
 package io.rutile.cli.pdctl;
 
+import io.rutile.rpc.channel.HostPort;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -53,11 +54,12 @@ record HttpCall(int status, String body) {
 
   private static Socket connected(URI url, @Nullable SSLContext tls) throws IOException {
     boolean secure = url.getScheme().equals("https");
-    int port = url.getPort() >= 0 ? url.getPort() : secure ? 443 : 80;
+    HostPort server = HostPort.parse(url.getRawAuthority().replaceFirst(".*@", ""));
+    int port = server.port() >= 0 ? server.port() : secure ? 443 : 80;
     Socket plain = new Socket();
     try {
-      plain.connect(new InetSocketAddress(url.getHost(), port), CONNECT_MILLIS);
-      return secure ? encrypted(plain, url.getHost(), port, tls) : plain;
+      plain.connect(new InetSocketAddress(server.host(), port), CONNECT_MILLIS);
+      return secure ? encrypted(plain, server.host(), port, tls) : plain;
     } catch (IOException | RuntimeException e) {
       plain.close();
       throw e;

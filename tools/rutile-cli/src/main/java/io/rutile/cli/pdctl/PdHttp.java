@@ -3,6 +3,7 @@ package io.rutile.cli.pdctl;
 import io.rutile.base.text.Causes;
 import io.rutile.base.text.Texts;
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.rpc.channel.HostPort;
 import io.rutile.rpc.http.IndentedJson;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.io.IOException;
@@ -118,10 +119,11 @@ public final class PdHttp implements AutoCloseable {
   private static URI url(String address, String path) {
     try {
       URI url = new URI(address + path);
-      if (url.getHost() != null && url.getScheme().matches("https?")) {
+      if (address.matches("https?://.+")) {
+        HostPort.parse(address.replaceFirst("//.*@", "//"));
         return url;
       }
-    } catch (URISyntaxException e) {
+    } catch (URISyntaxException | IllegalArgumentException e) {
       // Said below, since the whole text explains it better than a position in it.
     }
     throw new PdCtlException("invalid PD address: " + address);

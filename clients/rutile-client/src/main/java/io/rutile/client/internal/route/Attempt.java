@@ -12,6 +12,8 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.rpc.channel.CallFailures;
+import io.rutile.rpc.channel.ServerTarget;
+import io.rutile.rpc.channel.WrongServerException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -68,10 +70,13 @@ final class Attempt<Q extends MessageLite, A> {
     }
     // Patience grows with the request's age, in case it is PD that is out of date.
     nextCheckNanos = now + Math.max(STALLED_NANOS, now - backoff.startNanos());
-    Call<A> call = cluster.transport().send(address, rpc, request);
+    ServerTarget store = new ServerTarget(cluster.pd().clusterId(), storeId(), address);
+    Call<A> call = cluster.transport().send(store, rpc, request);
     cluster.watchdog().watch(nowNanos -> poll(call, nowNanos));
     return call.handle((response, failure) ->
-            failure == null ? onResponse(response) : onFailure(address, call.sent(), failure))
+            failure == null
+                ? onResponse(store, response)
+                : onFailure(address, call.sent(), failure))
         .thenCompose(Function.identity());
   }
 
@@ -103,10 +108,14 @@ final class Attempt<Q extends MessageLite, A> {
     return leader.getStoreId() != storeId();
   }
 
-  private CompletableFuture<Optional<A>> onResponse(A response) {
+  private CompletableFuture<Optional<A>> onResponse(ServerTarget store, A response) {
     Error error = rpc.regionError(response);
     if (error == null) {
       return Futures.finish(response);
+    }
+    if (error.hasStoreNotMatch()) { // from TiKV, which ignores the identity headers
+      router.cluster().channels().onWrongServer(store, error.getMessage());
+      router.cluster().transport().retireStream(store);
     }
     // TiKV also answers StaleCommand for a proposal that the next leader may still commit.
     if (error.hasUndeterminedResult()
@@ -136,7 +145,7 @@ final class Attempt<Q extends MessageLite, A> {
     } else {
       router.regions().unreachable(route);
     }
-    return sent
+    return sent && !WrongServerException.caused(failure)
         ? onUnanswered(reason, failure)
         : Futures.retryAfter(backoff.pauseForLeader(reason, failure));
   }

@@ -42,6 +42,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   private long lastId;
   private boolean flushScheduled;
   private boolean answered;
+  private volatile boolean retired;
   private volatile @Nullable Status closedWith;
 
   private BatchStream(Channel channel, Executor sender) {
@@ -58,6 +59,25 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
 
   boolean isOpen() {
     return closedWith == null;
+  }
+
+  /** Closes the stream as soon as no command is waiting, so that none becomes undetermined. */
+  void retire() {
+    retired = true;
+    closeIfDrained();
+  }
+
+  private void closeIfDrained() {
+    if (!retired) {
+      return;
+    }
+    synchronized (this) {
+      if (closedWith != null || !queued.isEmpty() || !inFlight.isEmpty()) {
+        return;
+      }
+      closedWith = Status.UNAVAILABLE.withDescription("reconnecting");
+    }
+    sender.execute(() -> call.cancel("reconnecting", null));
   }
 
   <Q, A> Call<A> send(Rpc.Slot<Q, A> slot, Q request) {
@@ -131,6 +151,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
         command.answer(message.getResponses(i));
       }
     }
+    closeIfDrained();
   }
 
   @Override
@@ -195,6 +216,7 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
         inFlight.remove(id);
       }
       fail(Status.CANCELLED.withDescription(reason));
+      closeIfDrained();
     }
   }
 }

@@ -2,6 +2,7 @@ package io.rutile.client.internal.rpc;
 
 import com.google.protobuf.MessageLite;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.rpc.netty.EventLoops;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,7 +18,7 @@ public final class BatchTransport implements Transport {
   private final ChannelPool channels;
   private final EventLoops loops;
   private final Transport unary;
-  private final Map<String, BatchStream> streams = new ConcurrentHashMap<>();
+  private final Map<ServerTarget, BatchStream> streams = new ConcurrentHashMap<>();
 
   public BatchTransport(ChannelPool channels, EventLoops loops) {
     this.channels = channels;
@@ -26,23 +27,31 @@ public final class BatchTransport implements Transport {
   }
 
   @Override
-  public <Q extends MessageLite, A> Call<A> send(String address, Rpc<Q, A> rpc, Q request) {
+  public <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request) {
     Rpc.Slot<Q, A> slot = rpc.slot();
     return slot == null || request.getSerializedSize() > BATCHED_BYTES_MAX
-        ? unary.send(address, rpc, request)
-        : stream(address).send(slot, request);
+        ? unary.send(store, rpc, request)
+        : stream(store).send(slot, request);
   }
 
-  private BatchStream stream(String address) {
-    BatchStream stream = streams.get(address);
+  @Override
+  public void retireStream(ServerTarget store) {
+    BatchStream stream = streams.remove(store);
+    if (stream != null) {
+      stream.retire();
+    }
+  }
+
+  private BatchStream stream(ServerTarget store) {
+    BatchStream stream = streams.get(store);
     if (stream != null && stream.isOpen()) {
       return stream;
     }
     return streams.compute(
-        address,
+        store,
         (key, current) ->
             current != null && current.isOpen()
                 ? current
-                : BatchStream.open(channels.channel(address), loops.group().next()));
+                : BatchStream.open(channels.channel(store), loops.group().next()));
   }
 }

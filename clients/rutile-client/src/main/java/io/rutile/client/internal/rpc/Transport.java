@@ -1,8 +1,17 @@
 package io.rutile.client.internal.rpc;
 
 import com.google.protobuf.MessageLite;
+import io.rutile.rpc.channel.ServerTarget;
 
 /** Sends a request to a store without blocking. Safe for use by any thread. */
 public interface Transport {
-  <Q extends MessageLite, A> Call<A> send(String address, Rpc<Q, A> rpc, Q request);
+  <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request);
+
+  /** Sends to whichever store is at the address. */
+  default <Q extends MessageLite, A> Call<A> send(String address, Rpc<Q, A> rpc, Q request) {
+    return send(new ServerTarget(0, 0, address), rpc, request);
+  }
+
+  /** Keeps further requests off any stream that is open to the store. */
+  default void retireStream(ServerTarget store) {}
 }

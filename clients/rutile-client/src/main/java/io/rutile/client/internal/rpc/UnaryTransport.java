@@ -9,12 +9,13 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 
 /** One gRPC call for each request. It holds no state, so it needs no closing. */
 public record UnaryTransport(ChannelPool channels) implements Transport {
   @Override
-  public <Q extends MessageLite, A> Call<A> send(String address, Rpc<Q, A> rpc, Q request) {
-    return new UnaryCall<>(channels.channel(address), rpc.method(), request);
+  public <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request) {
+    return new UnaryCall<>(channels.channel(store), rpc.method(), request);
   }
 
   private static final class UnaryCall<Q, A> extends Call<A> {

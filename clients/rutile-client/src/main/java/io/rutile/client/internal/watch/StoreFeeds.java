@@ -3,11 +3,11 @@ package io.rutile.client.internal.watch;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.rutile.client.internal.route.Backoff;
-import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.txn.SafePoint;
+import io.rutile.rpc.channel.ServerTarget;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class StoreFeeds implements Feeds {
   private final SafePoint safePoint;
   private final AbandonedLocks locks;
   private final Executor thread;
-  private final Map<String, StoreStream> streams = new HashMap<>();
+  private final Map<ServerTarget, StoreStream> streams = new HashMap<>();
   private @Nullable CompletableFuture<Long> nextSafePoint;
   private CompletableFuture<Long> lastSafePoint = completedFuture(0L);
 
@@ -91,18 +91,18 @@ final class StoreFeeds implements Feeds {
     streams.values().removeIf(StoreStream::isClosed);
   }
 
-  private StoreStream openStream(String address) {
-    Cluster cluster = router.cluster();
-    return new StoreStream(cluster.channels().channel(address), cluster.pd().clusterId(), thread);
+  private StoreStream openStream(ServerTarget store) {
+    return new StoreStream(router.cluster().channels().channel(store), store.clusterId(), thread);
   }
 
   private final class StoreLeader implements Leader {
     private final Route route;
-    private final String address;
+    private final ServerTarget store;
 
     StoreLeader(Route route, String address) {
       this.route = route;
-      this.address = address;
+      this.store =
+          new ServerTarget(router.cluster().pd().clusterId(), route.leader().getStoreId(), address);
     }
 
     @Override
@@ -130,14 +130,14 @@ final class StoreFeeds implements Feeds {
         long requestId, byte[] start, byte[] end, long checkpointTs, Listener listener) {
       StoreStream stream =
           streams.compute(
-              address, (key, open) -> open == null || open.isClosed() ? openStream(address) : open);
+              store, (key, open) -> open == null || open.isClosed() ? openStream(store) : open);
       RegionFeed feed =
           new RegionFeed(
               new RegionFeed.Target(route, stream, requestId, start, end),
               router,
               locks,
               listener,
-              () -> openStream(address));
+              () -> openStream(store));
       feed.register(checkpointTs);
       return feed;
     }
