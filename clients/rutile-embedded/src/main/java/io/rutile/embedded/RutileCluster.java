@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Data lies in a temporary directory, which {@link #close} removes. Safe for any thread.
+ * <p>Data lies in a temporary directory, which {@link #close} removes. A cluster that is still open
+ * when the JVM shuts down is closed then. Safe for any thread.
  */
 public final class RutileCluster implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RutileCluster.class);
@@ -35,6 +36,8 @@ public final class RutileCluster implements AutoCloseable {
   private final Map<String, String> settings;
   private final List<StoreNode> stores = new ArrayList<>();
   private final PdServer pd;
+  private final Thread shutdownHook = new Thread(this::close, "rutile-embedded-shutdown");
+  private boolean closed;
 
   /** Stores so far, those that stopped included. */
   private int started;
@@ -62,8 +65,10 @@ public final class RutileCluster implements AutoCloseable {
     if (stores < 1) {
       throw new IllegalArgumentException("a cluster needs at least one store, got " + stores);
     }
+    LocalStore.leaveExitToHost();
     RutileCluster cluster = new RutileCluster(Map.copyOf(settings));
     try {
+      Runtime.getRuntime().addShutdownHook(cluster.shutdownHook);
       for (int i = 0; i < stores; i++) {
         cluster.addStore();
       }
@@ -119,9 +124,18 @@ public final class RutileCluster implements AutoCloseable {
   /** Stops all servers and deletes their data. */
   @Override
   public synchronized void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
     stores.forEach(StoreNode::close);
     stores.clear();
     pd.close();
     Directories.delete(directory);
+    try {
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
+    } catch (IllegalStateException shuttingDown) {
+      // The hook has already started.
+    }
   }
 }

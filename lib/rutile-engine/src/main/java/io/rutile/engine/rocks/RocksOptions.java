@@ -5,6 +5,7 @@ import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.rocks.ffi.BackgroundErrors;
 import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
+import io.rutile.engine.rocks.ffi.ExitHandler;
 import io.rutile.engine.rocks.ffi.NativeCompactionFilters;
 import io.rutile.engine.rocks.ffi.RowPrefix;
 import io.rutile.engine.rocks.scan.BlockReader;
@@ -89,6 +90,7 @@ final class RocksOptions implements AutoCloseable {
     for (Cf cf : Cf.values()) {
       families.put(cf, family(config.of(cf), cf == Cf.WRITE, filters.get(cf)));
     }
+    own(ExitHandler.trackEngine(keys != null));
   }
 
   DBOptions database() {

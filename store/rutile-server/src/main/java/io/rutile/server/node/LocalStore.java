@@ -1,6 +1,7 @@
 package io.rutile.server.node;
 
 import io.rutile.base.thread.Fatal;
+import io.rutile.engine.rocks.ffi.ExitHandler;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
 import io.rutile.server.config.TikvConfig;
@@ -48,6 +49,13 @@ public final class LocalStore {
 
   public TikvConfig config() {
     return TikvConfig.load(null, items, Machine.here());
+  }
+
+  /**
+   * Keeps stores from changing how this process exits. The caller must close them before it does.
+   */
+  public static void leaveExitToHost() {
+    ExitHandler.leaveToHost();
   }
 
   /** Starts it in a JVM that belongs to an application, whose log level it leaves alone. */

@@ -3,12 +3,18 @@ package io.rutile.engine.rocks.ffi;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.rutile.base.clock.Clock;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.rocksdb.Env;
 import org.rocksdb.Priority;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.ThreadType;
 
 /**
  * Keeps RocksDB from hanging the process at exit. RocksDB's exit handler joins its background
@@ -18,17 +24,63 @@ import org.rocksdb.Priority;
  * <p>Exit handlers run in reverse order of registration. So glibc's {@code _exit} is registered
  * after RocksDB's handler, and ends the process first, with the right status. Java's shutdown hooks
  * have run by then. Handlers of native libraries that were loaded earlier are skipped.
+ *
+ * <p>That is not acceptable in an application's process. There, engines must be closed before exit,
+ * and the last one stops the threads if the cipher has left them attached to the JVM.
  */
 @SuppressWarnings("restricted") // Calls into C are what this class is for.
-final class ExitHandler {
+public final class ExitHandler {
+  private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  private static boolean embedded;
+  private static boolean attached;
+  private static int engines;
+
   private ExitHandler() {}
 
+  /** Declares that the process belongs to an application. Call before the library is loaded. */
+  public static synchronized void leaveToHost() {
+    embedded = true;
+  }
+
+  /** Counts an engine as open until the result is closed. */
+  public static synchronized AutoCloseable trackEngine(boolean encrypted) {
+    engines++;
+    attached |= encrypted;
+    return ExitHandler::onEngineClosed;
+  }
+
+  /** The next engine that opens starts the threads again. */
+  private static synchronized void onEngineClosed() {
+    if (--engines > 0 || !embedded || !attached) {
+      return;
+    }
+    attached = false;
+    for (Priority pool : List.of(Priority.BOTTOM, Priority.LOW, Priority.HIGH)) {
+      Env.getDefault().setBackgroundThreads(0, pool);
+    }
+    long start = Clock.system().monotonicNanos();
+    while (hasPoolThreads() && Clock.system().monotonicNanos() - start < STOP_NANOS) {
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+  }
+
+  private static boolean hasPoolThreads() {
+    try {
+      return Env.getDefault().getThreadList().stream()
+          .anyMatch(thread -> thread.getThreadType() != ThreadType.USER);
+    } catch (RocksDBException e) {
+      throw new IllegalStateException("failed to list RocksDB's threads", e);
+    }
+  }
+
   /** Call once, after the library is loaded. Does nothing without glibc. */
-  static void install() {
+  static synchronized void install() {
     Linker linker = Linker.nativeLinker();
     SymbolLookup libc = linker.defaultLookup();
     MemorySegment onExit = libc.find("on_exit").orElse(null);
-    if (onExit == null) {
+    if (embedded || onExit == null) {
       return;
     }
     Env.getDefault().getBackgroundThreads(Priority.LOW); // makes RocksDB register its handler
