@@ -29,6 +29,7 @@ import io.rutile.txn.read.Asker;
 import io.rutile.txn.storage.BatchSink;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -81,6 +82,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final @Nullable Caller caller = Caller.ofStream();
 
   private final @Nullable DirectStream direct = DirectStream.ofCurrentCall();
+  private final JavaClients javaClients = JavaClients.ofCurrentCall();
 
   private volatile boolean halfClosed;
   private boolean refused;
@@ -395,11 +397,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
           .start(request)
           .whenComplete((response, failure) -> {
             command.metrics().served(beginNanos, of, failure);
-            if (failure == null) {
-              command.answer(writer, id, response);
-            } else {
-              writer.add(id, command.failedItem(failure));
-            }
+            R answer = failure == null ? response : command.failed(failure);
+            command.answer(writer, id, answer, javaClients.sent(of));
             answered(1);
           });
     }
@@ -445,7 +444,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     public void accept(int[] indexes, List<R> responses) {
       command.metrics().served(frame.beginNanos, contextAt(indexes[0]), indexes.length);
       if (command.anyUndetermined(responses)) {
-        List<Response> items = responses.stream().map(command::item).toList();
+        boolean java = Arrays.stream(indexes).allMatch(i -> javaClients.sent(contextAt(i)));
+        List<Response> items = responses.stream().map(r -> command.item(r, java)).toList();
         writer.addAll(idsOf(indexes), BatchAnswer.ITEMS, items, false);
       } else {
         // The event loop writes once, after it has served all that it read in this iteration.

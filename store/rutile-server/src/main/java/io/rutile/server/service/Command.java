@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  * One kind of data request: an RPC of its own and, if a BatchCommands frame has a place for it, an
  * item of one. Both are served alike. Immutable; any thread may use it.
  *
- * <p>The region error {@code undetermined_result} never reaches the wire. Released clients do not
- * know it and take it for a refusal, so they would report a committed transaction as failed. They
- * doubt a write only after a transport error, which for a unary call is a status. A batch item has
- * no status, but client-go turns an item without a response into a transport error of that request
- * alone, so the rest of the stream is unaffected.
+ * <p>The region error {@code undetermined_result} is sent only to {@link JavaClients}. Others do
+ * not know it and take it for a refusal, so they would report a committed transaction as failed.
+ * They doubt a write only after a transport error, which for a unary call is a status. A batch item
+ * has no status, but client-go turns an item without a response into a transport error of that
+ * request alone, so the rest of the stream is unaffected.
  */
 final class Command<Q extends Message, R> {
 
@@ -128,17 +128,17 @@ final class Command<Q extends Message, R> {
   }
 
   /** Answers an item of a frame, if possible without wrapping the response in an item. */
-  void answer(BatchWriter writer, long id, R response) {
+  void answer(BatchWriter writer, long id, R response, boolean javaClient) {
     if (response instanceof Message message && transportError(response) == null) {
       int field = Objects.requireNonNull(responseItem).getNumber();
       writer.addAll(new long[] {id}, field, List.of(message), false);
     } else {
-      writer.add(id, item(response));
+      writer.add(id, item(response, javaClient));
     }
   }
 
-  Response item(R response) {
-    return transportError(response) != null
+  Response item(R response, boolean javaClient) {
+    return !javaClient && transportError(response) != null
         ? Response.getDefaultInstance()
         : form.item().apply(Objects.requireNonNull(responseItem), response);
   }
@@ -187,13 +187,14 @@ final class Command<Q extends Message, R> {
 
   /** {@link #failed} as an item of a BatchCommands answer. */
   Response failedItem(Throwable failure) {
-    return item(failed(failure));
+    return item(failed(failure), false);
   }
 
   /** The item that tells the client that it may not make this request. */
   Response deniedItem(AccessDeniedException denial) {
     return item(
-        form.of().apply(DeniedItems.response(noResponse, String.valueOf(denial.getMessage()))));
+        form.of().apply(DeniedItems.response(noResponse, String.valueOf(denial.getMessage()))),
+        false);
   }
 
   private Error errorOf(Throwable failure) {

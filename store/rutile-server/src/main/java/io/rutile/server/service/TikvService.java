@@ -64,8 +64,9 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
             TikvGrpc.getBatchCommandsMethod().toBuilder(
                     WireMarshallers.frames(context.memory()), WireMarshallers.ANSWERS)
                 .build(),
-            ServerCalls.asyncBidiStreamingCall(
-                call -> batchCommands((ServerCallStreamObserver<BatchAnswer>) call))));
+            JavaClients.detect(
+                ServerCalls.asyncBidiStreamingCall(
+                    call -> batchCommands((ServerCallStreamObserver<BatchAnswer>) call)))));
     methods.add(
         ServerMethodDefinition.create(
             RaftFrames.METHOD, ServerCalls.asyncClientStreamingCall(this::batchRaft)));

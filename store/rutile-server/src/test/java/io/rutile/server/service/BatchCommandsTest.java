@@ -59,6 +59,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BatchCommandsTest {
   private static final long CLUSTER = 7;
@@ -269,8 +271,17 @@ class BatchCommandsTest {
     await().until(() -> stream.answers.containsKey(5L));
   }
 
-  @Test
-  void anUndeterminedWriteIsATransportErrorOfThatRequestAlone() {
+  @ParameterizedTest
+  @CsvSource({"grpc-go/1.54, 0, false", ", 20000, false", ", 0, true"})
+  void anUndeterminedWriteIsATransportErrorExceptForTheJavaClient(
+      String agent, long limitMillis, boolean javaClient) {
+    channel.shutdownNow();
+    channel =
+        NettyChannelBuilder.forAddress(server.getListenSockets().getFirst())
+            .usePlaintext()
+            .userAgent(agent)
+            .build();
+    stream = new Stream(TikvGrpc.newStub(channel));
     RegionErrorException doubt = RegionErrors.undeterminedResult("no quorum");
     fake.methods.put("put", request -> CompletableFuture.failedFuture(doubt));
     fake.methods.put(
@@ -279,13 +290,22 @@ class BatchCommandsTest {
             CompletableFuture.completedFuture(
                 CommitResponse.newBuilder().setRegionError(doubt.error()).build()));
     fake.methods.put("get", BatchCommandsTest::echoRawGet);
-    CommitRequest commit = CommitRequest.getDefaultInstance();
+    Context context = Context.newBuilder().setMaxExecutionDurationMs(limitMillis).build();
+    CommitRequest commit = CommitRequest.newBuilder().setContext(context).build();
+    Request.Builder put = rawPut("k").toBuilder();
+    put.getRawPutBuilder().setContext(context);
 
     stream.send(
-        Map.of(1L, rawPut("k"), 2L, Request.newBuilder().setCommit(commit).build()),
+        Map.of(1L, put.build(), 2L, Request.newBuilder().setCommit(commit).build()),
         List.of(1L, 2L));
     await().until(() -> stream.answers.size() == 2);
-    assertThat(stream.answers.values()).allMatch(item -> item.getSerializedSize() == 0);
+    if (javaClient) {
+      assertThat(stream.answers.get(1L).getRawPut().getRegionError().hasUndeterminedResult())
+          .isTrue();
+      assertThat(stream.answers.get(2L).getCommit().getRegionError()).isEqualTo(doubt.error());
+    } else {
+      assertThat(stream.answers.values()).allMatch(item -> item.getSerializedSize() == 0);
+    }
     stream.send(Map.of(3L, rawGet("a")), List.of(3L));
     await().until(() -> stream.answers.containsKey(3L));
 

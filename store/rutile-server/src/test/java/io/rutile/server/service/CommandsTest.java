@@ -75,7 +75,7 @@ class CommandsTest {
     assertThat(prewrite.requestOf(Request.newBuilder().setPrewrite(request).build()))
         .isSameAs(request);
     assertThat(prewrite.contextOf(request)).isSameAs(context);
-    assertThat(prewrite.item(response))
+    assertThat(prewrite.item(response, false))
         .isEqualTo(Response.newBuilder().setPrewrite(response).build());
   }
 
