@@ -12,7 +12,6 @@ import io.rutile.proto.pdpb.RequestHeader;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,13 +59,11 @@ final class BucketReports {
     }
     leaders
         .leader()
-        .whenComplete((members, failure) -> {
-          @Nullable String leader = failure == null ? members.leader() : null;
-          if (leader == null) {
-            LOG.debug("failed to report buckets: PD has no leader", failure);
+        .thenAccept(members -> send(members.knownLeader(), members.clusterId(), taken))
+        .whenComplete((sent, failure) -> {
+          if (failure != null) {
+            LOG.debug("failed to report buckets to PD", failure);
             next();
-          } else {
-            send(leader, members.clusterId(), taken);
           }
         });
   }

@@ -50,11 +50,11 @@ final class HeartbeatStream implements RegionHeartbeats {
   void open() {
     leaders
         .leader()
-        .whenComplete((members, failure) -> {
-          if (failure != null || members.leader() == null) {
+        .thenAccept(members -> connect(members.clusterId(), members.knownLeader()))
+        .whenComplete((opened, failure) -> {
+          if (failure != null) {
+            LOG.debug("failed to open the region heartbeat stream", failure);
             retry();
-          } else {
-            connect(members.clusterId(), members.leader());
           }
         });
   }

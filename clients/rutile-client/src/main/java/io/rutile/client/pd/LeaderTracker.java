@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -45,7 +46,12 @@ final class LeaderTracker {
    * @param urls client URLs of all members, the configured endpoints before the first discovery
    * @param leader client URL of the leader, null while unknown
    */
-  record Members(long clusterId, List<String> urls, @Nullable String leader) {}
+  record Members(long clusterId, List<String> urls, @Nullable String leader) {
+    /** The leader in a result of {@link LeaderTracker#leader()}, which always has one. */
+    String knownLeader() {
+      return Objects.requireNonNull(leader);
+    }
+  }
 
   private final ChannelPool channels;
   private final List<String> endpoints;

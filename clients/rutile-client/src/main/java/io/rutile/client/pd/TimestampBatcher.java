@@ -148,11 +148,10 @@ final class TimestampBatcher {
     connecting = true;
     leaders
         .leader()
-        .whenComplete((members, failure) -> {
+        .thenAccept(members -> open(members.clusterId(), members.knownLeader()))
+        .whenComplete((opened, failure) -> {
           if (failure != null) {
             broken(null, UnaryCalls.unwrap(failure));
-          } else if (members.leader() != null) {
-            open(members.clusterId(), members.leader());
           }
         });
   }

@@ -76,11 +76,10 @@ final class UnaryCalls {
     public void run() {
       leaders
           .leader()
-          .whenComplete((members, failure) -> {
+          .thenAccept(members -> send(members.clusterId(), members.knownLeader()))
+          .whenComplete((sent, failure) -> {
             if (failure != null) {
-              again(unwrap(failure));
-            } else if (members.leader() != null) {
-              send(members.clusterId(), members.leader());
+              again(toPdException(unwrap(failure)));
             }
           });
     }

@@ -180,6 +180,12 @@ class GrpcPdClientTest {
   }
 
   @Test
+  void aRequestThatCannotBeBuiltFailsInsteadOfHanging() {
+    assertThatThrownBy(() -> PdClient.await(client.putStore(null)))
+        .hasRootCauseInstanceOf(NullPointerException.class);
+  }
+
+  @Test
   void anRpcThatPdLacksIsTyped() {
     assertThatThrownBy(() -> PdClient.await(client.isBootstrapped()))
         .isInstanceOfSatisfying(

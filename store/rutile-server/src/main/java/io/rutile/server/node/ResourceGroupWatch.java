@@ -47,11 +47,11 @@ final class ResourceGroupWatch implements AutoCloseable {
     source
         .get()
         .whenComplete((all, failure) -> {
-          if (failure == null) {
-            groups.update(all);
-          }
           if (!closed) {
             next = timers.after(INTERVAL_NANOS, this::look);
+          }
+          if (failure == null) {
+            groups.update(all);
           }
         });
   }
