@@ -27,10 +27,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Finding PD's leader when addresses are retired or reused. */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class PdDiscoveryTest {
   private static final long CLUSTER = 7;
 

@@ -22,7 +22,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class ChannelPoolTest {
   private static final MethodDescriptor<String, String> WHO =
       MethodDescriptor.newBuilder(new Text(), new Text())

@@ -14,9 +14,12 @@ import io.rutile.rpc.channel.IdentityCheck;
 import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.rpc.channel.WrongServerException;
 import java.net.InetAddress;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class IdentityCheckTest {
   private volatile String ip = "127.0.0.1";
 

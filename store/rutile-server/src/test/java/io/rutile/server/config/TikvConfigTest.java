@@ -188,6 +188,24 @@ class TikvConfigTest {
     load("server.status-addr", "0.0.0.0:20180");
   }
 
+  @Test
+  void underscoresInTheAdvertisedHostAreRefusedOnlyWithTls() {
+    load("server.advertise-addr", "db_tikv:20160");
+    Map<String, String> items =
+        Map.of(
+            "server.advertise-addr",
+            "db_tikv:20160",
+            "security.ca-path",
+            "ca",
+            "security.cert-path",
+            "cert",
+            "security.key-path",
+            "key");
+    assertThatThrownBy(() -> TikvConfig.load(null, items, new Machine(2, 4L << 30, 1L << 30)))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("underscore");
+  }
+
   private static TikvConfig load(String item, String value) {
     return TikvConfig.load(null, Map.of(item, value), new Machine(2, 4L << 30, 1L << 30));
   }
