@@ -1,6 +1,8 @@
 package io.rutile.meta;
 
+import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.util.List;
 
 /**
@@ -22,5 +24,17 @@ public record Founding(List<MemberRecord> members, boolean founder) {
 
   public static Founding joining(List<MemberRecord> members) {
     return new Founding(members, false);
+  }
+
+  /** What every founding member starts from; a joining one starts from nothing. */
+  MetaSnapshot firstSnapshot() {
+    MetaSnapshot.Builder base =
+        MetaSnapshot.newBuilder().setRevision(MvccState.FIRST_REVISION).addAllMembers(members);
+    if (founder) {
+      ConfState.Builder voters = ConfState.newBuilder();
+      members.stream().map(MemberRecord::getId).sorted().forEach(voters::addVoters);
+      base.setAppliedIndex(1).setAppliedTerm(1).setConfState(voters);
+    }
+    return base.build();
   }
 }

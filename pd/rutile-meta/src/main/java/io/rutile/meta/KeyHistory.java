@@ -1,6 +1,9 @@
 package io.rutile.meta;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.proto.mvccpb.KeyValue;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -10,12 +13,50 @@ import org.jspecify.annotations.Nullable;
  * applying thread replaces the whole history. A version of number 0 is a deletion.
  */
 final class KeyHistory {
+  /** The objects that hold a version, beyond its encoded size. */
+  static final int VERSION_BYTES = 160;
+
+  /** A key's entries in the map, in a snapshot and in the lease table. */
+  static final int KEY_BYTES = 192;
+
+  private static final int PIECE_BYTES = 32 << 10;
+
   private final KeyValue[] versions;
   private final long bytes;
 
   private KeyHistory(KeyValue[] versions) {
+    this(versions, KEY_BYTES + Arrays.stream(versions).mapToLong(KeyHistory::weight).sum());
+  }
+
+  private KeyHistory(KeyValue[] versions, long bytes) {
     this.versions = versions;
-    this.bytes = Arrays.stream(versions).mapToLong(version -> version.getSerializedSize()).sum();
+    this.bytes = bytes;
+  }
+
+  private static long weight(KeyValue version) {
+    return (long) VERSION_BYTES + version.getSerializedSize();
+  }
+
+  /**
+   * Splits a large key or value into small arrays. G1 rounds a large array up to whole regions,
+   * which can double its size.
+   */
+  static KeyValue packed(KeyValue version) {
+    return version.getSerializedSize() <= PIECE_BYTES
+        ? version
+        : version.toBuilder()
+            .setKey(inPieces(version.getKey()))
+            .setValue(inPieces(version.getValue()))
+            .build();
+  }
+
+  private static ByteString inPieces(ByteString bytes) {
+    List<ByteString> pieces = new ArrayList<>();
+    for (int from = 0; from < bytes.size(); from += PIECE_BYTES) {
+      ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + PIECE_BYTES));
+      pieces.add(UnsafeByteOperations.unsafeWrap(piece.toByteArray()));
+    }
+    return ByteString.copyFrom(pieces);
   }
 
   static KeyHistory of(KeyValue first) {
@@ -39,7 +80,7 @@ final class KeyHistory {
     }
     KeyValue[] extended = Arrays.copyOf(versions, versions.length + 1);
     extended[versions.length] = version;
-    return new KeyHistory(extended);
+    return new KeyHistory(extended, bytes + weight(version));
   }
 
   /** The pair as of {@code revision}, or null when the key did not exist then. */
@@ -69,7 +110,7 @@ final class KeyHistory {
     return Arrays.asList(versions).subList(from, versions.length);
   }
 
-  /** Size of all kept versions. */
+  /** The heap that the key and its versions take. */
   long bytes() {
     return bytes;
   }

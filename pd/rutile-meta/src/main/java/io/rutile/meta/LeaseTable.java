@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the store's thread. Reads through {@link LeaseView} are safe from any thread.
  */
 final class LeaseTable implements LeaseView {
+  private static final long LEASE_BYTES = 256;
+
   private static final class Lease {
     private final long ttlSeconds;
     private final ConcurrentSkipListSet<ByteString> keys =
@@ -35,6 +37,11 @@ final class LeaseTable implements LeaseView {
 
   LeaseTable(Clock clock) {
     this.clock = clock;
+  }
+
+  /** The heap that the leases take. Any thread. */
+  long bytes() {
+    return LEASE_BYTES * leases.size();
   }
 
   void grant(long id, long ttlSeconds) {

@@ -12,6 +12,12 @@ import java.util.Map;
 
 /** Identities of members and of their group. Stateless. */
 public final class MemberIds {
+  /**
+   * The default {@code initial-cluster-token}. It is not hashed, so that founders may run releases
+   * that ignore the token.
+   */
+  public static final String DEFAULT_TOKEN = "pd-cluster";
+
   private MemberIds() {}
 
   /** The id of a founding member, the same on every member: a hash of its peer URLs. */
@@ -25,10 +31,13 @@ public final class MemberIds {
   }
 
   /** Hash of the founders, which tells messages of one group from those of another. */
-  public static long group(List<MemberRecord> founders) {
+  public static long group(List<MemberRecord> founders, String token) {
     List<String> ids = new ArrayList<>();
     founders.forEach(member -> ids.add(Long.toUnsignedString(member.getId())));
     ids.sort(null);
+    if (!token.equals(DEFAULT_TOKEN)) {
+      ids.add(token);
+    }
     return hash(String.join(",", ids));
   }
 

@@ -1,10 +1,15 @@
 package io.rutile.meta;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.file.Directories;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -13,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -49,22 +55,33 @@ public final class MessageFile<M extends MessageLite> {
    * @throws CorruptionException naming the file when it is not what was written
    */
   public @Nullable M load() {
-    try {
-      if (!Files.exists(file)) {
-        return null;
-      }
-      ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(file));
-      if (in.remaining() < HEADER_BYTES || in.getLong() != magic) {
-        throw corrupt("has an unknown file type or version");
-      }
-      int expected = in.getInt();
-      if (checksum(in.slice()) != expected) {
-        throw corrupt("checksum mismatch");
-      }
+    if (!Files.exists(file)) {
+      return null;
+    }
+    verify();
+    try (InputStream in = Files.newInputStream(file)) {
+      in.skipNBytes(HEADER_BYTES);
       return parser.parseFrom(in);
     } catch (InvalidProtocolBufferException e) {
       throw new CorruptionException(
           "PD:etcd:ErrSnapshotCorrupt", file + " is not a valid protobuf message", e);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read " + file, e);
+    }
+  }
+
+  /** Checks the header and checksum, without holding the file in memory. */
+  void verify() {
+    try (InputStream in = Files.newInputStream(file)) {
+      ByteBuffer header = ByteBuffer.wrap(in.readNBytes(HEADER_BYTES));
+      if (header.remaining() < HEADER_BYTES || header.getLong() != magic) {
+        throw corrupt("has an unknown file type or version");
+      }
+      CRC32C crc = new CRC32C();
+      in.transferTo(new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
+      if ((int) crc.getValue() != header.getInt()) {
+        throw corrupt("checksum mismatch");
+      }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + file, e);
     }
@@ -86,14 +103,16 @@ public final class MessageFile<M extends MessageLite> {
         write(out, message);
         out.force(true);
       }
-      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-      try (FileChannel directory =
-          FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
-        directory.force(true);
-      }
+      replaceWith(fresh);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write " + file, e);
     }
+  }
+
+  /** Durably renames a synced file over this one. */
+  void replaceWith(Path fresh) throws IOException {
+    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Directories.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 
   /** Streams the message, which can be a large share of the heap, and then fills in the header. */
@@ -108,9 +127,16 @@ public final class MessageFile<M extends MessageLite> {
     }
   }
 
-  private static int checksum(ByteBuffer bytes) {
+  /** The encoded message in the contents of a file, or null if they are corrupt. */
+  public static @Nullable ByteString body(byte[] contents) {
+    if (contents.length < HEADER_BYTES) {
+      return null;
+    }
+    int length = contents.length - HEADER_BYTES;
     CRC32C crc = new CRC32C();
-    crc.update(bytes);
-    return (int) crc.getValue();
+    crc.update(contents, HEADER_BYTES, length);
+    return (int) crc.getValue() == ByteBuffer.wrap(contents).getInt(Long.BYTES)
+        ? UnsafeByteOperations.unsafeWrap(contents, HEADER_BYTES, length)
+        : null;
   }
 }

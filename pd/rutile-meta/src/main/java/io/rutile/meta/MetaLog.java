@@ -8,7 +8,6 @@ import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.HardState;
 import io.rutile.proto.eraftpb.Snapshot;
-import io.rutile.proto.eraftpb.SnapshotMetadata;
 import io.rutile.proto.pdmetapb.MetaRaftState;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
 import io.rutile.raft.core.Ready;
@@ -18,7 +17,6 @@ import io.rutile.raft.log.RaftStorage;
 import io.rutile.raft.log.UnavailableException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +30,7 @@ final class MetaLog implements RaftStorage {
   static final long GROUP = 1;
 
   private final RaftLog log;
-  private final Supplier<MetaSnapshot> snapshots;
+  private final SnapshotStore snapshots;
   private final List<Entry> entries = new ArrayList<>();
   private HardState hardState;
   private ConfState confState;
@@ -44,9 +42,9 @@ final class MetaLog implements RaftStorage {
 
   /**
    * @param base the snapshot found at start: the log must reach on from it
-   * @param snapshots makes one of the present state, for a member that is too far behind
+   * @param snapshots for a member that is too far behind
    */
-  MetaLog(RaftLog log, MetaSnapshot base, Supplier<MetaSnapshot> snapshots) {
+  MetaLog(RaftLog log, MetaSnapshot base, SnapshotStore snapshots) {
     this.log = log;
     this.snapshots = snapshots;
     this.confState = base.getConfState();
@@ -248,14 +246,6 @@ final class MetaLog implements RaftStorage {
 
   @Override
   public Snapshot snapshot(long requestIndex, long to) {
-    MetaSnapshot state = snapshots.get();
-    return Snapshot.newBuilder()
-        .setData(state.toByteString())
-        .setMetadata(
-            SnapshotMetadata.newBuilder()
-                .setConfState(state.getConfState())
-                .setIndex(state.getAppliedIndex())
-                .setTerm(state.getAppliedTerm()))
-        .build();
+    return snapshots.describe(to);
   }
 }

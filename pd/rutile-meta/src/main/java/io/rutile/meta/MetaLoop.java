@@ -9,9 +9,9 @@ import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.EntryType;
+import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.etcdserverpb.LeaseRevokeRequest;
 import io.rutile.proto.pdmetapb.LeaderClaim;
-import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaCommand;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
 import io.rutile.raft.core.LeaderLease;
@@ -19,6 +19,8 @@ import io.rutile.raft.core.ProposalDroppedException;
 import io.rutile.raft.core.RaftConfig;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.raft.core.Ready;
+import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -53,6 +55,9 @@ final class MetaLoop implements AutoCloseable {
   /** The log is held in memory, so large entries force a snapshot early. */
   private static final long SNAPSHOT_BYTES = Runtime.getRuntime().maxMemory() / 32;
 
+  /** Bounds the appends that queue up on a slow follower. */
+  private static final long INFLIGHT_BYTES = 8 << 20;
+
   private static final int BATCH = 512;
 
   /** Ticks between two looks of a leader at its leases and learners. */
@@ -60,7 +65,7 @@ final class MetaLoop implements AutoCloseable {
 
   private final MetaStoreOptions options;
   private final Clock clock;
-  private final MessageFile<MetaSnapshot> snapshotFile;
+  private final SnapshotStore snapshots;
   private final MetaMachine machine;
   private final MetaLog log;
   private final RaftNode node;
@@ -86,7 +91,6 @@ final class MetaLoop implements AutoCloseable {
    */
   private boolean leaving;
 
-  private long snapshotIndex;
   private long bytesSinceSnapshot;
   private int ticks;
 
@@ -94,19 +98,19 @@ final class MetaLoop implements AutoCloseable {
     this.options = options;
     this.clock = options.clock();
     this.ticker = new Ticker(clock, Duration.ofMillis(options.tickMillis()));
-    this.snapshotFile = snapshotFile(options);
-    MetaSnapshot stored = snapshotFile.load();
+    this.snapshots = new SnapshotStore(options.directory());
+    IncomingSnapshot.deleteAll(options.directory());
+    MetaSnapshot stored = snapshots.load();
     boolean fresh = stored == null;
-    MetaSnapshot base = stored == null ? first(founding) : SnapshotCheck.checked(stored);
+    MetaSnapshot base = stored == null ? founding.firstSnapshot() : stored;
     if (fresh) {
       MetaLog.requireUnused(options.log());
-      snapshotFile.save(base);
+      snapshots.save(base);
     } else if (isRemoved(base.getConfState())) {
       throw MetaStoreException.removed();
     }
     this.machine = new MetaMachine(clock, base);
-    this.log = new MetaLog(options.log(), base, this::snapshot);
-    this.snapshotIndex = base.getAppliedIndex();
+    this.log = new MetaLog(options.log(), base, snapshots);
     this.lease = newLease(0);
     this.node = new RaftNode(config(base, fresh), log);
     this.progress = new RaftProgress(node.term(), node.commitIndex(), base.getAppliedIndex());
@@ -116,27 +120,6 @@ final class MetaLoop implements AutoCloseable {
     this.elections = new ElectionRetry(node, options.electionTicks(), options.random());
     this.voters = Set.copyOf(base.getConfState().getVotersList());
     this.thread = Thread.ofPlatform().name("pd-meta").daemon().unstarted(this::run);
-  }
-
-  static MessageFile<MetaSnapshot> snapshotFile(MetaStoreOptions options) {
-    return new MessageFile<>(
-        options.directory().resolve(MetaStoreOptions.SNAPSHOT_FILE),
-        MessageFile.SNAPSHOT,
-        MetaSnapshot.parser());
-  }
-
-  /** What every founding member starts from; a joining one starts from nothing. */
-  private static MetaSnapshot first(Founding founding) {
-    MetaSnapshot.Builder base =
-        MetaSnapshot.newBuilder()
-            .setRevision(MvccState.FIRST_REVISION)
-            .addAllMembers(founding.members());
-    if (founding.founder()) {
-      ConfState.Builder voters = ConfState.newBuilder();
-      founding.members().stream().map(MemberRecord::getId).sorted().forEach(voters::addVoters);
-      base.setAppliedIndex(1).setAppliedTerm(1).setConfState(voters);
-    }
-    return base.build();
   }
 
   /** Whether there is a group and this member is not part of it. */
@@ -149,6 +132,7 @@ final class MetaLoop implements AutoCloseable {
         .electionTicks(options.electionTicks())
         .maxElectionTicks(options.electionTicks() * 5 / 4)
         .heartbeatTicks(Math.max(1, options.electionTicks() / 10))
+        .maxInflightBytes(INFLIGHT_BYTES)
         .applied(base.getAppliedIndex())
         .mayOweLease(!fresh && !isAlone(base.getConfState()))
         .build();
@@ -159,12 +143,14 @@ final class MetaLoop implements AutoCloseable {
   }
 
   void offer(MetaTask task) {
-    if (running) {
-      queue.add(task);
-    }
+    queue.add(task);
     if (!running) {
       drainClosed();
     }
+  }
+
+  Path directory() {
+    return options.directory();
   }
 
   MetaMachine machine() {
@@ -228,7 +214,7 @@ final class MetaLoop implements AutoCloseable {
     passTime();
     barriers.ask();
     while (running && node.hasReady()) {
-      process();
+      process(null);
     }
     barriers.release(machine.appliedIndex());
     if (leaving) {
@@ -283,11 +269,9 @@ final class MetaLoop implements AutoCloseable {
 
   private void handle(MetaTask task) {
     switch (task) {
-      case MetaTask.Step step -> {
-        if (step.message().getTo() == options.memberId()) { // not for a predecessor at this address
-          node.step(step.message());
-        }
-      }
+      case MetaTask.Step step -> node.step(step.message());
+      case MetaTask.Install install -> receive(install);
+      case MetaTask.RewriteSnapshot() -> writeSnapshot();
       case MetaTask.Unreachable report -> node.reportUnreachable(report.memberId());
       case MetaTask.SnapshotSent sent -> node.reportSnapshot(sent.memberId(), sent.delivered());
       case MetaTask.Removed() -> leaving = true;
@@ -357,22 +341,22 @@ final class MetaLoop implements AutoCloseable {
     changes.change(change.record(), change.done());
   }
 
-  private void process() {
+  private void process(@Nullable Path received) {
     long startNanos = clock.monotonicNanos();
     Ready ready = node.ready();
     if (ready.heartbeatRound() != 0) {
       lease.onRoundSent(ready.heartbeatRound(), startNanos);
     }
-    options.transport().send(ready.messages());
+    send(ready.messages());
     if (ready.snapshot() != null) {
-      install(ready);
+      install(ready, Objects.requireNonNull(received));
     }
     long writeNanos = clock.monotonicNanos();
     log.write(ready);
     if (ready.mustSync()) {
       options.synced().accept(clock.monotonicNanos() - writeNanos);
     }
-    options.transport().send(ready.persistedMessages());
+    send(ready.persistedMessages());
     node.onPersisted(ready.number());
     ready.readStates().forEach(barriers::answered);
     noteLeadership();
@@ -388,19 +372,40 @@ final class MetaLoop implements AutoCloseable {
     progress = new RaftProgress(node.term(), node.commitIndex(), machine.appliedIndex());
   }
 
-  private void install(Ready ready) {
-    MetaSnapshot snapshot;
-    try {
-      snapshot =
-          SnapshotCheck.checked(
-              MetaSnapshot.parseFrom(Objects.requireNonNull(ready.snapshot()).getData()));
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException("PD:etcd:ErrSnapshotCorrupt", "snapshot from a member", e);
+  private void send(List<Message> messages) {
+    options.transport().send(messages.stream().filter(message -> !message.hasSnapshot()).toList());
+    for (Message message : messages) {
+      if (message.hasSnapshot()) {
+        InputStream file = snapshots.open(message.getSnapshot(), this::writeSnapshot);
+        if (file == null) {
+          offer(new MetaTask.SnapshotSent(message.getTo(), false));
+        } else {
+          options.transport().sendSnapshot(message, file);
+        }
+      }
     }
-    snapshotFile.save(snapshot);
+  }
+
+  /**
+   * Processes the message at once, so that a snapshot in a Ready is always the one in this file.
+   */
+  private void receive(MetaTask.Install task) {
+    try {
+      node.step(task.message());
+      while (node.hasReady()) {
+        process(task.file());
+      }
+      task.done().complete(null);
+    } finally {
+      task.done().completeExceptionally(MetaStoreException.closed());
+    }
+  }
+
+  private void install(Ready ready, Path received) {
+    MetaSnapshot snapshot =
+        snapshots.install(received, Objects.requireNonNull(ready.snapshot()).getMetadata());
     log.startAfter(snapshot, ready.hardState());
     machine.restore(snapshot);
-    snapshotIndex = snapshot.getAppliedIndex();
     voters = Set.copyOf(log.confState().getVotersList());
     options.transport().members(machine.members());
     node.advanceApplied(snapshot.getAppliedIndex());
@@ -519,24 +524,19 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  private MetaSnapshot snapshot() {
-    return machine.snapshot(log.confState());
-  }
-
   private void snapshotWhenDue() {
-    if (machine.appliedIndex() - snapshotIndex >= options.snapshotEntries()) {
+    if (machine.appliedIndex() - snapshots.index() >= options.snapshotEntries()) {
       writeSnapshot();
       log.compact(machine.appliedIndex() - options.snapshotEntries() / KEPT_PART);
     } else if (bytesSinceSnapshot >= SNAPSHOT_BYTES) {
-      long previous = snapshotIndex;
+      long previous = snapshots.index();
       writeSnapshot();
       log.compact(previous);
     }
   }
 
   private void writeSnapshot() {
-    snapshotFile.save(snapshot());
-    snapshotIndex = machine.appliedIndex();
+    snapshots.save(machine.snapshot(log.confState()));
     bytesSinceSnapshot = 0;
   }
 
@@ -566,6 +566,8 @@ final class MetaLoop implements AutoCloseable {
         case MetaTask.Barrier barrier -> barrier.done().completeExceptionally(closed);
         case MetaTask.KeepAlive keepAlive -> keepAlive.done().completeExceptionally(closed);
         case MetaTask.Delivered delivered -> delivered.done().completeExceptionally(closed);
+        case MetaTask.Install install -> install.done().completeExceptionally(closed);
+        case MetaTask.RewriteSnapshot() -> {}
         case MetaTask.Step ignored -> {}
         case MetaTask.Unreachable ignored -> {}
         case MetaTask.Removed() -> {}

@@ -72,7 +72,8 @@ final class MetaMachine {
    * Applies one command.
    *
    * @return the answer for whoever proposed it
-   * @throws MetaStoreException when the command is refused; the state is then unchanged
+   * @throws MetaStoreException when the command is refused, which changes nothing, or when its
+   *     response is too large
    */
   @Nullable Object apply(MetaCommand command) {
     return switch (command.getCommandCase()) {

@@ -3,12 +3,19 @@ package io.rutile.meta;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaCommand;
+import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 
 /** What other threads ask of the store's thread. */
 sealed interface MetaTask {
   /** A member's message; may be lost. */
   record Step(Message message) implements MetaTask {}
+
+  /** A MsgSnapshot with its synced file; {@code done} is completed in every case. */
+  record Install(Message message, Path file, CompletableFuture<Void> done) implements MetaTask {}
+
+  /** This member's snapshot file is corrupt. */
+  record RewriteSnapshot() implements MetaTask {}
 
   record Unreachable(long memberId) implements MetaTask {}
 

@@ -15,12 +15,13 @@ import io.rutile.proto.pdmetapb.HistoryRecord;
 import io.rutile.proto.pdmetapb.LeaseRecord;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Changes come from one thread, the applying one, and become visible together when it publishes
  * the new revision. A read fixes a revision first and ignores newer versions, so it is consistent
- * without a lock; when a compaction overtakes it, it fails as compacted.
+ * without a lock; when a compaction overtakes it, it starts again, or fails as compacted if it
+ * named its revision.
  *
  * <p>Invariant: applying the same commands in the same order gives the same state on every member:
  * nothing here reads a clock, but for lease deadlines, which are not part of that state.
@@ -38,7 +40,7 @@ final class MvccState {
   /** Revision of an empty store; the first write makes 2. */
   static final long FIRST_REVISION = 1;
 
-  private final ConcurrentSkipListMap<ByteString, KeyHistory> histories =
+  private volatile ConcurrentSkipListMap<ByteString, KeyHistory> histories =
       new ConcurrentSkipListMap<>(KeyRanges.ORDER);
   private final LeaseTable leases;
   private volatile long revision = FIRST_REVISION;
@@ -61,9 +63,9 @@ final class MvccState {
     return leases;
   }
 
-  /** Size of all pairs with their kept versions. */
+  /** The heap that keys, their history and leases take. */
   long bytes() {
-    return bytes;
+    return bytes + leases.bytes();
   }
 
   /** What one command changed. */
@@ -73,9 +75,9 @@ final class MvccState {
   TxnResponse txn(TxnRequest request, Consumer<Change> changed) {
     TxnRun run = new TxnRun(this, revision + 1);
     TxnResponse response = run.execute(request);
-    return publish(run, changed)
-        ? response
-        : response.toBuilder().setHeader(header(revision)).build();
+    boolean wrote = publish(run, changed);
+    run.requireCompleteResponse();
+    return wrote ? response : response.toBuilder().setHeader(header(revision)).build();
   }
 
   private boolean publish(TxnRun run, Consumer<Change> changed) {
@@ -159,12 +161,17 @@ final class MvccState {
 
   /** Reads as of the revision that the request names, or as of now. Safe for use by any thread. */
   RangeResponse range(RangeRequest request) {
-    long current = revision;
-    long at = request.getRevision() > 0 ? request.getRevision() : current;
-    checkReadable(at);
-    RangeResponse response = RangeReader.read(this, request, at, current);
-    checkReadable(at);
-    return response;
+    while (true) {
+      long current = revision;
+      long at = request.getRevision() > 0 ? request.getRevision() : current;
+      if (request.getRevision() > 0) {
+        checkReadable(at);
+      }
+      RangeResponse response = RangeReader.read(this, request, at, current);
+      if (at >= compactRevision) {
+        return response;
+      }
+    }
   }
 
   /** The pair as of {@code at}, or null. */
@@ -208,24 +215,30 @@ final class MvccState {
     bytes = bytes + after.bytes() - (before == null ? 0 : before.bytes());
   }
 
-  /** Versions made in [{@code from}, now] in the range, ascending by revision, as events. */
-  List<Change> changesSince(WatchSpec spec, long from) {
-    TreeMap<Long, List<Event>> byRevision = new TreeMap<>();
+  /**
+   * Passes on the range's changes from revision {@code from} on, in order, until the receiver
+   * returns false.
+   */
+  void replay(WatchSpec spec, long from, Predicate<Change> receiver) {
     ConcurrentNavigableMap<ByteString, KeyHistory> range =
         KeyRanges.isSingleKey(spec.rangeEnd())
             ? histories.subMap(spec.key(), true, spec.key(), true)
             : slice(spec.key(), spec.rangeEnd());
-    for (KeyHistory history : range.values()) {
-      for (KeyValue version : history.since(from)) {
-        KeyValue previous = history.at(version.getModRevision() - 1);
-        byRevision
-            .computeIfAbsent(version.getModRevision(), r -> new ArrayList<>())
-            .add(event(version, previous));
+    List<KeyValue> versions = new ArrayList<>();
+    range.values().forEach(history -> versions.addAll(history.since(from)));
+    versions.sort(Comparator.comparingLong(KeyValue::getModRevision));
+    int next = 0;
+    while (next < versions.size()) {
+      long at = versions.get(next).getModRevision();
+      List<Event> events = new ArrayList<>();
+      while (next < versions.size() && versions.get(next).getModRevision() == at) {
+        KeyValue version = versions.get(next++);
+        events.add(event(version, spec.previousValues() ? get(version.getKey(), at - 1) : null));
+      }
+      if (!receiver.test(new Change(at, events))) {
+        return;
       }
     }
-    List<Change> changes = new ArrayList<>(byRevision.size());
-    byRevision.forEach((at, events) -> changes.add(new Change(at, events)));
-    return changes;
   }
 
   static Event event(KeyValue version, @Nullable KeyValue previous) {
@@ -253,7 +266,7 @@ final class MvccState {
 
   /** Replaces the whole state by that of a snapshot. On the applying thread. */
   void restore(MetaSnapshot snapshot) {
-    histories.clear();
+    var replacement = new ConcurrentSkipListMap<ByteString, KeyHistory>(KeyRanges.ORDER);
     leases.clear();
     for (LeaseRecord lease : snapshot.getLeasesList()) {
       leases.grant(lease.getId(), lease.getTtlSeconds());
@@ -262,14 +275,16 @@ final class MvccState {
     for (HistoryRecord record : snapshot.getHistoriesList()) {
       KeyHistory history = KeyHistory.of(record.getVersionsList());
       restored += history.bytes();
-      histories.put(record.getKey(), history);
+      replacement.put(record.getKey(), history);
       KeyValue newest = history.at(Long.MAX_VALUE);
       if (newest != null && newest.getLease() != 0) {
         leases.attach(record.getKey(), newest.getLease());
       }
     }
     bytes = restored;
+    // In this order, a concurrent read either finds its revision or sees that it is compacted.
     compactRevision = snapshot.getCompactRevision();
+    histories = replacement;
     revision = snapshot.getRevision();
   }
 }

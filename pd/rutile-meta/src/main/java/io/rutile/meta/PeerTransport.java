@@ -2,6 +2,7 @@ package io.rutile.meta;
 
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import java.io.InputStream;
 import java.util.List;
 
 /** Carries Raft messages to other members. Called by the store's thread; never blocks. */
@@ -11,6 +12,9 @@ public interface PeerTransport extends AutoCloseable {
 
   /** Sends, or loses. */
   void send(List<Message> messages);
+
+  /** Sends a MsgSnapshot with its file, closes the file, and reports the outcome to the store. */
+  void sendSnapshot(Message message, InputStream file);
 
   @Override
   void close();
@@ -23,6 +27,11 @@ public interface PeerTransport extends AutoCloseable {
 
         @Override
         public void send(List<Message> messages) {}
+
+        @Override
+        public void sendSnapshot(Message message, InputStream file) {
+          throw new IllegalStateException("there is no other member");
+        }
 
         @Override
         public void close() {}

@@ -14,6 +14,7 @@ import io.rutile.proto.pdmetapb.MetaCommand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * {@link MetaStore} on one Raft group: writes go through the log, reads come from the state machine
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletionStage;
  */
 public final class RaftMetaStore implements MetaStore {
   private final MetaLoop loop;
+  private final AtomicLong pendingBytes = new AtomicLong();
 
   /**
    * Opens the store of one member and starts its thread.
@@ -37,7 +39,17 @@ public final class RaftMetaStore implements MetaStore {
     this.loop = loop;
   }
 
-  /** A message from another member. Any thread. */
+  /** Starts to receive the file of a MsgSnapshot. Any thread. */
+  public IncomingSnapshot receiveSnapshot(Message message) {
+    return new IncomingSnapshot(loop.directory(), message, loop::offer);
+  }
+
+  /** Replaces a corrupt snapshot file with the state in memory. Any thread. */
+  public void rewriteSnapshot() {
+    loop.offer(new MetaTask.RewriteSnapshot());
+  }
+
+  /** A message for this member, other than a snapshot. Any thread. */
   public void step(Message message) {
     loop.offer(new MetaTask.Step(message));
   }
@@ -93,12 +105,20 @@ public final class RaftMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<TxnResponse> txn(TxnRequest request) {
-    return propose(MetaCommand.newBuilder().setTxn(request), TxnResponse.class);
+    return txn(request, 0);
   }
 
   @Override
   public CompletionStage<TxnResponse> txn(TxnRequest request, long term) {
-    return propose(MetaCommand.newBuilder().setTxn(request), term, TxnResponse.class);
+    int bytes = request.getSerializedSize();
+    pendingBytes.addAndGet(bytes);
+    return propose(MetaCommand.newBuilder().setTxn(request), term, TxnResponse.class)
+        .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes));
+  }
+
+  /** The size of the transactions that are waiting to be applied. */
+  public long pendingBytes() {
+    return pendingBytes.get();
   }
 
   @Override
@@ -153,7 +173,7 @@ public final class RaftMetaStore implements MetaStore {
     return done;
   }
 
-  /** Size of all pairs with their kept versions. */
+  /** The heap that keys, their history and leases take. */
   public long bytes() {
     return loop.machine().state().bytes();
   }

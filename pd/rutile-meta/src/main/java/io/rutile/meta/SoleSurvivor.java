@@ -44,10 +44,10 @@ public final class SoleSurvivor {
   private final MetaMachine machine;
   private final MetaLog log;
 
-  private SoleSurvivor(MetaStoreOptions options, MetaSnapshot base) {
+  private SoleSurvivor(MetaStoreOptions options, MetaSnapshot base, SnapshotStore file) {
     this.options = options;
     this.machine = new MetaMachine(options.clock(), base);
-    this.log = new MetaLog(options.log(), base, () -> base);
+    this.log = new MetaLog(options.log(), base, file);
   }
 
   /**
@@ -59,7 +59,7 @@ public final class SoleSurvivor {
    * @throws MetaStoreException MEMBER when the member has no data, or was removed from its group
    */
   public static boolean secede(MetaStoreOptions options, Reservations reservations) {
-    MessageFile<MetaSnapshot> file = MetaLoop.snapshotFile(options);
+    SnapshotStore file = new SnapshotStore(options.directory());
     MetaSnapshot stored = file.load();
     if (stored == null || stored.getConfState().getVotersCount() == 0) {
       throw noData(options.directory());
@@ -67,7 +67,7 @@ public final class SoleSurvivor {
     if (!GroupChanges.contains(stored.getConfState(), options.memberId())) {
       throw MetaStoreException.removed();
     }
-    SoleSurvivor survivor = new SoleSurvivor(options, SnapshotCheck.checked(stored));
+    SoleSurvivor survivor = new SoleSurvivor(options, stored, file);
     TreeSet<Long> others = survivor.replay(stored.getConfState());
     if (others.isEmpty()) {
       return false;

@@ -37,6 +37,7 @@ final class TxnRun {
   private final List<Event> events = new ArrayList<>();
   private final Map<TxnRequest, Boolean> decisions = new IdentityHashMap<>();
   private long readBytes;
+  private boolean readsSkipped;
 
   TxnRun(MvccState state, long revision) {
     this.state = state;
@@ -49,6 +50,15 @@ final class TxnRun {
 
   List<Event> events() {
     return events;
+  }
+
+  /** Call after the writes are published. */
+  void requireCompleteResponse() {
+    if (readsSkipped) {
+      throw invalid(
+          "the request was executed, but its response exceeds the limit; set a limit or request a"
+              + " smaller range");
+    }
   }
 
   TxnResponse execute(TxnRequest request) {
@@ -161,15 +171,18 @@ final class TxnRun {
   /**
    * A transaction may repeat a large range many times, and it must have the same effect on every
    * member, so it cannot fail for lack of memory here. Once its reads exceed the budget, later ones
-   * return no keys and set {@code more}. The server refuses to send a response of that size anyway.
+   * are skipped, and the caller gets an error instead of the response.
    */
   private RangeResponse read(RangeRequest range) {
     long at = range.getRevision() > 0 ? range.getRevision() : revision;
     if (readBytes > READ_BUDGET_BYTES) {
-      return RangeResponse.newBuilder().setHeader(MvccState.header(revision)).setMore(true).build();
+      readsSkipped = true;
+      return RangeResponse.getDefaultInstance();
     }
     RangeResponse response = RangeReader.read(state, range, at, revision);
-    readBytes += response.getSerializedSize();
+    readBytes +=
+        response.getSerializedSize()
+            + (long) response.getKvsCount() * (KeyHistory.KEY_BYTES + KeyHistory.VERSION_BYTES);
     return response;
   }
 
@@ -177,17 +190,18 @@ final class TxnRun {
     @Nullable KeyValue old = state.get(put.getKey(), revision);
     long leaseId = put.getIgnoreLease() && old != null ? old.getLease() : put.getLease();
     KeyValue pair =
-        KeyValue.newBuilder()
-            .setKey(put.getKey())
-            .setValue(put.getIgnoreValue() && old != null ? old.getValue() : put.getValue())
-            .setCreateRevision(old == null ? revision : old.getCreateRevision())
-            .setModRevision(revision)
-            .setVersion(old == null ? 1 : old.getVersion() + 1)
-            .setLease(leaseId)
-            .build();
+        KeyHistory.packed(
+            KeyValue.newBuilder()
+                .setKey(put.getKey())
+                .setValue(put.getIgnoreValue() && old != null ? old.getValue() : put.getValue())
+                .setCreateRevision(old == null ? revision : old.getCreateRevision())
+                .setModRevision(revision)
+                .setVersion(old == null ? 1 : old.getVersion() + 1)
+                .setLease(leaseId)
+                .build());
     state.append(pair);
     if (leaseId != 0) {
-      state.leases().attach(put.getKey(), leaseId);
+      state.leases().attach(pair.getKey(), leaseId);
     } else {
       state.leases().detach(put.getKey());
     }

@@ -8,7 +8,8 @@ import java.util.List;
  * thread: must not block.
  */
 public interface WatchListener {
-  void events(long revision, List<Event> events);
+  /** Returns false if the watch has ended and needs no more events. */
+  boolean events(long revision, List<Event> events);
 
   /** The start revision is compacted: nothing follows. */
   void compacted(long compactRevision);

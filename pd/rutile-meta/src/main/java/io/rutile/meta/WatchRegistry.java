@@ -2,7 +2,9 @@ package io.rutile.meta;
 
 import io.rutile.proto.mvccpb.Event;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The watches of one member. A watch that starts in the past first gets its past in one go, on the
@@ -13,7 +15,7 @@ import java.util.List;
 final class WatchRegistry {
   private record Watch(WatchSpec spec, WatchListener listener) {}
 
-  private final List<Watch> watches = new ArrayList<>();
+  private final Map<WatchListener, Watch> watches = new LinkedHashMap<>();
 
   /** Registers and replays. */
   void add(WatchSpec spec, WatchListener listener, MvccState state) {
@@ -22,35 +24,31 @@ final class WatchRegistry {
       return;
     }
     if (spec.startRevision() > 0 && spec.startRevision() <= state.revision()) {
-      for (MvccState.Change change : state.changesSince(spec, spec.startRevision())) {
-        deliver(spec, listener, change);
-      }
+      state.replay(spec, spec.startRevision(), change -> deliver(spec, listener, change));
     }
-    watches.add(new Watch(spec, listener));
+    watches.put(listener, new Watch(spec, listener));
   }
 
   void remove(WatchListener listener) {
-    watches.removeIf(watch -> watch.listener == listener);
+    watches.remove(listener);
   }
 
   void publish(MvccState.Change change) {
-    for (Watch watch : List.copyOf(watches)) {
+    for (Watch watch : List.copyOf(watches.values())) {
       if (change.revision() >= watch.spec.startRevision()) {
         deliver(watch.spec, watch.listener, change);
       }
     }
   }
 
-  private static void deliver(WatchSpec spec, WatchListener listener, MvccState.Change change) {
+  private static boolean deliver(WatchSpec spec, WatchListener listener, MvccState.Change change) {
     List<Event> matching = new ArrayList<>();
     for (Event event : change.events()) {
       if (KeyRanges.contains(spec.key(), spec.rangeEnd(), event.getKv().getKey())) {
         matching.add(spec.previousValues() ? event : event.toBuilder().clearPrevKv().build());
       }
     }
-    if (!matching.isEmpty()) {
-      listener.events(change.revision(), matching);
-    }
+    return matching.isEmpty() || listener.events(change.revision(), matching);
   }
 
   /**
@@ -58,16 +56,14 @@ final class WatchRegistry {
    * what they have seen.
    */
   void catchUp(long seenRevision, MvccState state) {
-    for (Watch watch : List.copyOf(watches)) {
+    for (Watch watch : List.copyOf(watches.values())) {
       long from = Math.max(seenRevision + 1, watch.spec.startRevision());
       if (from < state.compactRevision()) {
-        watches.remove(watch);
+        watches.remove(watch.listener);
         watch.listener.compacted(state.compactRevision());
         continue;
       }
-      for (MvccState.Change change : state.changesSince(watch.spec, from)) {
-        deliver(watch.spec, watch.listener, change);
-      }
+      state.replay(watch.spec, from, change -> deliver(watch.spec, watch.listener, change));
     }
   }
 }

@@ -141,11 +141,12 @@ class MvccStateTest {
     put("a", "x".repeat(1000));
     long second = put("a", "x".repeat(500));
     long both = state.bytes();
-    assertThat(both).isBetween(1500L, 1600L);
+    assertThat(both - KeyHistory.KEY_BYTES - 2 * KeyHistory.VERSION_BYTES).isBetween(1500L, 1600L);
     MetaSnapshot.Builder saved = MetaSnapshot.newBuilder();
     state.save(saved);
     state.compact(second);
-    assertThat(state.bytes()).isBetween(500L, 550L);
+    assertThat(state.bytes() - KeyHistory.KEY_BYTES - KeyHistory.VERSION_BYTES)
+        .isBetween(500L, 550L);
     state.restore(saved.build());
     assertThat(state.bytes()).isEqualTo(both);
   }
@@ -160,8 +161,8 @@ class MvccStateTest {
     WatchListener listener =
         new WatchListener() {
           @Override
-          public void events(long revision, List<Event> events) {
-            seen.add(revision);
+          public boolean events(long revision, List<Event> events) {
+            return seen.add(revision);
           }
 
           @Override

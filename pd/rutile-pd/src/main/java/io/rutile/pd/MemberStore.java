@@ -9,6 +9,7 @@ import io.rutile.base.thread.Fatal;
 import io.rutile.engine.raftlog.RaftLogConfig;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.meta.MemberIds;
+import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.MetaStoreOptions;
 import io.rutile.meta.PeerTransport;
@@ -16,6 +17,7 @@ import io.rutile.meta.RaftMetaStore;
 import io.rutile.meta.peer.GrpcPeerTransport;
 import io.rutile.meta.peer.JoinClient;
 import io.rutile.meta.peer.MemberCalls;
+import io.rutile.meta.peer.MemberCheck;
 import io.rutile.meta.peer.PeerProbes;
 import io.rutile.pd.member.EtcdLayout;
 import io.rutile.pd.member.ForcedStart;
@@ -23,6 +25,7 @@ import io.rutile.pd.member.KnownMembers;
 import io.rutile.pd.member.MemberFiles;
 import io.rutile.pd.member.MemberRebuild;
 import io.rutile.pd.member.MemberSetup;
+import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.takeover.Inheritance;
 import io.rutile.rpc.channel.ChannelOptions;
 import java.nio.file.Path;
@@ -34,7 +37,8 @@ import java.util.stream.Stream;
  *
  * @param transport closed with the store
  */
-record MemberStore(MemberSetup setup, GrpcPeerTransport transport, RaftMetaStore store) {
+record MemberStore(
+    MemberSetup setup, MemberCheck check, GrpcPeerTransport transport, RaftMetaStore store) {
   private static final long TICK_MILLIS = 100;
   private static final int ELECTION_TICKS = 20;
   private static final long SNAPSHOT_ENTRIES = 10_000;
@@ -88,23 +92,23 @@ record MemberStore(MemberSetup setup, GrpcPeerTransport transport, RaftMetaStore
       MemberSetup setup =
           MemberSetup.establish(
               directory(),
-              config.name(),
-              peerUrl,
-              config.initialCluster(),
+              new MemberSetup.Flags(
+                  config.name(), peerUrl, config.initialCluster(), config.clusterToken()),
               !config.join().isEmpty(),
               config.founds(),
               () ->
                   JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
       SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
-      GrpcPeerTransport transport =
-          new GrpcPeerTransport(setup.memberId(), setup.groupId(), channels, probes());
+      MemberCheck check = new MemberCheck(setup.groupId(), setup.memberId());
+      GrpcPeerTransport transport = new GrpcPeerTransport(check, channels, probes());
       try {
         forced.run(options(setup, log, transport));
         RaftMetaStore store =
             new RaftMetaStore(
                 options(setup, log, new KnownMembers(directory(), transport)), setup.founding());
+        check.attach(() -> clusterId(store));
         transport.attach(store);
-        return new MemberStore(setup, transport, store);
+        return new MemberStore(setup, check, transport, store);
       } catch (RuntimeException e) {
         transport.close();
         log.close();
@@ -134,6 +138,11 @@ record MemberStore(MemberSetup setup, GrpcPeerTransport transport, RaftMetaStore
                   + " lost, delete the member and start it with --join");
         }
       }
+    }
+
+    private static long clusterId(RaftMetaStore store) {
+      byte[] stored = new MetaKv(store).get(MetaPaths.CLUSTER_ID);
+      return stored == null ? 0 : MetaKv.number(stored);
     }
 
     private MetaStoreOptions options(

@@ -10,6 +10,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.release.Build;
 import io.rutile.base.thread.Fatal;
 import io.rutile.meta.MetaKv;
+import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.RaftMetaStore;
 import io.rutile.meta.etcd.EtcdAuthService;
 import io.rutile.meta.etcd.EtcdClusterService;
@@ -20,6 +21,8 @@ import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
 import io.rutile.meta.etcd.LeaderCalls;
 import io.rutile.meta.etcd.PeerMemberList;
+import io.rutile.meta.peer.MemberChannels;
+import io.rutile.meta.peer.MemberCheck;
 import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.access.AccessException;
 import io.rutile.pd.access.MemberAccess;
@@ -81,10 +84,12 @@ import io.rutile.pd.sync.RegionReplica;
 import io.rutile.pd.takeover.Inheritance;
 import io.rutile.pd.tso.TsoMetrics;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.proto.pdmetapb.PdPeerGrpc;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.IdentityCheck;
+import io.rutile.rpc.channel.HostPort;
 import io.rutile.rpc.diagnostics.DiagnosticsService;
 import io.rutile.rpc.http.BodyQuota;
 import io.rutile.rpc.http.ConnectionLimit;
@@ -93,13 +98,13 @@ import io.rutile.rpc.server.GrpcServerConfig;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.server.ResponseLimit;
 import io.rutile.rpc.tls.TlsIdentity;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -119,6 +124,7 @@ public final class PdServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PdServer.class);
 
   private static final long START_MILLIS = 30_000;
+  private static final long LINGER_MILLIS = 5_000;
   private static final long RESIGN_MILLIS = 1_000;
   private static final long SHUTDOWN_GRACE_MILLIS = 500;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -135,6 +141,7 @@ public final class PdServer implements AutoCloseable {
   private final MemberAccess access;
   private final String peerUrl;
   private final long memberId;
+  private final MemberCheck check;
   private final RaftMetaStore store;
   private final MetaKv meta;
   private final HotHistory hotHistory;
@@ -161,26 +168,27 @@ public final class PdServer implements AutoCloseable {
       }
       this.channelOptions = ChannelOptions.of(tls);
       this.access = opened(new MemberAccess(clock, new PdRequestFilter(this::session)));
-      URI peerListen = URI.create(config.peerUrl());
+      HostPort peerListen = HostPort.parse(config.peerUrl());
       OnePortServer peerServer =
           opened(
               OnePortServer.builder()
-                  .address(peerListen.getHost(), Math.max(0, peerListen.getPort()))
+                  .address(peerListen.host(), Math.max(0, peerListen.port()))
                   .tls(tls)
                   .access(access.peerPort())
-                  .onEventLoop()
+                  .onEventLoop(PdPeerGrpc.getSendMethod())
                   .start());
       this.peerUrl = advertised(config.advertisePeerUrl(), peerListen, peerServer.port());
       MemberStore member =
           new MemberStore.Opener(config, peerUrl, channelOptions, clock, metrics, fatal).open();
       MemberSetup setup = member.setup();
       this.memberId = setup.memberId();
+      this.check = member.check();
       this.store = opened(member.store());
       EtcdLayout.markAsMember(config.dataDir());
       this.meta = new MetaKv(store);
       loadAccessPolicy();
       EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), config.quota());
-      peerServer.addService(new PeerService(store, setup.groupId()));
+      peerServer.addService(new PeerService(store, check));
       peerServer.addService(new PeerMemberList(new EtcdClusterService(etcd, clock)));
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
       this.regions = opened(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
@@ -189,9 +197,10 @@ public final class PdServer implements AutoCloseable {
       ChannelPool channels = opened(new ChannelPool(channelOptions));
       MemberDirectory members =
           new MemberDirectory(meta, config.name(), memberId, cycle::clusterId);
-      this.regionSync = opened(new RegionSyncClient(store, members, channels, regions));
-      URI clientListen = URI.create(config.clientUrl());
-      OnePortServer server = opened(listen(clientListen, etcd, members, channels));
+      MemberChannels toMembers = new MemberChannels(channels, check);
+      this.regionSync = opened(new RegionSyncClient(store, members, toMembers, regions));
+      HostPort clientListen = HostPort.parse(config.clientUrl());
+      OnePortServer server = opened(listen(clientListen, etcd, members, toMembers));
       this.clientPort = server.port();
       String urls = advertised(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
@@ -260,6 +269,12 @@ public final class PdServer implements AutoCloseable {
   public static PdServer start(
       PdServerConfig config, Clock clock, MetricRegistry metrics, Fatal fatal) {
     PdServer started = new PdServer(config, clock, metrics, fatal);
+    if (config.quotaBytes() > config.quota()) {
+      LOG.atWarn()
+          .addKeyValue("quota", config.quota())
+          .log(
+              "quota-backend-bytes is limited to a quarter of the heap; raise RUTILE_HEAP for more");
+    }
     started.publisher.start();
     started.cycle.start();
     started.regionSync.start();
@@ -270,9 +285,24 @@ public final class PdServer implements AutoCloseable {
     return started;
   }
 
-  private static String advertised(String given, URI listen, int port) {
+  /**
+   * Delays the end of a removed member, so that clients which know no other member can still get
+   * the member list from it.
+   */
+  public static Fatal lingerIfRemoved(Fatal fatal) {
+    return (reason, cause) -> {
+      if (cause instanceof MetaStoreException e && e.kind() == MetaStoreException.Kind.MEMBER) {
+        CompletableFuture.delayedExecutor(LINGER_MILLIS, TimeUnit.MILLISECONDS)
+            .execute(() -> fatal.stop(reason, cause));
+      } else {
+        fatal.stop(reason, cause);
+      }
+    };
+  }
+
+  private String advertised(String given, HostPort listen, int port) {
     return given.isEmpty()
-        ? listen.getScheme() + "://" + listen.getHost() + ":" + port
+        ? (tls == null ? "http://" : "https://") + listen.host() + ":" + port
         : given.replaceFirst(":0$", ":" + port);
   }
 
@@ -288,11 +318,11 @@ public final class PdServer implements AutoCloseable {
   }
 
   private OnePortServer listen(
-      URI address, EtcdNode etcd, MemberDirectory members, ChannelPool channels) {
+      HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
     Gate gate = new Gate(cycle, etcd);
     MemoryQuota inFlight = new MemoryQuota(GrpcServerConfig.defaults().memoryQuotaBytes());
     return OnePortServer.builder()
-        .address(address.getHost(), Math.max(0, address.getPort()))
+        .address(address.host(), Math.max(0, address.port()))
         .tls(tls)
         .access(access.clientPort())
         .maxConnections(ConnectionLimit.shareOfOpenFiles(2))
@@ -300,6 +330,7 @@ public final class PdServer implements AutoCloseable {
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members))
         .interceptor(new IdentityCheck(cycle::clusterId, () -> 0))
+        .interceptor(check)
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(new MemberForwarding(store, memberId, channels))
         .service(new PdService(gate, members))
@@ -328,7 +359,7 @@ public final class PdServer implements AutoCloseable {
     }
     metrics.readings(new MemberMetrics(cycle, store, memberId, config.quota(), clock));
     metrics.readings(new ClusterMetrics(cycle));
-    LeaderRedirect redirect = opened(new LeaderRedirect(members, client::build));
+    LeaderRedirect redirect = opened(new LeaderRedirect(members, check, client::build));
     Leading leading = new Leading(cycle, redirect, clock);
     Router router = new Router(new BodyQuota(RequestLimits.PARSED_BODY_BYTES));
     new MemberRoutes(cycle, members, redirect::answers, metrics, clock.wallMillis() / 1000)

@@ -1,6 +1,7 @@
 package io.rutile.pd;
 
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.meta.MemberIds;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.config.PdFile;
 import java.nio.file.Path;
@@ -19,12 +20,13 @@ import java.util.Optional;
  * @param peerUrl where the other members' Raft messages arrive; unused by a lone member
  * @param advertisePeerUrl what the other members are told; empty for {@code peerUrl}
  * @param initialCluster founding members as {@code name=peerUrl}; empty for this one alone
+ * @param clusterToken distinguishes clusters with the same founding members
  * @param join client URLs of an existing cluster to join; empty to found or to restart
  * @param founds whether a member that has no data and joins none may found a cluster
  * @param forceNewCluster whether this member goes on alone, since all others are lost for good
  * @param tls certificates for clients and members, empty for plain text
  * @param quotaBytes what the members keep before clients of the etcd port can write nothing more; 0
- *     for a quarter of the heap
+ *     for a quarter of the heap, which is also the maximum
  * @param config the settings that PD keeps, some changeable while running
  */
 public record PdServerConfig(
@@ -35,13 +37,14 @@ public record PdServerConfig(
     String peerUrl,
     String advertisePeerUrl,
     List<String> initialCluster,
+    String clusterToken,
     List<String> join,
     boolean founds,
     boolean forceNewCluster,
     Optional<TlsFiles> tls,
     long quotaBytes,
     PdConfig config) {
-  /** All of it is in memory, with its history, and once more while a snapshot is written. */
+  /** All of it is in memory, with its history, and once more while a snapshot is installed. */
   private static final int QUOTA_SHARE_OF_HEAP = 4;
 
   public PdServerConfig {
@@ -60,6 +63,7 @@ public record PdServerConfig(
         "http://" + host + ":0",
         "",
         List.of(),
+        MemberIds.DEFAULT_TOKEN,
         List.of(),
         true,
         false,
@@ -79,6 +83,7 @@ public record PdServerConfig(
         peerUrl,
         "",
         initialCluster,
+        MemberIds.DEFAULT_TOKEN,
         List.of(),
         true,
         false,
@@ -97,6 +102,7 @@ public record PdServerConfig(
         file.peerUrls(),
         file.advertisePeerUrls(),
         parts(file.initialCluster()),
+        file.initialClusterToken(),
         parts(file.join()),
         file.initialClusterState().equals("new"),
         file.forceNewCluster(),
@@ -107,7 +113,8 @@ public record PdServerConfig(
 
   /** Bytes that clients of the etcd port may fill. */
   long quota() {
-    return quotaBytes == 0 ? Runtime.getRuntime().maxMemory() / QUOTA_SHARE_OF_HEAP : quotaBytes;
+    long max = Runtime.getRuntime().maxMemory() / QUOTA_SHARE_OF_HEAP;
+    return quotaBytes == 0 ? max : Math.min(quotaBytes, max);
   }
 
   private static List<String> parts(String list) {
@@ -123,6 +130,7 @@ public record PdServerConfig(
         peerUrl,
         advertisePeerUrl,
         initialCluster,
+        clusterToken,
         join,
         founds,
         forceNewCluster,
@@ -140,6 +148,7 @@ public record PdServerConfig(
         peerUrl,
         advertisePeerUrl,
         initialCluster,
+        clusterToken,
         join,
         founds,
         force,
@@ -157,6 +166,7 @@ public record PdServerConfig(
         peerUrl,
         advertisePeerUrl,
         initialCluster,
+        clusterToken,
         join,
         founds,
         forceNewCluster,

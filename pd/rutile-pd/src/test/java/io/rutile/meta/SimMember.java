@@ -1,5 +1,6 @@
 package io.rutile.meta;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.metric.MetricRegistry;
@@ -15,6 +16,7 @@ import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -133,10 +135,17 @@ final class SimMember {
     @Override
     public void send(List<Message> messages) {
       for (Message message : messages) {
-        if (message.hasSnapshot()) {
-          sim.tally().snapshots++;
-        }
-        sim.wire.send(message, sim.nanos());
+        sim.wire.send(message, ByteString.EMPTY, sim.nanos());
+      }
+    }
+
+    @Override
+    public void sendSnapshot(Message message, InputStream file) {
+      sim.tally().snapshots++;
+      try (file) {
+        sim.wire.send(message, ByteString.readFrom(file), sim.nanos());
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
       }
     }
 

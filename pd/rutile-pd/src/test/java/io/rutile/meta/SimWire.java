@@ -1,6 +1,9 @@
 package io.rutile.meta;
 
+import com.google.protobuf.ByteString;
 import io.rutile.proto.eraftpb.Message;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
@@ -11,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * transport does, it tells the sender of each snapshot whether that arrived.
  */
 final class SimWire {
-  private record Flight(long arrivesNanos, long sequence, Message message, boolean lost) {}
+  private record Flight(
+      long arrivesNanos, long sequence, Message message, ByteString file, boolean lost) {}
 
   private final SplittableRandom random;
   private final PriorityQueue<Flight> flights =
@@ -37,13 +41,13 @@ final class SimWire {
     cutUntilNanos = 0;
   }
 
-  void send(Message message, long nowNanos) {
+  void send(Message message, ByteString file, long nowNanos) {
     boolean lost = !healed && random.nextInt(40) == 0;
     int copies = !healed && random.nextInt(60) == 0 ? 2 : 1;
     for (int i = 0; i < copies; i++) {
       boolean late = !healed && random.nextInt(10) == 0;
       long delay = random.nextLong(100_000, late ? 90_000_000 : 4_000_000);
-      flights.add(new Flight(nowNanos + delay, sequence++, message, lost));
+      flights.add(new Flight(nowNanos + delay, sequence++, message, file, lost));
     }
   }
 
@@ -59,6 +63,8 @@ final class SimWire {
       if (target != null && target.isUp() && !cut && !flight.lost) {
         if (target.store().isRemoved(message.getFrom())) {
           tellRemoved(to.in(message.getFrom()));
+        } else if (message.hasSnapshot()) {
+          install(target.store().receiveSnapshot(message), flight.file);
         } else {
           target.store().step(message);
         }
@@ -68,6 +74,15 @@ final class SimWire {
       } else if (message.hasSnapshot()) {
         reportSnapshot(to, message, false);
       }
+    }
+  }
+
+  private static void install(IncomingSnapshot snapshot, ByteString file) {
+    try {
+      snapshot.append(file);
+      var _ = snapshot.install().whenComplete((_, _) -> snapshot.close());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -9,6 +9,7 @@ import io.grpc.stub.ClientResponseObserver;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.testing.FreePorts;
+import io.rutile.meta.MemberIds;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RequestHeader;
@@ -76,6 +77,7 @@ public final class PdGroup implements AutoCloseable {
         peerUrl,
         "",
         initial,
+        MemberIds.DEFAULT_TOKEN,
         join,
         true,
         false,

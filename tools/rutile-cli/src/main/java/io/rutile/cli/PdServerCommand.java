@@ -222,7 +222,11 @@ final class PdServerCommand implements Callable<Integer> {
     }
     return ForegroundProcess.run(process ->
         process.opened(
-            PdServer.start(member, Clock.system(), new MetricRegistry(), Fatal.haltProcess())));
+            PdServer.start(
+                member,
+                Clock.system(),
+                new MetricRegistry(),
+                PdServer.lingerIfRemoved(Fatal.haltProcess()))));
   }
 
   private Map<String, String> items() {

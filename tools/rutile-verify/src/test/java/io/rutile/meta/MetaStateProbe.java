@@ -19,6 +19,7 @@ import io.rutile.proto.pdmetapb.LeaseRecord;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaCommand;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -77,6 +78,11 @@ public final class MetaStateProbe {
                     RequestOp.newBuilder()
                         .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))))
         .build();
+  }
+
+  /** The snapshot file as a member reads it. */
+  public static MessageFile<MetaSnapshot> file(Path path) {
+    return SnapshotStore.fileAt(path);
   }
 
   private static MetaSnapshot saved(MetaMachine machine) {

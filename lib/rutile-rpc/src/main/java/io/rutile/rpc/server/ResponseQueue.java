@@ -3,14 +3,19 @@ package io.rutile.rpc.server;
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.rutile.base.memory.MemoryQuota;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The responses of a stream whose producer cannot wait, such as a watch. They are queued, up to a
- * limit in bytes, until the transport has room. On overflow the client still gets everything queued
- * and then an error, so it never sees a gap and always makes progress before it resumes.
+ * limit in bytes, until the transport has room. On overflow the stream ends with an error after an
+ * unbroken prefix of its responses, so the client can resume without a gap.
+ *
+ * <p>All streams of the process share two more limits: one for queued responses, and one for those
+ * that the transport has serialized but not sent. A stream that keeps up with small responses needs
+ * neither, so stalled clients do not affect it.
  *
  * <p>Guarded by {@code this}; nothing blocks under the lock.
  */
@@ -20,10 +25,18 @@ public final class ResponseQueue<R extends MessageLite> {
   /** The objects of a queued response, beyond its serialized size. */
   private static final int OVERHEAD_BYTES = 256;
 
+  /** What a stream may hold when a shared limit is reached. */
+  private static final long RESERVED_BYTES = 16 << 10;
+
+  private static final MemoryQuota QUEUED = new MemoryQuota(Runtime.getRuntime().maxMemory() / 16);
+  private static final MemoryQuota UNSENT = new MemoryQuota(Runtime.getRuntime().maxMemory() / 4);
+
   private final ServerCallStreamObserver<R> out;
   private final Status overflow;
   private final Queue<R> queue = new ArrayDeque<>();
   private long bytes;
+  private long unsentBytes;
+  private volatile Runnable onClosed = () -> {};
   private @Nullable Status end;
   private boolean closed;
 
@@ -36,17 +49,51 @@ public final class ResponseQueue<R extends MessageLite> {
     this.out = out;
     this.overflow = overflow;
     out.setOnReadyHandler(this::drain);
+    out.setOnCancelHandler(this::release);
+    out.setOnCloseHandler(this::release);
+  }
+
+  /**
+   * Sets what runs when the call has ended or was cancelled. Call before the service method
+   * returns.
+   */
+  public void whenClosed(Runnable action) {
+    onClosed = action;
+  }
+
+  private void release() {
+    synchronized (this) {
+      closed = true;
+      abandon();
+      releaseUnsent();
+    }
+    onClosed.run();
+  }
+
+  private void abandon() {
+    end = overflow;
+    queue.clear();
+    QUEUED.release(bytes);
+    bytes = 0;
+  }
+
+  private void releaseUnsent() {
+    UNSENT.release(unsentBytes);
+    unsentBytes = 0;
   }
 
   /** Queues a response; false if the stream is ending and takes no more. */
   public synchronized boolean offer(R response) {
-    if (end == null && bytes >= MAX_BYTES) {
+    boolean waits = !queue.isEmpty() || !out.isReady();
+    boolean noRoom = waits && QUEUED.isUsedUp() && bytes + weight(response) > RESERVED_BYTES;
+    if (end == null && (bytes >= MAX_BYTES || noRoom)) {
       end = overflow;
     }
     boolean accepted = end == null && !out.isCancelled();
     if (accepted) {
       queue.add(response);
       bytes += weight(response);
+      QUEUED.charge(weight(response));
     }
     drain();
     return accepted;
@@ -61,9 +108,21 @@ public final class ResponseQueue<R extends MessageLite> {
   }
 
   private synchronized void drain() {
-    while (!queue.isEmpty() && out.isReady()) {
-      R response = queue.remove();
-      bytes -= weight(response);
+    while (!closed && out.isReady()) {
+      releaseUnsent();
+      R response = queue.poll();
+      if (response == null) {
+        break;
+      }
+      long weight = weight(response);
+      if (weight > RESERVED_BYTES && UNSENT.isUsedUp()) {
+        abandon();
+        break;
+      }
+      bytes -= weight;
+      QUEUED.release(weight);
+      unsentBytes = weight;
+      UNSENT.charge(weight);
       out.onNext(response);
     }
     if (queue.isEmpty() && end != null && !closed) {

@@ -18,6 +18,7 @@ import io.rutile.proto.etcdserverpb.MemberRemoveResponse;
 import io.rutile.proto.etcdserverpb.MemberUpdateRequest;
 import io.rutile.proto.etcdserverpb.MemberUpdateResponse;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.rpc.channel.HostPort;
 import java.util.List;
 
 /**
@@ -48,6 +49,20 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
         .build();
   }
 
+  private static void checkUrls(List<String> urls) {
+    if (urls.isEmpty() || !urls.stream().allMatch(EtcdClusterService::isUrl)) {
+      throw EtcdNode.invalid("given member URLs are invalid");
+    }
+  }
+
+  private static boolean isUrl(String url) {
+    try {
+      return url.matches("https?://.*") && HostPort.parse(url).port() > 0;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
   private List<Member> members() {
     return store().members().stream().map(this::describe).toList();
   }
@@ -72,6 +87,7 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
     EtcdNode.reply(
         out,
         () -> {
+          checkUrls(request.getPeerURLsList());
           MemberRecord added =
               MemberRecord.newBuilder()
                   .setId(MemberIds.joining(request.getPeerURLsList(), clock.wallMillis()))
@@ -104,6 +120,13 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
     EtcdNode.reply(
         out,
         () -> {
+          checkUrls(request.getPeerURLsList());
+          if (store().members().stream()
+              .filter(member -> member.getId() != request.getID())
+              .flatMap(member -> member.getPeerUrlsList().stream())
+              .anyMatch(request.getPeerURLsList()::contains)) {
+            throw EtcdNode.precondition("Peer URLs already exists");
+          }
           MemberRecord.Builder changed = MemberRecord.newBuilder().setId(request.getID());
           store().members().stream()
               .filter(member -> member.getId() == request.getID())

@@ -15,9 +15,13 @@ import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.ResponseOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
+import java.util.concurrent.Semaphore;
 
 /** The service {@code etcdserverpb.KV}. Calls wait, each on a virtual thread. */
 public final class EtcdKvService extends KVGrpc.KVImplBase {
+  /** A scan may list every key, and no quota covers the list until it is sent. */
+  private final Semaphore scans = new Semaphore(2, true);
+
   private final EtcdNode node;
 
   public EtcdKvService(EtcdNode node) {
@@ -26,16 +30,30 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> out) {
-    EtcdNode.reply(
-        out,
-        () -> {
-          TxnCheck.check(request);
-          if (!request.getSerializable()) {
-            node.barrier();
-          }
-          RangeResponse read = node.store().range(request);
-          return read.toBuilder().setHeader(node.header(read.getHeader())).build();
-        });
+    try {
+      TxnCheck.check(request);
+      if (!request.getSerializable()) {
+        node.barrier();
+      }
+    } catch (RuntimeException e) {
+      out.onError(EtcdNode.status(e));
+      return;
+    }
+    if (request.getRangeEnd().isEmpty()) {
+      EtcdNode.reply(out, () -> read(request));
+      return;
+    }
+    scans.acquireUninterruptibly();
+    try {
+      EtcdNode.reply(out, () -> read(request));
+    } finally {
+      scans.release();
+    }
+  }
+
+  private RangeResponse read(RangeRequest request) {
+    RangeResponse read = node.store().range(request);
+    return read.toBuilder().setHeader(node.header(read.getHeader())).build();
   }
 
   @Override
@@ -73,6 +91,7 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
   }
 
   private TxnResponse commit(TxnRequest request) {
+    node.requireShortQueue();
     return MetaKv.await(node.store().txn(request));
   }
 

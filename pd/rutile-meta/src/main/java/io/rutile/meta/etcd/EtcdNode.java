@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * statuses for what the store refuses. Any thread.
  */
 public final class EtcdNode {
+  /** A write is copied several times on its way through the log. */
+  private static final long PENDING_BYTES_MAX =
+      Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 32);
+
   private final RaftMetaStore store;
   private final long memberId;
   private final long groupId;
@@ -36,9 +40,19 @@ public final class EtcdNode {
 
   /** Refuses a write of a client that needs room when there is none; PD's own always have some. */
   public void requireRoom() {
-    if (store.bytes() > quotaBytes) {
+    requireShortQueue();
+    if (store.bytes() + store.pendingBytes() > quotaBytes) {
       throw Status.RESOURCE_EXHAUSTED
           .withDescription("etcdserver: mvcc: database space exceeded")
+          .asRuntimeException();
+    }
+  }
+
+  /** Refuses a client's write while too many bytes are waiting to be committed. */
+  void requireShortQueue() {
+    if (store.pendingBytes() > PENDING_BYTES_MAX) {
+      throw Status.RESOURCE_EXHAUSTED
+          .withDescription("etcdserver: too many requests")
           .asRuntimeException();
     }
   }
@@ -70,15 +84,15 @@ public final class EtcdNode {
         .build();
   }
 
-  /** Client URL of the leader when that is another member, null when it is this one or none. */
-  @Nullable String otherLeader() {
+  /** The leader when that is another member, null when it is this one or none. */
+  @Nullable MemberRecord otherLeader() {
     long leader = store.leadership().leaderId();
     if (leader == memberId) {
       return null;
     }
     for (MemberRecord member : store.members()) {
       if (member.getId() == leader && member.getClientUrlsCount() > 0) {
-        return member.getClientUrls(0);
+        return member;
       }
     }
     return null;

@@ -3,6 +3,7 @@ package io.rutile.meta.etcd;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.etcdserverpb.WatchGrpc;
 import io.rutile.proto.etcdserverpb.WatchRequest;
 import io.rutile.proto.etcdserverpb.WatchResponse;
@@ -11,6 +12,7 @@ import io.rutile.proto.etcdserverpb.WatchResponse;
 public final class EtcdWatchService extends WatchGrpc.WatchImplBase {
   private final EtcdNode node;
   private final Timers timers;
+  private final MemoryQuota watches = new MemoryQuota(Runtime.getRuntime().maxMemory() / 32);
 
   /**
    * @param timers for what is told to watches on which nothing happens
@@ -22,6 +24,6 @@ public final class EtcdWatchService extends WatchGrpc.WatchImplBase {
 
   @Override
   public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> out) {
-    return new WatchStream(node, timers, (ServerCallStreamObserver<WatchResponse>) out);
+    return new WatchStream(node, timers, watches, (ServerCallStreamObserver<WatchResponse>) out);
   }
 }

@@ -4,7 +4,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.meta.peer.MemberChannels;
+import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.rpc.server.CallProxy;
 import java.util.Set;
 
@@ -42,9 +43,9 @@ public final class LeaderCalls implements ServerInterceptor {
           "pdpb.PD/WatchGlobalConfig");
 
   private final EtcdNode node;
-  private final ChannelPool channels;
+  private final MemberChannels channels;
 
-  public LeaderCalls(EtcdNode node, ChannelPool channels) {
+  public LeaderCalls(EtcdNode node, MemberChannels channels) {
     this.node = node;
     this.channels = channels;
   }
@@ -56,11 +57,11 @@ public final class LeaderCalls implements ServerInterceptor {
         || headers.containsKey(HANDED_ON)) {
       return next.startCall(call, headers);
     }
-    String leader = node.otherLeader();
+    MemberRecord leader = node.otherLeader();
     if (leader == null) {
       return next.startCall(call, headers);
     }
     headers.put(HANDED_ON, "1");
-    return CallProxy.start(call, headers, channels.channel(leader));
+    return CallProxy.start(call, headers, channels.to(leader.getId(), leader.getClientUrls(0)));
   }
 }

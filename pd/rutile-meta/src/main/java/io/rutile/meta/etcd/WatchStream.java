@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.meta.KeyRanges;
 import io.rutile.meta.WatchHandle;
 import io.rutile.meta.WatchListener;
@@ -39,20 +40,29 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   /** The watch id that means all watches of the stream. */
   private static final long ALL = -1;
 
+  /** The objects of a watch, beyond its keys. */
+  private static final long WATCH_BYTES = 512;
+
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
   private final EtcdNode node;
   private final Timers timers;
+  private final MemoryQuota quota;
   private final Map<Long, Watch> watches = new HashMap<>();
   private final ResponseQueue<WatchResponse> queue;
   private long nextId;
   private boolean ended;
 
-  WatchStream(EtcdNode node, Timers timers, ServerCallStreamObserver<WatchResponse> out) {
+  WatchStream(
+      EtcdNode node,
+      Timers timers,
+      MemoryQuota quota,
+      ServerCallStreamObserver<WatchResponse> out) {
     this.node = node;
     this.timers = timers;
+    this.quota = quota;
     this.queue = new ResponseQueue<>(out, TOO_SLOW);
-    out.setOnCancelHandler(this::end);
+    queue.whenClosed(this::end);
   }
 
   @Override
@@ -83,6 +93,10 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     ByteString end = request.getRangeEnd();
     if (!end.isEmpty() && !KeyRanges.isUnbounded(end) && KeyRanges.ORDER.compare(key, end) >= 0) {
       refuse("mvcc: watcher range is empty");
+      return;
+    }
+    if (quota.isUsedUp()) {
+      refuse("etcdserver: too many watches; cancel some, or increase PD's heap");
       return;
     }
     long now = node.store().revision();
@@ -157,6 +171,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   /** One watch; called by the store's thread. */
   private final class Watch implements WatchListener {
     private final long id;
+    private final long bytes;
     private final boolean puts;
     private final boolean deletions;
     private @Nullable WatchHandle handle;
@@ -165,12 +180,14 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
     Watch(long id, WatchCreateRequest request) {
       this.id = id;
+      this.bytes = WATCH_BYTES + request.getSerializedSize();
+      quota.charge(bytes);
       this.puts = !request.getFiltersList().contains(FilterType.NOPUT);
       this.deletions = !request.getFiltersList().contains(FilterType.NODELETE);
     }
 
     @Override
-    public void events(long revision, List<Event> events) {
+    public boolean events(long revision, List<Event> events) {
       WatchResponse.Builder response = response(id, revision);
       for (Event event : events) {
         if (event.getType() == Event.EventType.PUT ? puts : deletions) {
@@ -182,6 +199,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
           quiet = false;
           send(response);
         }
+        return watches.get(id) == this;
       }
     }
 
@@ -217,6 +235,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
 
     private void stop() {
+      quota.release(bytes);
       if (handle != null) {
         handle.close();
       }

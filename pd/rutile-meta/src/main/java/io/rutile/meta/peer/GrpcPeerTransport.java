@@ -1,23 +1,20 @@
 package io.rutile.meta.peer;
 
 import com.google.common.util.concurrent.ListenableFuture;
-import io.grpc.CallOptions;
-import io.grpc.MethodDescriptor;
-import io.grpc.stub.ClientCalls;
 import io.rutile.meta.LeaderLine;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.PeerTransport;
 import io.rutile.meta.RaftMetaStore;
 import io.rutile.proto.eraftpb.Message;
-import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.PdPeerGrpc;
 import io.rutile.proto.pdmetapb.PeerAck;
-import io.rutile.proto.pdmetapb.PeerFrame;
 import io.rutile.proto.pdmetapb.PublishRequest;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import java.io.InputStream;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #send} and {@link #members} are called by the store's thread, {@link #publish} by any.
  */
 public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
-  private static final long SNAPSHOT_SECONDS_MAX = 120;
   private static final long PUBLISH_SECONDS_MAX = 5;
 
-  private final long selfId;
-  private final long groupId;
+  private final MemberCheck self;
+  private final SnapshotSender snapshots;
+  private final MemberChannels checked;
   private final ChannelPool channels;
   private final ConcurrentHashMap<Long, PeerLink> links = new ConcurrentHashMap<>();
   private final Reports reports = new Reports();
@@ -45,10 +42,11 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
   /**
    * @param probes measure the way to the other members; closed with this
    */
-  public GrpcPeerTransport(long selfId, long groupId, ChannelOptions options, PeerProbes probes) {
-    this.selfId = selfId;
-    this.groupId = groupId;
+  public GrpcPeerTransport(MemberCheck self, ChannelOptions options, PeerProbes probes) {
+    this.self = self;
+    this.snapshots = new SnapshotSender(self);
     this.channels = new ChannelPool(options);
+    this.checked = new MemberChannels(channels, self);
     this.probes = probes;
     probes.start(channels, () -> links);
   }
@@ -62,13 +60,13 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
   public void members(List<MemberRecord> members) {
     for (MemberRecord member : members) {
       long id = member.getId();
-      if (id == selfId || member.getPeerUrlsCount() == 0) {
+      if (id == self.memberId() || member.getPeerUrlsCount() == 0) {
         continue;
       }
       String address = ChannelPool.withoutScheme(member.getPeerUrls(0));
       PeerLink known = links.get(id);
       if (known == null || !known.address().equals(address)) {
-        links.put(id, new PeerLink(id, address, groupId, channels, reports));
+        links.put(id, new PeerLink(id, address, self, checked, reports));
         if (known != null) {
           known.close();
         }
@@ -103,42 +101,27 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
 
   @Override
   public void send(List<Message> messages) {
+    if (store == null) {
+      return; // the frames would lack the cluster ID
+    }
     for (Message message : messages) {
       PeerLink link = links.get(message.getTo());
-      if (message.getMsgType() == MessageType.MsgSnapshot) {
-        install(link, message);
-      } else if (link != null && !link.send(message)) {
+      if (link != null && !link.send(message)) {
         reports.unreachable(message.getTo());
       }
     }
   }
 
-  /** Reports the end in every case: until then Raft sends that member nothing else. */
-  private void install(@Nullable PeerLink link, Message snapshot) {
-    if (link == null) {
-      reportSnapshot(snapshot, false);
-      return;
-    }
-    PeerFrame frame = PeerFrame.newBuilder().setGroupId(groupId).addMessages(snapshot).build();
-    call(link, PdPeerGrpc.getInstallMethod(), frame, SNAPSHOT_SECONDS_MAX)
-        .whenComplete((ack, failure) -> reportSnapshot(snapshot, failure == null));
+  @Override
+  public void sendSnapshot(Message message, InputStream file) {
+    snapshots.start(Objects.requireNonNull(store), links.get(message.getTo()), message, file);
   }
 
-  private void reportSnapshot(Message snapshot, boolean delivered) {
-    RaftMetaStore told = store;
-    if (told != null) {
-      told.reportSnapshot(snapshot.getTo(), delivered);
-    }
-  }
-
-  private <Q> CompletableFuture<Void> call(
-      PeerLink link, MethodDescriptor<Q, PeerAck> method, Q request, long seconds) {
+  private static CompletableFuture<Void> publish(PeerLink link, PublishRequest request) {
     ListenableFuture<PeerAck> answer =
-        ClientCalls.futureUnaryCall(
-            channels
-                .channel(link.address())
-                .newCall(method, CallOptions.DEFAULT.withDeadlineAfter(seconds, TimeUnit.SECONDS)),
-            request);
+        PdPeerGrpc.newFutureStub(link.channel())
+            .withDeadlineAfter(PUBLISH_SECONDS_MAX, TimeUnit.SECONDS)
+            .publish(request);
     CompletableFuture<Void> done = new CompletableFuture<>();
     answer.addListener(
         () -> {
@@ -161,13 +144,18 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
           new MetaStoreException(MetaStoreException.Kind.NOT_LEADER, "etcdserver: no leader"));
     }
     PublishRequest request =
-        PublishRequest.newBuilder().setGroupId(groupId).setMember(member).build();
-    return call(link, PdPeerGrpc.getPublishMethod(), request, PUBLISH_SECONDS_MAX);
+        PublishRequest.newBuilder()
+            .setGroupId(self.groupId())
+            .setClusterId(self.clusterId())
+            .setMember(member)
+            .build();
+    return publish(link, request);
   }
 
   @Override
   public void close() {
     probes.close();
+    snapshots.close();
     links.values().forEach(PeerLink::close);
     channels.close();
   }

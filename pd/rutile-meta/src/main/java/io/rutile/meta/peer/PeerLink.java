@@ -1,6 +1,7 @@
 package io.rutile.meta.peer;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
@@ -9,7 +10,6 @@ import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.pdmetapb.PdPeerGrpc;
 import io.rutile.proto.pdmetapb.PeerAck;
 import io.rutile.proto.pdmetapb.PeerFrame;
-import io.rutile.rpc.channel.ChannelPool;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -41,8 +41,8 @@ final class PeerLink {
 
   private final long memberId;
   private final String address;
-  private final long groupId;
-  private final ChannelPool channels;
+  private final MemberCheck self;
+  private final MemberChannels channels;
   private final Listener listener;
   private final ArrayDeque<Message> queue = new ArrayDeque<>();
   private @Nullable Frames frames;
@@ -50,12 +50,17 @@ final class PeerLink {
   private boolean reported;
   private boolean closed;
 
-  PeerLink(long memberId, String address, long groupId, ChannelPool channels, Listener listener) {
+  PeerLink(
+      long memberId, String address, MemberCheck self, MemberChannels channels, Listener listener) {
     this.memberId = memberId;
     this.address = address;
-    this.groupId = groupId;
+    this.self = self;
     this.channels = channels;
     this.listener = listener;
+  }
+
+  Channel channel() {
+    return channels.to(memberId, address);
   }
 
   String address() {
@@ -79,7 +84,7 @@ final class PeerLink {
     Frames opened = new Frames();
     frames = opened;
     ClientCalls.asyncClientStreamingCall(
-        channels.channel(address).newCall(PdPeerGrpc.getSendMethod(), CallOptions.DEFAULT), opened);
+        channel().newCall(PdPeerGrpc.getSendMethod(), CallOptions.DEFAULT), opened);
   }
 
   private synchronized void flush() {
@@ -88,7 +93,7 @@ final class PeerLink {
       return;
     }
     while (!queue.isEmpty() && open.requests.isReady()) {
-      PeerFrame.Builder frame = PeerFrame.newBuilder().setGroupId(groupId);
+      PeerFrame.Builder frame = self.newFrame();
       int bytes = 0;
       while (!queue.isEmpty() && bytes < FRAME_BYTES_MAX) {
         Message message = queue.remove();
@@ -104,7 +109,7 @@ final class PeerLink {
     }
   }
 
-  private void broken(Frames source, String reason) {
+  private void broken(Frames source, Status status) {
     synchronized (this) {
       if (closed || source != frames) {
         return;
@@ -112,12 +117,12 @@ final class PeerLink {
       frames = null;
       queue.clear();
       waitingToRetry = true;
-      if (!reported) {
+      if (!reported && !MemberCheck.isMismatch(status)) {
         reported = true;
         LOG.atInfo()
             .addKeyValue("member_id", Long.toUnsignedString(memberId))
             .addKeyValue("address", address)
-            .addKeyValue("error", reason)
+            .addKeyValue("error", status.asException().getMessage())
             .log("lost connection to PD member");
       }
     }
@@ -164,7 +169,7 @@ final class PeerLink {
 
     @Override
     public void onError(Throwable failure) {
-      broken(this, String.valueOf(failure.getMessage()));
+      broken(this, Status.fromThrowable(failure));
       if (PeerService.meansRemoved(Status.fromThrowable(failure))) {
         listener.removed();
       }
@@ -172,7 +177,7 @@ final class PeerLink {
 
     @Override
     public void onCompleted() {
-      broken(this, "closed by the peer");
+      broken(this, Status.UNAVAILABLE.withDescription("closed by the peer"));
     }
   }
 }

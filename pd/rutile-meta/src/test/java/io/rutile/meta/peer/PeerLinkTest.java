@@ -43,7 +43,14 @@ class PeerLinkTest {
             .addService(new Member())
             .build()
             .start();
-    link = new PeerLink(2, "127.0.0.1:" + member.getPort(), 7, channels, new Listener());
+    MemberCheck self = new MemberCheck(7, 1);
+    link =
+        new PeerLink(
+            2,
+            "127.0.0.1:" + member.getPort(),
+            self,
+            new MemberChannels(channels, self),
+            new Listener());
   }
 
   @AfterEach

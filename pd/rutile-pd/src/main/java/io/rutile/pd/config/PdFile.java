@@ -8,6 +8,8 @@ import io.rutile.base.config.WildcardHost;
 import io.rutile.base.log.LogConfig;
 import io.rutile.base.tls.AllowedNames;
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.meta.MemberIds;
+import io.rutile.rpc.channel.HostPort;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,6 +51,12 @@ public record PdFile(
         String initialCluster,
     @Setting(
             about =
+                "Distinguishes clusters with the same initial-cluster. All initial members need the"
+                    + " same value. Read only at a member's first start.",
+            byDefault = MemberIds.DEFAULT_TOKEN)
+        String initialClusterToken,
+    @Setting(
+            about =
                 "With existing, a member without data can join a cluster but never creates one.",
             byDefault = "new",
             oneOf = {"new", "existing"})
@@ -67,7 +75,7 @@ public record PdFile(
             key = "quota-backend-bytes",
             about =
                 "Size of PD's metadata, including history, above which client writes are refused."
-                    + " 0 means a quarter of the heap.",
+                    + " 0 means a quarter of the heap, which is also the maximum.",
             byDefault = "0",
             bytes = true)
         long quotaBytes,
@@ -127,8 +135,8 @@ public record PdFile(
     try {
       URI parsed = URI.create(url);
       if (scheme.equals(parsed.getScheme())
-          && parsed.getHost() != null
-          && parsed.getPort() >= 0
+          && HostPort.parse(url).port() >= 0
+          && parsed.getPath() != null
           && parsed.getPath().length() <= 1) {
         return;
       }
@@ -190,7 +198,7 @@ public record PdFile(
       checkUrl("advertise-client-urls", advertiseClientUrls, scheme);
     }
     String told = advertiseClientUrls.isEmpty() ? clientUrls : advertiseClientUrls;
-    if (WildcardHost.is(URI.create(told).getHost())) {
+    if (WildcardHost.is(HostPort.parse(told).host())) {
       throw new io.rutile.base.config.ConfigException(
           "clients and stores cannot connect to the advertised URL \""
               + told

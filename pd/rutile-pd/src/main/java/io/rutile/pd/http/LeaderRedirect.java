@@ -1,10 +1,12 @@
 package io.rutile.pd.http;
 
 import io.rutile.base.text.Causes;
+import io.rutile.meta.peer.MemberCheck;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.pd.monitor.Fetcher;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.rpc.access.CallerChain;
+import io.rutile.rpc.channel.HostPort;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
@@ -51,6 +53,7 @@ public final class LeaderRedirect implements AutoCloseable {
   private static final long FETCH_BYTES_MAX = 8 << 20;
 
   private final MemberDirectory members;
+  private final MemberCheck check;
   private final Supplier<HttpClient> newClient;
   private @Nullable HttpClient client;
   private boolean closed;
@@ -58,8 +61,10 @@ public final class LeaderRedirect implements AutoCloseable {
   /**
    * @param newClient called at most once; what it makes is closed with this
    */
-  public LeaderRedirect(MemberDirectory members, Supplier<HttpClient> newClient) {
+  public LeaderRedirect(
+      MemberDirectory members, MemberCheck check, Supplier<HttpClient> newClient) {
     this.members = members;
+    this.check = check;
     this.newClient = newClient;
   }
 
@@ -94,6 +99,17 @@ public final class LeaderRedirect implements AutoCloseable {
     return leader != null && leader.getMemberId() == members.selfId();
   }
 
+  /**
+   * Refuses a request that was forwarded to another member. Its sender resolves the name for every
+   * request, so the connection can stay open.
+   */
+  void checkReceiver(HttpRequest request) {
+    String mismatch = check.mismatch(request.header(MemberCheck.HEADER));
+    if (mismatch != null) {
+      throw new HttpException(503, mismatch);
+    }
+  }
+
   HttpResponse forward(HttpRequest request, Duration timeout) throws InterruptedException {
     Member leader = members.leader();
     if (leader == null || leader.getMemberId() == members.selfId()) {
@@ -103,9 +119,10 @@ public final class LeaderRedirect implements AutoCloseable {
       throw new HttpException(500, "redirect to not leader");
     }
     String target = request.header(HttpRequest.TARGET);
+    String url = leader.getClientUrls(0) + (target == null ? request.path() : target);
     java.net.http.HttpRequest.Builder onward =
-        java.net.http.HttpRequest.newBuilder(
-                URI.create(leader.getClientUrls(0) + (target == null ? request.path() : target)))
+        java.net.http.HttpRequest.newBuilder()
+            .header(MemberCheck.HEADER, check.header(leader.getMemberId()))
             .timeout(timeout.plusSeconds(seconds(request)))
             .header(REDIRECTED, members.selfName())
             .method(request.method(), BodyPublishers.ofByteArray(request.body()));
@@ -116,7 +133,7 @@ public final class LeaderRedirect implements AutoCloseable {
       }
     });
     try {
-      return send(onward.build());
+      return send(onward.uri(HostPort.httpUri(url)).build());
     } catch (IOException e) {
       throw new HttpException(
           503, "leader " + leader.getName() + " is unreachable: " + Causes.describe(e));
@@ -153,7 +170,7 @@ public final class LeaderRedirect implements AutoCloseable {
   /** The monitor's {@link Fetcher}. */
   public CompletableFuture<Fetcher.Reply> fetch(String url) {
     try {
-      var request = java.net.http.HttpRequest.newBuilder(URI.create(url)).build();
+      var request = java.net.http.HttpRequest.newBuilder(HostPort.httpUri(url)).build();
       var exchange =
           client()
               .sendAsync(
@@ -174,7 +191,7 @@ public final class LeaderRedirect implements AutoCloseable {
       return false;
     }
     try {
-      URI page = URI.create(member.getClientUrls(0) + "/pd/api/v1/ping");
+      URI page = HostPort.httpUri(member.getClientUrls(0) + "/pd/api/v1/ping");
       var ping = java.net.http.HttpRequest.newBuilder(page).timeout(PING_TIMEOUT).build();
       return client().send(ping, BodyHandlers.discarding()).statusCode() == 200;
     } catch (IOException e) {

@@ -47,6 +47,7 @@ public final class Leading {
    */
   HttpHandler handler(Call call, Duration timeout) {
     return request -> {
+      redirect.checkReceiver(request);
       LeaderSession session = awaitSession();
       if (session == null) {
         return redirect.forward(request, timeout);

@@ -5,11 +5,11 @@ import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.proto.pdpb.Member;
+import io.rutile.rpc.channel.HostPort;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
 import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -93,7 +93,7 @@ public final class ServerPages {
     try {
       var onward =
           java.net.http.HttpRequest.newBuilder(
-                  URI.create(server + path + (query < 0 ? "" : target.substring(query))))
+                  HostPort.httpUri(server + path + (query < 0 ? "" : target.substring(query))))
               .timeout(PATIENCE.plusSeconds(seconds));
       String accepted = request.header("accept");
       if (accepted != null) {

@@ -5,6 +5,7 @@ import io.rutile.meta.PeerTransport;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.pdmetapb.MemberIdentity;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,6 +59,11 @@ public final class KnownMembers implements PeerTransport {
   @Override
   public void send(List<Message> messages) {
     transport.send(messages);
+  }
+
+  @Override
+  public void sendSnapshot(Message message, InputStream file) {
+    transport.sendSnapshot(message, file);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStore;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +16,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Sees to it that the group's record of this member says what is true: its name and where clients
  * and members reach it. Tries with each leader until it does. A virtual thread of its own.
+ *
+ * <p>The peer URL is published only once per start. After that it belongs to the operator, who
+ * changes it before moving the member.
  */
 public final class MemberPublisher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MemberPublisher.class);
@@ -26,6 +30,8 @@ public final class MemberPublisher implements AutoCloseable {
   private final Semaphore wake = new Semaphore(0);
   private final Thread thread;
   private volatile boolean running = true;
+  private volatile boolean peerUrlPublished;
+  private List<String> warnedOf = List.of();
 
   public MemberPublisher(MetaStore store, LeaderLine leader, MemberRecord self) {
     this.store = store;
@@ -41,7 +47,39 @@ public final class MemberPublisher implements AutoCloseable {
 
   /** Whether the group knows this member as it is. */
   public boolean isPublished() {
-    return store.members().contains(self);
+    MemberRecord recorded = recorded();
+    if (recorded.getPeerUrlsList().equals(self.getPeerUrlsList())) {
+      peerUrlPublished = true;
+    }
+    return peerUrlPublished && withoutPeerUrls(recorded).equals(withoutPeerUrls(self));
+  }
+
+  private MemberRecord recorded() {
+    return store.members().stream()
+        .filter(member -> member.getId() == self.getId())
+        .findFirst()
+        .orElse(MemberRecord.getDefaultInstance());
+  }
+
+  /** Publishing such a record keeps the peer URLs that the group has. */
+  private static MemberRecord withoutPeerUrls(MemberRecord member) {
+    return member.toBuilder().clearPeerUrls().build();
+  }
+
+  private void warnIfMoved() {
+    List<String> urls = recorded().getPeerUrlsList();
+    if (store.members().size() > 1
+        && !urls.isEmpty()
+        && !urls.equals(self.getPeerUrlsList())
+        && !urls.equals(warnedOf)) {
+      warnedOf = urls;
+      LOG.atWarn()
+          .addKeyValue("recorded", urls)
+          .addKeyValue("advertised", self.getPeerUrlsList())
+          .log(
+              "advertise-peer-urls differs from this member's last known record, which the other"
+                  + " members dial; to move a member, run `etcdctl member update` and restart it there");
+    }
   }
 
   private void run() {
@@ -50,6 +88,7 @@ public final class MemberPublisher implements AutoCloseable {
         if (!isPublished()) {
           publish();
         }
+        warnIfMoved();
         wake.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
         wake.drainPermits();
       }
@@ -63,8 +102,9 @@ public final class MemberPublisher implements AutoCloseable {
     if (now.leaderId() == 0 || (now.leaderId() == self.getId() && !now.serving())) {
       return;
     }
+    MemberRecord record = peerUrlPublished ? withoutPeerUrls(self) : self;
     CompletionStage<Void> done =
-        now.serving() ? store.updateMember(self) : leader.publish(now.leaderId(), self);
+        now.serving() ? store.updateMember(record) : leader.publish(now.leaderId(), record);
     try {
       MetaKv.await(done);
     } catch (MetaStoreException e) {

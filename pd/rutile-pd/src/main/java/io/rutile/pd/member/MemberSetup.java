@@ -1,5 +1,6 @@
 package io.rutile.pd.member;
 
+import io.rutile.base.clock.Randoms;
 import io.rutile.meta.Founding;
 import io.rutile.meta.MemberIds;
 import io.rutile.meta.MessageFile;
@@ -9,6 +10,7 @@ import io.rutile.proto.pdmetapb.MemberRecord;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Who this member is and what it begins with: as founder by the initial cluster, as one that joins
@@ -21,6 +23,9 @@ import java.util.function.Supplier;
 public record MemberSetup(long groupId, long memberId, Founding founding) {
   static final String IDENTITY_FILE = "identity";
 
+  /** The settings that a founder takes its identity from. */
+  public record Flags(String name, String peerUrl, List<String> initialCluster, String token) {}
+
   /**
    * Finds out, and writes the identity down when it is new. Blocks while it joins.
    *
@@ -29,16 +34,10 @@ public record MemberSetup(long groupId, long memberId, Founding founding) {
    * @throws MetaStoreException MEMBER when it has no identity and may get none
    */
   public static MemberSetup establish(
-      Path directory,
-      String name,
-      String peerUrl,
-      List<String> initialCluster,
-      boolean joins,
-      boolean founds,
-      Supplier<MemberIdentity> join) {
+      Path directory, Flags flags, boolean joins, boolean founds, Supplier<MemberIdentity> join) {
     MessageFile<MemberIdentity> file = identityFile(directory);
-    List<MemberRecord> founders = founders(name, peerUrl, initialCluster);
     MemberIdentity known = file.load();
+    List<MemberRecord> founders = founders(flags, known);
     if (known == null) {
       if (!joins && !founds) {
         throw new MetaStoreException(
@@ -47,7 +46,7 @@ public record MemberSetup(long groupId, long memberId, Founding founding) {
                 + directory
                 + " and no cluster to join is named");
       }
-      known = joins ? join.get() : founder(name, founders);
+      known = joins ? join.get() : founder(flags, founders);
       file.save(known);
     }
     Founding founding =
@@ -62,25 +61,29 @@ public record MemberSetup(long groupId, long memberId, Founding founding) {
         directory.resolve(IDENTITY_FILE), MessageFile.IDENTITY, MemberIdentity.parser());
   }
 
-  /** A lone founder's id comes from its name, since its port may change with each start. */
-  private static List<MemberRecord> founders(
-      String name, String peerUrl, List<String> initialCluster) {
-    if (initialCluster.size() > 1) {
-      return MemberIds.parse(initialCluster);
+  /** Several founders must agree on their IDs without talking. A lone founder's is random. */
+  private static List<MemberRecord> founders(Flags flags, @Nullable MemberIdentity known) {
+    if (flags.initialCluster().size() > 1) {
+      return MemberIds.parse(flags.initialCluster());
     }
+    long id =
+        known == null
+            ? Randoms.system().create("pd-member-id").nextLong(1, Long.MAX_VALUE)
+            : known.getMemberId();
     return List.of(
         MemberRecord.newBuilder()
-            .setId(MemberIds.founding(List.of(name)))
-            .setName(name)
-            .addPeerUrls(peerUrl)
+            .setId(id)
+            .setName(flags.name())
+            .addPeerUrls(flags.peerUrl())
             .build());
   }
 
-  private static MemberIdentity founder(String name, List<MemberRecord> founders) {
+  private static MemberIdentity founder(Flags flags, List<MemberRecord> founders) {
+    String name = flags.name();
     for (MemberRecord founder : founders) {
       if (founder.getName().equals(name)) {
         return MemberIdentity.newBuilder()
-            .setGroupId(MemberIds.group(founders))
+            .setGroupId(MemberIds.group(founders, flags.token()))
             .setMemberId(founder.getId())
             .build();
       }

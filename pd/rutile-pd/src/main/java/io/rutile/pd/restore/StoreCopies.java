@@ -4,10 +4,10 @@ import io.rutile.base.release.StoreProgram;
 import io.rutile.base.text.Causes;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreState;
+import io.rutile.rpc.channel.HostPort;
 import io.rutile.rpc.metadata.MetadataCopy;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -75,11 +75,11 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
     String scheme = address.contains("://") ? "" : tls == null ? "http://" : "https://";
     try {
       HttpRequest request =
-          HttpRequest.newBuilder(URI.create(scheme + address + MetadataCopy.PATH)).build();
+          HttpRequest.newBuilder(HostPort.httpUri(scheme + address + MetadataCopy.PATH)).build();
       return client
           .sendAsync(request, HttpResponse.BodyHandlers.ofByteArray())
           .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (IllegalArgumentException e) {
+    } catch (IOException | IllegalArgumentException e) {
       return CompletableFuture.failedFuture(e);
     }
   }

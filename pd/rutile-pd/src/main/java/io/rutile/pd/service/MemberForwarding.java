@@ -6,6 +6,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.rutile.meta.MetaStore;
+import io.rutile.meta.peer.MemberChannels;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.server.CallProxy;
 
@@ -23,9 +24,9 @@ public final class MemberForwarding implements ServerInterceptor {
 
   private final MetaStore store;
   private final long selfId;
-  private final ChannelPool channels;
+  private final MemberChannels channels;
 
-  public MemberForwarding(MetaStore store, long selfId, ChannelPool channels) {
+  public MemberForwarding(MetaStore store, long selfId, MemberChannels channels) {
     this.store = store;
     this.selfId = selfId;
     this.channels = channels;
@@ -50,7 +51,7 @@ public final class MemberForwarding implements ServerInterceptor {
       return new ServerCall.Listener<>() {};
     }
     headers.removeAll(FORWARDED_HOST);
-    return CallProxy.start(call, headers, channels.channel(target));
+    return CallProxy.start(call, headers, channels.to(member, target));
   }
 
   private long memberAt(String address) {

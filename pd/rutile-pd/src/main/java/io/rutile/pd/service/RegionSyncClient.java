@@ -5,13 +5,13 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.rutile.meta.MetaStore;
+import io.rutile.meta.peer.MemberChannels;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.pd.sync.RegionReplica;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.SyncRegionRequest;
 import io.rutile.proto.pdpb.SyncRegionResponse;
-import io.rutile.rpc.channel.ChannelPool;
 import java.util.Iterator;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,7 @@ public final class RegionSyncClient implements AutoCloseable {
 
   private final MetaStore store;
   private final MemberDirectory members;
-  private final ChannelPool channels;
+  private final MemberChannels channels;
   private final RegionReplica replica;
   private final Semaphore leaderChanged = new Semaphore(0);
   private final Thread thread =
@@ -48,7 +48,7 @@ public final class RegionSyncClient implements AutoCloseable {
   private boolean failureLogged;
 
   public RegionSyncClient(
-      MetaStore store, MemberDirectory members, ChannelPool channels, RegionReplica replica) {
+      MetaStore store, MemberDirectory members, MemberChannels channels, RegionReplica replica) {
     this.store = store;
     this.members = members;
     this.channels = channels;
@@ -101,7 +101,7 @@ public final class RegionSyncClient implements AutoCloseable {
     try {
       Iterator<SyncRegionResponse> pages =
           ClientCalls.blockingServerStreamingCall(
-              channels.channel(leader.getClientUrls(0)),
+              channels.to(leader.getMemberId(), leader.getClientUrls(0)),
               PDGrpc.getSyncRegionsMethod(),
               CallOptions.DEFAULT,
               request);

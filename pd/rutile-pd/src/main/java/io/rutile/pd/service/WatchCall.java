@@ -36,15 +36,14 @@ final class WatchCall<R extends MessageLite> implements WatchListener {
   static <R extends MessageLite> void start(
       MetaStore store, WatchSpec spec, StreamObserver<R> observer, Encoder<R> encoder) {
     ServerCallStreamObserver<R> out = (ServerCallStreamObserver<R>) observer;
-    WatchHandle handle =
-        store.watch(spec, new WatchCall<>(new ResponseQueue<>(out, TOO_SLOW), encoder));
-    out.setOnCancelHandler(handle::close);
-    out.setOnCloseHandler(handle::close);
+    ResponseQueue<R> queue = new ResponseQueue<>(out, TOO_SLOW);
+    WatchHandle handle = store.watch(spec, new WatchCall<>(queue, encoder));
+    queue.whenClosed(handle::close);
   }
 
   @Override
-  public void events(long revision, List<Event> events) {
-    queue.offer(encoder.events(revision, events));
+  public boolean events(long revision, List<Event> events) {
+    return queue.offer(encoder.events(revision, events));
   }
 
   @Override

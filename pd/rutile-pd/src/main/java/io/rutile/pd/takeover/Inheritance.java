@@ -1,5 +1,6 @@
 package io.rutile.pd.takeover;
 
+import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.meta.MessageFile;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.meta.MetaPaths;
@@ -16,6 +17,7 @@ import java.util.Map;
  */
 public final class Inheritance {
   private static final int KEYS_A_WRITE = 100;
+  private static final int BYTES_A_WRITE = 1 << 20;
 
   private final MessageFile<RangeResponse> file;
 
@@ -38,7 +40,7 @@ public final class Inheritance {
         kept.addKvs(
             KeyValue.newBuilder()
                 .setKey(MetaKv.key(key))
-                .setValue(com.google.protobuf.ByteString.copyFrom(value))));
+                .setValue(UnsafeByteOperations.unsafeWrap(value))));
     file.save(kept.build());
   }
 
@@ -57,7 +59,8 @@ public final class Inheritance {
         continue;
       }
       write.addSuccess(MetaKv.putOp(key, pair.getValue().toByteArray()));
-      if (write.getSuccessCount() == KEYS_A_WRITE) {
+      if (write.getSuccessCount() == KEYS_A_WRITE
+          || write.build().getSerializedSize() >= BYTES_A_WRITE) {
         meta.commit(write.build());
         write.clear();
       }

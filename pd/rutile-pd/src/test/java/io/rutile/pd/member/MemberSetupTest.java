@@ -3,8 +3,11 @@ package io.rutile.pd.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.meta.MemberIds;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.proto.pdmetapb.MemberIdentity;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -37,8 +40,40 @@ class MemberSetupTest {
     assertThat(again.groupId()).isEqualTo(founder.groupId());
   }
 
+  @Test
+  void loneFoundersWithTheSameFlagsGetDifferentIds() throws IOException {
+    MemberSetup first = found("first", List.of(), MemberIds.DEFAULT_TOKEN);
+    MemberSetup second = found("second", List.of(), MemberIds.DEFAULT_TOKEN);
+    assertThat(second.groupId()).isNotEqualTo(first.groupId());
+    assertThat(second.memberId()).isNotEqualTo(first.memberId());
+    assertThat(found("first", List.of(), MemberIds.DEFAULT_TOKEN)).isEqualTo(first);
+  }
+
+  @Test
+  void theTokenCountsOnlyAtTheFirstStart() throws IOException {
+    List<String> founders = List.of("a=http://a:2380", "b=http://b:2380");
+    long blue = found("first", founders, "blue").groupId();
+    assertThat(found("second", founders, "blue").groupId()).isEqualTo(blue);
+    assertThat(found("third", founders, "green").groupId()).isNotEqualTo(blue);
+    assertThat(found("first", founders, "green").groupId()).isEqualTo(blue);
+  }
+
+  private MemberSetup found(String dataDir, List<String> founders, String token)
+      throws IOException {
+    return MemberSetup.establish(
+        Files.createDirectories(directory.resolve(dataDir)),
+        new MemberSetup.Flags("a", "http://a:2380", founders, token),
+        false,
+        true,
+        () -> JOINED);
+  }
+
   private MemberSetup establish(boolean joins, boolean founds) {
     return MemberSetup.establish(
-        directory, "pd-1", "http://127.0.0.1:2380", List.of(), joins, founds, () -> JOINED);
+        directory,
+        new MemberSetup.Flags("pd-1", "http://127.0.0.1:2380", List.of(), MemberIds.DEFAULT_TOKEN),
+        joins,
+        founds,
+        () -> JOINED);
   }
 }

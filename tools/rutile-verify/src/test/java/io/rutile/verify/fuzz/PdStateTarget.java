@@ -29,7 +29,7 @@ final class PdStateTarget implements FuzzTarget {
       throw new UncheckedIOException(e);
     }
     file = directory.resolve("snapshot");
-    snapshot = new MessageFile<>(file, MessageFile.SNAPSHOT, MetaSnapshot.parser());
+    snapshot = MetaStateProbe.file(file);
   }
 
   @Override

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Channel;
 import io.rutile.base.tls.TlsFiles;
 import io.rutile.cli.pdctl.PdCtlCommand;
+import io.rutile.meta.MemberIds;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.config.PdConfig;
@@ -97,6 +98,7 @@ final class SecuredCluster implements AutoCloseable {
         peerUrl,
         "",
         founders,
+        MemberIds.DEFAULT_TOKEN,
         List.of(),
         true,
         false,

@@ -46,6 +46,7 @@ class StreamEndsTest {
           entry("import_sstpb.ImportSST/Upload", UNKNOWN),
           entry("import_sstpb.ImportSST/Write", UNKNOWN),
           entry("livenesspb.Liveness/Heartbeats", OK),
+          entry("pdmetapb.PdPeer/InstallFile", OK),
           entry("pdmetapb.PdPeer/Send", OK),
           entry("pdpb.PD/QueryRegion", OK),
           entry("pdpb.PD/RegionHeartbeat", OK),

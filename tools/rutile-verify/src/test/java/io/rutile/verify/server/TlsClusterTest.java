@@ -11,6 +11,7 @@ import io.rutile.base.testing.FreePorts;
 import io.rutile.base.tls.TlsFiles;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.meta.MemberIds;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.config.PdConfig;
@@ -215,6 +216,7 @@ class TlsClusterTest {
               peerUrls.get(i),
               "",
               founders,
+              MemberIds.DEFAULT_TOKEN,
               List.of(),
               true,
               false,

@@ -1,0 +1,73 @@
+package io.rutile.meta;
+
+import com.google.protobuf.AbstractParser;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.ExtensionRegistryLite;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
+import io.rutile.proto.mvccpb.KeyValue;
+import io.rutile.proto.pdmetapb.HistoryRecord;
+import io.rutile.proto.pdmetapb.MetaSnapshot;
+import java.io.IOException;
+
+/**
+ * Parses a snapshot one version at a time, converting each to its {@linkplain KeyHistory#packed
+ * packed} form. With the generated parser, large values could take twice their size until all were
+ * read.
+ */
+final class SnapshotParser extends AbstractParser<MetaSnapshot> {
+  @Override
+  public MetaSnapshot parsePartialFrom(CodedInputStream in, ExtensionRegistryLite registry)
+      throws InvalidProtocolBufferException {
+    MetaSnapshot.Builder snapshot = MetaSnapshot.newBuilder();
+    try {
+      ByteString rest =
+          readEach(
+              in, MetaSnapshot.HISTORIES_FIELD_NUMBER, () -> snapshot.addHistories(history(in)));
+      return snapshot.mergeFrom(rest).build();
+    } catch (IOException e) {
+      throw new InvalidProtocolBufferException(e);
+    }
+  }
+
+  private static HistoryRecord history(CodedInputStream in) throws IOException {
+    HistoryRecord.Builder history = HistoryRecord.newBuilder();
+    ByteString rest =
+        readEach(
+            in,
+            HistoryRecord.VERSIONS_FIELD_NUMBER,
+            () -> history.addVersions(KeyHistory.packed(KeyValue.parseFrom(in))));
+    history.mergeFrom(rest);
+    if (history.getVersionsCount() > 0
+        && history.getVersions(0).getKey().equals(history.getKey())) {
+      history.setKey(history.getVersions(0).getKey()); // keep one copy
+    }
+    return history.build();
+  }
+
+  private interface ElementReader {
+    void read() throws IOException;
+  }
+
+  /** Calls the reader for each element of a repeated field, and returns the other fields. */
+  private static ByteString readEach(CodedInputStream in, int field, ElementReader reader)
+      throws IOException {
+    UnknownFieldSet.Builder rest = UnknownFieldSet.newBuilder();
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (WireFormat.getTagFieldNumber(tag) == field
+          && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+        int outer = in.pushLimit(in.readRawVarint32());
+        reader.read();
+        if (in.getBytesUntilLimit() != 0) {
+          throw new InvalidProtocolBufferException("field " + field + " is truncated");
+        }
+        in.popLimit(outer);
+      } else if (!rest.mergeFieldFrom(tag, in)) {
+        throw new InvalidProtocolBufferException("unexpected end-group tag");
+      }
+    }
+    return rest.build().toByteString();
+  }
+}

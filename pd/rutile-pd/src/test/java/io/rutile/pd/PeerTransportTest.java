@@ -1,0 +1,204 @@
+package io.rutile.pd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
+import io.rutile.base.clock.Clock;
+import io.rutile.engine.memory.MemoryRaftLog;
+import io.rutile.meta.Founding;
+import io.rutile.meta.MetaKv;
+import io.rutile.meta.MetaStoreOptions;
+import io.rutile.meta.RaftMetaStore;
+import io.rutile.meta.peer.GrpcPeerTransport;
+import io.rutile.meta.peer.MemberCheck;
+import io.rutile.meta.peer.PeerProbes;
+import io.rutile.meta.peer.PeerService;
+import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.proto.pdmetapb.PdPeerGrpc;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.server.OnePortServer;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Snapshots and identity checks between real stores, over sockets and with a fast Raft clock. */
+class PeerTransportTest {
+  private static final long GROUP = 7;
+  private static final long CLUSTER = 100;
+  private static final int KEYS = 8;
+
+  @TempDir Path directory;
+
+  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+  private final byte[] value = new byte[200_000];
+
+  private final class Node {
+    final Set<SocketAddress> connections = ConcurrentHashMap.newKeySet();
+    final OnePortServer server;
+    final MemberRecord record;
+    final Path data;
+    final RaftMetaStore store;
+    final PeerService service;
+
+    /** Founds a group, or waits to be added to the leader's. */
+    Node(long id, long cluster, @Nullable Node leader, int maxRequestBytes) throws IOException {
+      server =
+          OnePortServer.builder()
+              .maxRequestBytes(maxRequestBytes)
+              .interceptor(
+                  new ServerInterceptor() {
+                    @Override
+                    public <Q, R> ServerCall.Listener<Q> interceptCall(
+                        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+                      connections.add(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+                      return next.startCall(call, headers);
+                    }
+                  })
+              .start();
+      opened.push(server);
+      record =
+          MemberRecord.newBuilder()
+              .setId(id)
+              .addPeerUrls("http://127.0.0.1:" + server.port())
+              .build();
+      data = Files.createDirectory(directory.resolve(cluster + "-" + id));
+      MemberCheck check = new MemberCheck(GROUP, id);
+      check.attach(() -> cluster);
+      var transport =
+          new GrpcPeerTransport(
+              check, ChannelOptions.DEFAULT, new PeerProbes(Clock.system(), (_, _) -> {}));
+      store =
+          new RaftMetaStore(
+              new MetaStoreOptions(
+                  id,
+                  data,
+                  new MemoryRaftLog(),
+                  transport,
+                  Clock.system(),
+                  1,
+                  500,
+                  10_000,
+                  new SplittableRandom(id),
+                  _ -> {},
+                  failures::add),
+              leader == null
+                  ? Founding.of(List.of(record))
+                  : Founding.joining(List.of(leader.record, record)));
+      opened.push(store);
+      transport.attach(store);
+      service = new PeerService(store, check);
+    }
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    for (AutoCloseable part : opened) {
+      part.close();
+    }
+    assertThat(failures).isEmpty();
+  }
+
+  private static void eventually(Callable<Boolean> condition) {
+    await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10)).until(condition);
+  }
+
+  private Node founder(long id, long cluster) throws IOException {
+    Node node = new Node(id, cluster, null, Integer.MAX_VALUE);
+    node.server.addService(node.service);
+    eventually(() -> node.store.leadership().serving());
+    return node;
+  }
+
+  private Node filledLeader() throws IOException {
+    Node leader = founder(1, CLUSTER);
+    new SplittableRandom(1).nextBytes(value);
+    for (int i = 0; i < KEYS; i++) {
+      new MetaKv(leader.store).put("key/" + i, value);
+    }
+    return leader;
+  }
+
+  private void assertCatchesUp(Node member) {
+    eventually(() -> member.store.revision() > KEYS);
+    assertThat(new MetaKv(member.store).prefix("key/"))
+        .hasSize(KEYS)
+        .allMatch(pair -> pair.getValue().equals(ByteString.copyFrom(value)));
+    eventually(
+        () -> List.of(member.data.toFile().list()).equals(List.of(MetaStoreOptions.SNAPSHOT_FILE)));
+  }
+
+  @Test
+  void aSnapshotLargerThanAnyMessageArrivesEvenIfItsFileWasCorrupt() throws IOException {
+    Node leader = filledLeader();
+    Node joiner = new Node(2, CLUSTER, leader, 300_000);
+    MetaKv.await(leader.store.addMember(joiner.record));
+    MetaKv.await(leader.store.deliveredRevision()); // the snapshot is written by now
+    Path file = leader.data.resolve(MetaStoreOptions.SNAPSHOT_FILE);
+    byte[] contents = Files.readAllBytes(file);
+    contents[100_000] ^= 1;
+    Files.write(file, contents);
+
+    joiner.server.addService(joiner.service);
+
+    assertCatchesUp(joiner);
+  }
+
+  @Test
+  void aMemberWithoutInstallFileGetsTheSnapshotInOneMessage() throws IOException {
+    Node leader = filledLeader();
+    Node joiner = new Node(2, CLUSTER, leader, Integer.MAX_VALUE);
+    var older = ServerServiceDefinition.builder(PdPeerGrpc.SERVICE_NAME);
+    joiner.service.bindService().getMethods().stream()
+        .filter(method -> !method.getMethodDescriptor().equals(PdPeerGrpc.getInstallFileMethod()))
+        .forEach(older::addMethod);
+    joiner.server.addService(older::build);
+
+    MetaKv.await(leader.store.addMember(joiner.record));
+
+    assertCatchesUp(joiner);
+  }
+
+  @Test
+  void theSameMemberIdInAnotherClusterIsNotObeyed() throws IOException {
+    assertRefusedAsMemberTwo(CLUSTER + 1, 2);
+  }
+
+  @Test
+  void anotherMemberAtTheAddressMakesTheSenderReconnect() throws IOException {
+    assertRefusedAsMemberTwo(CLUSTER, 3);
+  }
+
+  private void assertRefusedAsMemberTwo(long cluster, long id) throws IOException {
+    Node leader = founder(1, CLUSTER);
+    Node stranger = new Node(id, cluster, leader, Integer.MAX_VALUE);
+    stranger.server.addService(stranger.service);
+
+    MetaKv.await(leader.store.addMember(stranger.record.toBuilder().setId(2).build()));
+
+    eventually(() -> stranger.connections.size() > 1);
+    assertThat(stranger.store.leadership().leaderId()).isZero();
+    assertThat(stranger.store.progress().term()).isZero();
+  }
+}
