@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Grpc;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
+import io.grpc.Attributes;
+import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerTransportFilter;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.util.MutableHandlerRegistry;
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.memory.MemoryRaftLog;
 import io.rutile.meta.Founding;
@@ -23,20 +23,18 @@ import io.rutile.meta.peer.PeerService;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.PdPeerGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
-import io.rutile.rpc.server.OnePortServer;
 import java.io.IOException;
-import java.net.SocketAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -55,8 +53,8 @@ class PeerTransportTest {
   private final byte[] value = new byte[200_000];
 
   private final class Node {
-    final Set<SocketAddress> connections = ConcurrentHashMap.newKeySet();
-    final OnePortServer server;
+    final AtomicInteger connections = new AtomicInteger();
+    final MutableHandlerRegistry services = new MutableHandlerRegistry();
     final MemberRecord record;
     final Path data;
     final RaftMetaStore store;
@@ -64,24 +62,25 @@ class PeerTransportTest {
 
     /** Founds a group, or waits to be added to the leader's. */
     Node(long id, long cluster, @Nullable Node leader, int maxRequestBytes) throws IOException {
-      server =
-          OnePortServer.builder()
-              .maxRequestBytes(maxRequestBytes)
-              .interceptor(
-                  new ServerInterceptor() {
+      Server server =
+          NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+              .maxInboundMessageSize(maxRequestBytes)
+              .fallbackHandlerRegistry(services)
+              .addTransportFilter(
+                  new ServerTransportFilter() {
                     @Override
-                    public <Q, R> ServerCall.Listener<Q> interceptCall(
-                        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-                      connections.add(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-                      return next.startCall(call, headers);
+                    public Attributes transportReady(Attributes attributes) {
+                      connections.incrementAndGet();
+                      return attributes;
                     }
                   })
+              .build()
               .start();
-      opened.push(server);
+      opened.push(() -> server.shutdownNow().awaitTermination());
       record =
           MemberRecord.newBuilder()
               .setId(id)
-              .addPeerUrls("http://127.0.0.1:" + server.port())
+              .addPeerUrls("http://127.0.0.1:" + server.getPort())
               .build();
       data = Files.createDirectory(directory.resolve(cluster + "-" + id));
       MemberCheck check = new MemberCheck(GROUP, id);
@@ -121,12 +120,12 @@ class PeerTransportTest {
   }
 
   private static void eventually(Callable<Boolean> condition) {
-    await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10)).until(condition);
+    await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10)).until(condition);
   }
 
   private Node founder(long id, long cluster) throws IOException {
     Node node = new Node(id, cluster, null, Integer.MAX_VALUE);
-    node.server.addService(node.service);
+    node.services.addService(node.service);
     eventually(() -> node.store.leadership().serving());
     return node;
   }
@@ -160,7 +159,7 @@ class PeerTransportTest {
     contents[100_000] ^= 1;
     Files.write(file, contents);
 
-    joiner.server.addService(joiner.service);
+    joiner.services.addService(joiner.service);
 
     assertCatchesUp(joiner);
   }
@@ -173,7 +172,7 @@ class PeerTransportTest {
     joiner.service.bindService().getMethods().stream()
         .filter(method -> !method.getMethodDescriptor().equals(PdPeerGrpc.getInstallFileMethod()))
         .forEach(older::addMethod);
-    joiner.server.addService(older::build);
+    joiner.services.addService(older.build());
 
     MetaKv.await(leader.store.addMember(joiner.record));
 
@@ -193,11 +192,11 @@ class PeerTransportTest {
   private void assertRefusedAsMemberTwo(long cluster, long id) throws IOException {
     Node leader = founder(1, CLUSTER);
     Node stranger = new Node(id, cluster, leader, Integer.MAX_VALUE);
-    stranger.server.addService(stranger.service);
+    stranger.services.addService(stranger.service);
 
     MetaKv.await(leader.store.addMember(stranger.record.toBuilder().setId(2).build()));
 
-    eventually(() -> stranger.connections.size() > 1);
+    eventually(() -> stranger.connections.get() > 1);
     assertThat(stranger.store.leadership().leaderId()).isZero();
     assertThat(stranger.store.progress().term()).isZero();
   }

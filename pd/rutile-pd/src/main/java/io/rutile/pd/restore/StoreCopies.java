@@ -1,5 +1,6 @@
 package io.rutile.pd.restore;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.release.StoreProgram;
 import io.rutile.base.text.Causes;
 import io.rutile.proto.metapb.Store;
@@ -14,6 +15,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +62,8 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
       addresses.forEach(address -> replies.put(address, send(client, address)));
       replies.forEach((address, reply) -> {
         try {
-          copies.add(parse(reply.join()));
+          MetadataCopy copy = parse(reply.join());
+          copies.add(copies.isEmpty() ? copy : sharing(copy, copies.getLast()));
         } catch (IOException | CompletionException e) {
           failures.put(address, Causes.describe(e));
         }
@@ -82,6 +85,17 @@ public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
     } catch (IOException | IllegalArgumentException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /**
+   * The copies are nearly equal, so sharing their pairs keeps many stores from filling the heap.
+   */
+  private static MetadataCopy sharing(MetadataCopy copy, MetadataCopy other) {
+    Map<String, ByteString> pairs = new HashMap<>(other.pairs());
+    pairs.entrySet().removeIf(pair -> !pair.getValue().equals(copy.pairs().get(pair.getKey())));
+    copy.pairs().forEach(pairs::putIfAbsent);
+    return new MetadataCopy(
+        copy.clusterId(), copy.storeId(), copy.seen(), copy.policy(), copy.safePoints(), pairs);
   }
 
   private static MetadataCopy parse(HttpResponse<byte[]> reply) throws IOException {
