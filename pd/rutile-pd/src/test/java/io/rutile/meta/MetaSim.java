@@ -243,6 +243,8 @@ final class MetaSim {
     SimMember survivor = group.get(random.nextInt(group.size()));
     if (random.nextBoolean()) {
       missTheLast(survivor);
+    } else {
+      awaitUnappliedWrite(survivor);
     }
     SimMember leader = leader();
     Map<ByteString, Long> promised = new HashMap<>(acknowledged);
@@ -266,6 +268,16 @@ final class MetaSim {
     assertThat(acknowledged.keySet()).containsAll(known);
     group.stream().filter(member -> member != survivor).findFirst().ifPresent(SimMember::comeBack);
     add();
+  }
+
+  /** Stops when a follower has yet to apply a write that the leader has acknowledged. */
+  private void awaitUnappliedWrite(SimMember survivor) {
+    while (leader() == null
+        || (leader() != survivor
+            && acknowledged.values().stream()
+                .allMatch(revision -> revision <= survivor.store().revision()))) {
+      step();
+    }
   }
 
   /** The others go on without it for a moment, and give timestamps that it knows nothing of. */
