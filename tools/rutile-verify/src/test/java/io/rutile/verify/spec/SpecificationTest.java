@@ -35,6 +35,28 @@ class SpecificationTest {
   }
 
   @Test
+  void rebuild() {
+    holds("Rebuild", "Rebuild.cfg");
+    holds("Rebuild", "RebuildMember.cfg");
+  }
+
+  @Test
+  void rebuildNeedsEveryRule() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("Rebuild.tla"));
+    Map<String, String> promises =
+        Map.of(
+            "only corruption starts a rebuild", "SoundMajorityServes",
+            "a rebuild waits for the removal", "MembersAreNotRetired",
+            "a store keeps its old files", "NeededFilesStay");
+    assertThat(RULE.matcher(text).results().map(rule -> rule.group(1)))
+        .contains("a rebuilt server takes a new ID")
+        .allSatisfy(rule ->
+            assertThat(withoutRule("Rebuild", rule))
+                .as("without \"%s\"", rule)
+                .contains(promises.getOrDefault(rule, "NoStaleLeader")));
+  }
+
+  @Test
   void regionMerge() {
     holds("RegionMerge", "RegionMerge.cfg");
   }
