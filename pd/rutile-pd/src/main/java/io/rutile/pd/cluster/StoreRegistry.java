@@ -128,6 +128,36 @@ public final class StoreRegistry {
     }
   }
 
+  /**
+   * Takes a store from history that PD has lost. Of a known store, only what cannot be canceled is
+   * taken.
+   *
+   * @throws ClusterException if another store has its address
+   */
+  public void restore(Store copy) {
+    lock.lock();
+    try {
+      StoreInfo known = loop.image().store(copy.getId());
+      boolean gone = copy.getState() == StoreState.Tombstone || copy.getPhysicallyDestroyed();
+      if (known == null) {
+        if (!gone) {
+          checkAddress(copy, loop.image());
+        }
+        persist(copy);
+        long now = clock.monotonicNanos();
+        loop.offer(
+            new ClusterCommand.StorePut(
+                StoreInfo.of(copy, now, now).withSettings(storedSettings(copy.getId()))));
+        awaitLoop();
+      } else if (gone && !known.isRemoved()) {
+        changeState(
+            copy.getId(), copy.getState(), copy.getNodeState(), copy.getPhysicallyDestroyed());
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** The next change must see this one's image. */
   private void awaitLoop() {
     loop.call(() -> Boolean.TRUE).join();

@@ -2,13 +2,17 @@ package io.rutile.pd.restore;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.access.MemberAccess;
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.ClusterException;
+import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.gc.GcScope;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.proto.metapb.Store;
 import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.rpc.access.AccessPolicy;
 import io.rutile.rpc.metadata.LeaderHistory;
@@ -20,15 +24,17 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Takes from a store's copy of the metadata what must never go back: IDs, timestamps, the access
- * policy, keyspaces and GC safe points. Each only moves forward, so copies may come in any order,
- * late or twice. Settings stay as PD has them, because a late copy would undo an operator's
- * changes; the log names those that differ.
+ * policy, keyspaces, GC safe points, and added or removed stores. Each only moves forward, so
+ * copies may come in any order, late or twice. Settings stay as PD has them, because a late copy
+ * would undo an operator's changes; the log names those that differ.
  *
  * <p>When the copy shows that PD has lost history, the store may have missed its last seconds. IDs
  * of all kinds then get a margin, and GC pauses, since barriers and {@code gc.retention} may be
@@ -91,11 +97,14 @@ public final class CopyMerge {
     if (lost) {
       session.keyspaces().skipTo(number(copy, paths.keyspaceAllocId()) + KEYSPACE_MARGIN);
     }
-    session.restoreKeyspaces(keyspaces(copy));
+    session.restoreKeyspaces(records(copy, paths.keyspaceMetaPrefix(), KeyspaceMeta.parser()));
     copy.safePoints()
         .forEach((scope, safePoint) -> session.gc().restoreSafePoint(GcScope.of(scope), safePoint));
     if (lost) {
       session.gc().pause(GC_BARRIER, GC_PAUSE.toSeconds());
+      if (session.isBootstrapped()) {
+        restoreStores(copy);
+      }
       LOG.atWarn()
           .addKeyValue("store_id", copy.storeId())
           .addKeyValue("differing_settings", differingSettings(copy))
@@ -110,19 +119,42 @@ public final class CopyMerge {
     return stored == null || stored.size() != Long.BYTES ? 0 : MetaKv.number(stored.toByteArray());
   }
 
-  private List<KeyspaceMeta> keyspaces(MetadataCopy copy) {
-    List<KeyspaceMeta> keyspaces = new ArrayList<>();
-    under(copy, paths.keyspaceMetaPrefix())
+  /** In ID order, so that a removed store frees its address before its successor needs it. */
+  private void restoreStores(MetadataCopy copy) {
+    SortedMap<Long, Store> stores = new TreeMap<>();
+    records(copy, paths.storePrefix(), Store.parser())
+        .forEach(store -> stores.put(store.getId(), store));
+    for (StoreInfo known : session.cluster().image().liveStores()) {
+      // A copy that lists only the successor is from after the tombstone was removed.
+      if (!stores.containsKey(known.id())
+          && stores.tailMap(known.id()).values().stream()
+              .anyMatch(later -> later.getAddress().equals(known.meta().getAddress()))) {
+        session.cluster().stores().bury(known.id());
+      }
+    }
+    for (Store store : stores.values()) {
+      try {
+        session.cluster().stores().restore(store);
+      } catch (ClusterException e) {
+        LOG.atWarn()
+            .addKeyValue("store_id", store.getId())
+            .addKeyValue("error", e.getMessage())
+            .log("failed to restore a store's record");
+      }
+    }
+  }
+
+  private static <M> List<M> records(MetadataCopy copy, String prefix, Parser<M> parser) {
+    List<M> records = new ArrayList<>();
+    under(copy, prefix)
         .forEach((key, value) -> {
           try {
-            keyspaces.add(KeyspaceMeta.parseFrom(value));
+            records.add(parser.parseFrom(value));
           } catch (InvalidProtocolBufferException e) {
-            LOG.atWarn()
-                .addKeyValue("key", key)
-                .log("ignored a corrupt keyspace in a store's copy");
+            LOG.atWarn().addKeyValue("key", key).log("ignored a corrupt record in a store's copy");
           }
         });
-    return keyspaces;
+    return records;
   }
 
   private List<String> differingSettings(MetadataCopy copy) {
