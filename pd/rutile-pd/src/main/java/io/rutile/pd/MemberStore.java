@@ -28,6 +28,7 @@ import io.rutile.pd.member.MemberSetup;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.takeover.Inheritance;
 import io.rutile.rpc.channel.ChannelOptions;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -60,12 +61,15 @@ record MemberStore(
       try {
         return openFiles();
       } catch (CorruptionException e) {
-        if (config.forceNewCluster()) {
-          throw e; // there is no other copy
+        // With --force-new-cluster, there is no other copy.
+        if (config.forceNewCluster() || !MemberFiles.areCorrupt(directory(), e)) {
+          throw e;
         }
         List<String> seeds = Stream.concat(config.join().stream(), otherFounders()).toList();
         var self = new MemberRebuild.Self(directory(), config.name(), peerUrl, seeds);
-        new MemberRebuild(self, e, channels, clock).run();
+        try (ProbePort _ = new ProbePort(URI.create(config.clientUrl()))) {
+          new MemberRebuild(self, e, channels, clock).run();
+        }
         return openFiles();
       }
     }

@@ -13,6 +13,8 @@ import io.rutile.proto.etcdserverpb.MemberListRequest;
 import io.rutile.proto.etcdserverpb.MemberRemoveRequest;
 import io.rutile.proto.pdmetapb.MemberIdentity;
 import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,6 +101,15 @@ class MemberRebuildTest {
           CompletableFuture.supplyAsync(() -> group.start("pd1"), Thread::startVirtualThread);
       await().during(Duration.ofSeconds(3)).until(() -> !start.isDone() && Files.exists(snapshot));
       assertThat(files("pd1").resolve("corrupt")).doesNotExist();
+      URI probed = group.clientUrl("pd1");
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptions()
+          .until(() -> {
+            try (Socket liveness = new Socket(probed.getHost(), probed.getPort())) {
+              return liveness.getInputStream().read() < 0;
+            }
+          });
       group.start("pd2");
 
       assertThat(start).succeedsWithin(PATIENCE);

@@ -17,6 +17,7 @@ import io.rutile.proto.pdpb.TsoRequest;
 import io.rutile.proto.pdpb.TsoResponse;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,6 +144,10 @@ public final class PdGroup implements AutoCloseable {
 
   public Collection<PdServer> members() {
     return running.values();
+  }
+
+  URI clientUrl(String name) {
+    return URI.create(configs.get(name).clientUrl());
   }
 
   PdServer member(String name) {

@@ -1,11 +1,14 @@
 package io.rutile.pd.member;
 
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.raftlog.SegmentRaftLog;
+import io.rutile.meta.MessageFile;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.MetaStoreOptions;
 import io.rutile.proto.pdmetapb.MemberIdentity;
+import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,6 +56,7 @@ public final class MemberFiles {
 
   /**
    * @throws CorruptionException if some of the files are lost, or the identity is corrupt
+   * @throws MetaStoreException MEMBER if the whole Raft log is missing, as an unmounted one is
    */
   public static void requireComplete(Path directory) {
     MemberIdentity identity = MemberSetup.identityFile(directory).load();
@@ -65,10 +69,35 @@ public final class MemberFiles {
     } else if (identity.getMemberId() == MemberRebuild.RETIRED) {
       throw incomplete(directory, "its data, since a rebuild was interrupted");
     } else if (hasSnapshot && !hasLog) {
-      throw incomplete(directory, "its Raft log in " + raftLog(directory));
+      throw new MetaStoreException(
+          MetaStoreException.Kind.MEMBER,
+          "the PD member in "
+              + directory
+              + " is missing its Raft log in "
+              + raftLog(directory)
+              + ": mount or restore it. If it is lost, delete the member and start it with an empty"
+              + " directory and --join");
     } else if (!hasSnapshot && KnownMembers.hasRun(identity)) {
       throw incomplete(directory, "its snapshot");
     }
+  }
+
+  /**
+   * Whether a failed start is due to a file that is lost or fails its checksum. Intact files that
+   * make no sense may be a bug or a mix of old and new, and are left to the operator.
+   */
+  public static boolean areCorrupt(Path directory, CorruptionException failure) {
+    try {
+      requireComplete(directory);
+      snapshotFile(directory).load();
+      return failure.code().equals(ErrorCodes.ENGINE_DATA_LOSS);
+    } catch (CorruptionException e) {
+      return true;
+    }
+  }
+
+  static MessageFile<MetaSnapshot> snapshotFile(Path directory) {
+    return new MessageFile<>(snapshot(directory), MessageFile.SNAPSHOT, MetaSnapshot.parser());
   }
 
   static Path snapshot(Path directory) {

@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
  *   <li>It joins under a new ID, as a learner that gets its vote once it has caught up.
  * </ol>
  *
- * <p>Used once, by the thread that starts the member. It blocks while the others have no majority.
+ * <p>See {@code specs/Rebuild.tla}. Used once, by the thread that starts the member. It blocks
+ * while the others have no majority.
  */
 public final class MemberRebuild {
   /** The member ID in the identity file between the removal and the join. */
@@ -82,9 +83,7 @@ public final class MemberRebuild {
     this.clock = clock;
     this.identityFile = MemberSetup.identityFile(self.directory());
     this.identity = readable(identityFile).orElse(null);
-    var snapshot =
-        new MessageFile<>(
-            MemberFiles.snapshot(self.directory()), MessageFile.SNAPSHOT, MetaSnapshot.parser());
+    var snapshot = MemberFiles.snapshotFile(self.directory());
     this.known =
         identity != null && identity.getContactsCount() > 0
             ? identity.getContactsList()

@@ -28,7 +28,8 @@ class MemberFilesTest {
       Path away = Files.move(lost, directory.resolve("away"));
       assertThatThrownBy(() -> PdServer.start(config).close())
           .isInstanceOf(MetaStoreException.class)
-          .hasMessageContainingAll("is missing", name);
+          .hasMessageContainingAll(
+              "is missing", name, name.equals("raft") ? "mount or restore" : "not rebuilt");
       Files.move(away, lost);
     }
     try (PdServer pd = PdServer.start(config)) {
