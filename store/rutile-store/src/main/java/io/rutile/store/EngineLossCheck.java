@@ -1,6 +1,7 @@
 package io.rutile.store;
 
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
@@ -49,7 +50,7 @@ final class EngineLossCheck {
 
   private static CorruptionException lost(String evidence) {
     return new CorruptionException(
-        "KV:Raftstore:Corruption",
+        ErrorCodes.ENGINE_DATA_LOSS,
         evidence
             + ": the engine has lost synced writes. Its WAL is corrupt (see the LOG file in its"
             + " directory), or the directory is an old copy. The Raft log was not changed. Restore"

@@ -44,33 +44,57 @@ public final class MarkFile implements AutoCloseable {
 
   /** Empty if the mark is missing or corrupt. */
   public Optional<long[]> read() throws IOException {
+    return read(path, buffer.capacity() / Long.BYTES);
+  }
+
+  /** Reads any file in this format; empty if it is missing or corrupt. */
+  public static Optional<long[]> read(Path path, int count) throws IOException {
     ByteBuffer stored;
     try {
       stored = ByteBuffer.wrap(Files.readAllBytes(path));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }
-    int body = buffer.capacity() - Integer.BYTES;
-    if (stored.capacity() < buffer.capacity() || stored.getInt(body) != checksum(stored, body)) {
+    int body = count * Long.BYTES;
+    if (stored.capacity() < body + Integer.BYTES || stored.getInt(body) != checksum(stored, body)) {
       return Optional.empty();
     }
-    long[] numbers = new long[body / Long.BYTES];
+    long[] numbers = new long[count];
     stored.asLongBuffer().get(numbers);
     return Optional.of(numbers);
   }
 
-  public void write(long... numbers) {
-    buffer.clear();
+  /** Durably writes any file in this format. Overwriting one needs no free space. */
+  public static void writeSynced(Path path, long... numbers) throws IOException {
+    boolean created = Files.notExists(path);
+    ByteBuffer bytes =
+        encode(ByteBuffer.allocate(numbers.length * Long.BYTES + Integer.BYTES), numbers);
+    try (FileChannel out =
+        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      while (bytes.hasRemaining()) {
+        out.write(bytes);
+      }
+      out.force(false);
+    }
+    if (created) {
+      Directories.force(path.toAbsolutePath().resolveSibling("."));
+    }
+  }
+
+  private static ByteBuffer encode(ByteBuffer buffer, long[] numbers) {
     for (long number : numbers) {
       buffer.putLong(number);
     }
-    buffer.putInt(checksum(buffer, buffer.position()));
+    return buffer.putInt(checksum(buffer, buffer.position())).flip();
+  }
+
+  public void write(long... numbers) {
     try {
       // An interrupt closes a channel.
       if (file == null || !file.isOpen()) {
         file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       }
-      file.write(buffer.flip(), 0);
+      file.write(encode(buffer.clear(), numbers), 0);
     } catch (IOException e) {
       logOnce(e);
     }

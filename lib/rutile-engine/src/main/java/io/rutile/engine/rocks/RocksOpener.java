@@ -9,9 +9,11 @@ import io.rutile.engine.crypt.TornWrites;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -139,7 +141,7 @@ final class RocksOpener {
     }
   }
 
-  private static void requireOwnFamilies(Path path, RocksOptions options) {
+  private static void requireOwnFamilies(Path path, RocksOptions options) throws IOException {
     Set<String> expected = new TreeSet<>();
     for (Cf cf : Cf.values()) {
       expected.add(cf.wireName());
@@ -153,6 +155,12 @@ final class RocksOpener {
       throw RocksErrors.translate(path + ": failed to open the engine", e);
     }
     if (found.isEmpty()) {
+      // RocksJava hides why the listing failed, and an I/O error is not corruption.
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "{CURRENT,MANIFEST-*}")) {
+        for (Path file : files) {
+          Files.copy(file, OutputStream.nullOutputStream());
+        }
+      }
       throw new EngineException(
           EngineException.Kind.CORRUPTION,
           path.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");

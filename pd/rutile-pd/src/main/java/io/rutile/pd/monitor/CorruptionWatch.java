@@ -55,6 +55,11 @@ final class CorruptionWatch {
     return soundTicks < MEMORY_TICKS ? State.REPAIRED : State.NONE;
   }
 
+  /** The store replaces a corrupt one. */
+  void inherit() {
+    soundTicks = 0;
+  }
+
   List<String> causes() {
     return List.copyOf(causes);
   }

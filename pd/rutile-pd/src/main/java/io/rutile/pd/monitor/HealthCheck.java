@@ -40,6 +40,10 @@ final class HealthCheck {
   private final OpenFindings open;
   private final LongSupplier garbageSinceMillis;
   private final MemberWatch members;
+
+  /** Where corruption was seen lately. A rebuilt store has a new ID, but the same disk. */
+  private final Set<String> suspectAddresses = new HashSet<>();
+
   private Map<Long, StoreWatch> stores = Map.of();
   private List<Finding> gcFindings = List.of();
   private long ticks;
@@ -134,8 +138,16 @@ final class HealthCheck {
         watch =
             new StoreWatch(
                 store, servers.fetcher(), url, watch == null && !session.isInherited(store));
+        if (suspectAddresses.contains(store.meta().getAddress())) {
+          watch.corruption().inherit();
+        }
       }
       watch.tick(store);
+      if (watch.corruption().state() == CorruptionWatch.State.NONE) {
+        suspectAddresses.remove(store.meta().getAddress());
+      } else {
+        suspectAddresses.add(store.meta().getAddress());
+      }
       current.put(store.id(), watch);
     }
     stores = current;

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Puts the problems of one store into words. */
 final class StoreFindings {
@@ -29,7 +30,7 @@ final class StoreFindings {
     StoreFindings of = new StoreFindings(watch, image);
     return switch (condition) {
       case DOWN -> List.of(of.down());
-      case STARTING -> List.of(of.starting());
+      case STARTING -> Stream.concat(Stream.of(of.starting()), of.corruption().stream()).toList();
       case UNKNOWN ->
           List.of(of.finding(Kind.UNKNOWN, Severity.NOTICE, "has not reported yet", ""));
       case DISK_STALLED -> List.of(of.stalled());

@@ -160,10 +160,11 @@ public final class DiskGeneration {
         Texts.format(
             "the data directory is an old copy of store %d, such as a disk snapshot or a clone: it"
                 + " has generation %d, but the store reached %d at %s. It has lost writes and votes,"
-                + " so it must not rejoin. If the original is gone, run `pd-ctl store delete %d`."
-                + " Then start this one with an empty data directory. Only if the other replicas are"
-                + " lost too, delete %s to start with the old data",
-            self.storeId, generation, last.generation, last.place, self.storeId, disk));
+                + " so it must not rejoin. If you are restoring the whole cluster from snapshots, or the"
+                + " other replicas are lost too, keep the data: delete %s on every such store and start it"
+                + " again. Otherwise mount the original. Only if that is gone and the other stores are"
+                + " serving, run `pd-ctl store delete %d --force` and start with an empty data directory",
+            self.storeId, generation, last.generation, last.place, disk, self.storeId));
   }
 
   private StoreRefusedException duplicate(Record other) {

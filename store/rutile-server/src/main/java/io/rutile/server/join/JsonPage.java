@@ -14,7 +14,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** A page that another server of the cluster has about itself. */
-final class JsonPage {
+public final class JsonPage {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final int OK = 200;
 
@@ -26,6 +26,12 @@ final class JsonPage {
    * @throws IOException when the page cannot be had
    */
   static JsonNode read(String address, String path, @Nullable TlsIdentity tls) throws IOException {
+    return send("GET", address, path, tls);
+  }
+
+  /** As {@link #read}, with any HTTP method. */
+  public static JsonNode send(String method, String address, String path, @Nullable TlsIdentity tls)
+      throws IOException {
     HttpClient.Builder builder = HttpClient.newBuilder().connectTimeout(PATIENCE);
     if (tls != null) {
       builder.sslContext(tls.httpClientContext());
@@ -33,7 +39,11 @@ final class JsonPage {
     String scheme = tls == null ? "http://" : "https://";
     String url = (address.contains("://") ? address : scheme + address) + path;
     try (HttpClient client = builder.build()) {
-      HttpRequest request = HttpRequest.newBuilder(HostPort.httpUri(url)).timeout(PATIENCE).build();
+      HttpRequest request =
+          HttpRequest.newBuilder(HostPort.httpUri(url))
+              .method(method, HttpRequest.BodyPublishers.noBody())
+              .timeout(PATIENCE)
+              .build();
       HttpResponse<String> page = client.send(request, BodyHandlers.ofString());
       if (page.statusCode() != OK) {
         throw new IOException("unexpected HTTP status " + page.statusCode());

@@ -2,6 +2,7 @@ package io.rutile.server.node;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ThreadTimers;
+import io.rutile.base.error.CorruptionException;
 import io.rutile.base.thread.Fatal;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.accesspb.Policy;
@@ -62,10 +63,15 @@ final class ClusterMembership implements AutoCloseable {
    */
   void followPd(@Nullable AccessControl access, ThreadTimers timers) {
     started.push(memory);
-    memory.start(pd);
-    if (access != null) {
-      Consumer<Policy> enforce = policy -> access.update(memory.kept().onPolicy(policy));
-      started.push(PolicyWatch.start(pd, enforce, clock, timers));
+    try {
+      memory.start(pd);
+      if (access != null) {
+        Consumer<Policy> enforce = policy -> access.update(memory.kept().onPolicy(policy));
+        started.push(PolicyWatch.start(pd, enforce, clock, timers));
+      }
+    } catch (CorruptionException e) {
+      throw new StoreRefusedException(
+          e.getMessage() + "; correct it in PD, this store's files are not at fault");
     }
   }
 
@@ -93,6 +99,7 @@ final class ClusterMembership implements AutoCloseable {
     }
     identity.checkApiVersion(config.storage().api(), isMember, cluster::apiVersion);
     if (isMember) {
+      StoreDirectories.stamps(config, pd.clusterId(), storeId).check();
       identity.claim(storeId, address, cluster.hasOnly(storeId));
     }
     return cluster.versionToReport(PdRelease.oldest(answers.await(gateway::members), tls));
@@ -101,6 +108,17 @@ final class ClusterMembership implements AutoCloseable {
   /** See {@link IdentityChecks#fatal}. */
   Fatal fatal() {
     return identity.fatal();
+  }
+
+  /** The store has loaded its peers. It must start even if its disk is full. */
+  void onOpened(TikvConfig config, long storeId) {
+    try {
+      StoreDirectories.stamps(config, pd.clusterId(), storeId).advance();
+    } catch (IOException e) {
+      LOG.atWarn()
+          .addKeyValue("error", e.getMessage())
+          .log("failed to record the start in the store's directories");
+    }
   }
 
   /** A new store has been given its ID. */

@@ -6,8 +6,11 @@ import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.EngineDirectory;
 import io.rutile.server.config.TikvConfig;
 import java.io.IOException;
+import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.spi.FileSystemProvider;
+import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -32,6 +35,22 @@ final class CorruptFiles {
   /** Whether the files of an earlier rebuild are still there. */
   static boolean exist(TikvConfig config) {
     return EngineDirectory.exists(ofEngine(config));
+  }
+
+  /** Fails on a dangling link or a wrong permission, which can look like corruption. */
+  static void requireAccess(TikvConfig config) throws IOException {
+    for (Path directory : List.of(config.engineDir(), config.raftLogDir())) {
+      FileSystemProvider system = directory.getFileSystem().provider();
+      system.checkAccess(directory, AccessMode.WRITE);
+      try (Stream<Path> files = Files.list(directory)) {
+        for (Path file : files.toList()) {
+          String name = file.getFileName().toString();
+          if (isEngineFile(name) || SegmentRaftLog.isEncryptable(name)) {
+            system.checkAccess(file, AccessMode.READ);
+          }
+        }
+      }
+    }
   }
 
   /**

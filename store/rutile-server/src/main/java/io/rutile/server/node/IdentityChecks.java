@@ -77,15 +77,7 @@ final class IdentityChecks implements AutoCloseable {
   void claim(long storeId, String address, boolean isOnlyStore) throws IOException {
     GenerationFile disk = new GenerationFile(directory, storeId);
     file = disk;
-    DiskGeneration generation =
-        new DiskGeneration(
-            new DiskGeneration.Run(
-                storeId,
-                Randoms.system().create("incarnation").nextLong(),
-                address + " in " + directory.toAbsolutePath().normalize()),
-            disk,
-            pd,
-            clock);
+    DiskGeneration generation = generation(storeId, address, disk);
     if (!passes("for an old copy of the data", () -> generation.check(isOnlyStore))) {
       return;
     }
@@ -102,6 +94,19 @@ final class IdentityChecks implements AutoCloseable {
             DiskGeneration.INTERVAL,
             clock,
             last -> advance(generation, storeId, last));
+  }
+
+  /** Refuses a copy of the data directory, and changes nothing. */
+  void requireOriginal(long storeId, String address) throws IOException {
+    DiskGeneration generation =
+        generation(storeId, address, new GenerationFile(directory, storeId));
+    passes("for an old copy of the data", () -> generation.check(false));
+  }
+
+  private DiskGeneration generation(long storeId, String address, GenerationFile disk) {
+    long incarnation = Randoms.system().create("incarnation").nextLong();
+    String place = address + " in " + directory.toAbsolutePath().normalize();
+    return new DiskGeneration(new DiskGeneration.Run(storeId, incarnation, place), disk, pd, clock);
   }
 
   private void advance(DiskGeneration generation, long storeId, boolean last) throws IOException {

@@ -2,19 +2,25 @@ package io.rutile.server.node;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.text.Causes;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Store;
+import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreStats;
+import io.rutile.rpc.tls.TlsIdentity;
+import io.rutile.server.join.JsonPage;
 import io.rutile.store.pd.PdAnswers;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,9 +28,10 @@ import org.slf4j.LoggerFactory;
  * Has PD remove all peers of a store that cannot start, by reporting them as corrupt. The store
  * takes no part in Raft meanwhile, so each removal is committed by a majority of the other
  * replicas. That proves that they have every entry, and makes this store's lost votes and
- * acknowledgments irrelevant. Used by the thread that starts the store; methods block.
+ * acknowledgments irrelevant. Then the store ID is given up for good, which frees the address. Used
+ * by the thread that starts the store; methods block.
  */
-final class ReplicaRetirement {
+public final class ReplicaRetirement {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRetirement.class);
   private static final Duration POLL = Duration.ofSeconds(1);
   private static final int POLLS_PER_LOG_LINE = 30;
@@ -38,31 +45,66 @@ final class ReplicaRetirement {
    *     unknown
    * @param held the regions with a peer on the store
    */
-  private record Survey(boolean complete, List<RegionInfo> held) {}
+  private record Survey(boolean complete, List<RegionInfo> held) {
+    boolean isClear() {
+      return complete && held.isEmpty();
+    }
+  }
 
-  private final PdClient pd;
-  private final PdAnswers answers;
+  /** The calls to PD. Those that declare no exception wait until it answers. */
+  public interface Pd {
+    Store store(long storeId);
+
+    List<RegionInfo> scanRegions(byte[] from, int limit);
+
+    void heartbeat(StoreHeartbeatRequest report);
+
+    /** Marks the store as physically destroyed. */
+    void destroy(long storeId) throws IOException;
+  }
+
+  private final Pd pd;
   private final Clock clock;
 
-  ReplicaRetirement(PdClient pd, Clock clock) {
+  public ReplicaRetirement(Pd pd, Clock clock) {
     this.pd = pd;
-    this.answers = new PdAnswers(clock);
     this.clock = clock;
   }
 
-  /** The store that last ran at this address and in this directory. */
-  Optional<Store> find(String address, String deployPath) {
-    if (!answers.await(pd::isBootstrapped)) {
-      return Optional.empty();
+  ReplicaRetirement(PdClient client, @Nullable TlsIdentity tls, Clock clock) {
+    this(new RemotePd(client, new PdAnswers(clock), tls), clock);
+  }
+
+  private record RemotePd(PdClient client, PdAnswers answers, @Nullable TlsIdentity tls)
+      implements Pd {
+    @Override
+    public Store store(long storeId) {
+      return answers.await(() -> client.getStore(storeId));
     }
-    return answers.await(() -> pd.getAllStores(true)).stream()
-        .filter(store -> store.getAddress().equals(address))
-        .filter(store -> store.getDeployPath().equals(deployPath))
-        .findFirst();
+
+    @Override
+    public List<RegionInfo> scanRegions(byte[] from, int limit) {
+      return answers.await(() -> client.scanRegions(from, Bytes.EMPTY, limit));
+    }
+
+    @Override
+    public void heartbeat(StoreHeartbeatRequest report) {
+      answers.await(() -> client.storeHeartbeat(report));
+    }
+
+    @Override
+    public void destroy(long storeId) throws IOException {
+      JsonPage.send(
+          "DELETE", client.leaderAddress(), "/pd/api/v1/store/" + storeId + "?force=true", tls);
+    }
+  }
+
+  boolean holdsNothing(long storeId) {
+    return survey(storeId).isClear();
   }
 
   /** A region that could not do without the store's replica. */
-  Optional<Long> dependentRegion(long storeId) {
+  public Optional<Long> dependentRegion(long storeId) {
     return survey(storeId).held().stream()
         .filter(region ->
             region.region().getPeersList().stream()
@@ -81,19 +123,21 @@ final class ReplicaRetirement {
   /** Whether no process sends heartbeats as that store, as the original of a clone would. */
   boolean isSilent(Store store, Duration heartbeatInterval) {
     pause(heartbeatInterval.multipliedBy(2).plus(POLL));
-    return answers.await(() -> pd.getStore(store.getId())).getLastHeartbeat()
-        <= store.getLastHeartbeat();
+    return pd.store(store.getId()).getLastHeartbeat() <= store.getLastHeartbeat();
   }
 
   /**
-   * Returns once no region has a peer on the store. That takes as long as a region lacks a quorum.
+   * Returns once the store ID is given up. That takes as long as a region lacks a quorum.
+   *
+   * @return false if an operator is scaling the store in, so that it must not come back
    */
-  void retireAll(long storeId) {
+  public boolean retire(long storeId) {
     for (long poll = 0; ; poll++) {
-      Survey survey = survey(storeId);
-      if (survey.complete() && survey.held().isEmpty()) {
-        return;
+      Store store = pd.store(storeId);
+      if (store.getState() != StoreState.Up) {
+        return store.getPhysicallyDestroyed();
       }
+      Survey survey = survey(storeId);
       List<Long> ids = survey.held().stream().map(region -> region.region().getId()).toList();
       if (poll % POLLS_PER_LOG_LINE == 0) {
         LOG.atWarn()
@@ -105,8 +149,17 @@ final class ReplicaRetirement {
       // PD places nothing on a busy store.
       StoreStats.Builder stats =
           StoreStats.newBuilder().setStoreId(storeId).setIsBusy(true).addAllDamagedRegionsId(ids);
-      answers.await(
-          () -> pd.storeHeartbeat(StoreHeartbeatRequest.newBuilder().setStats(stats).build()));
+      pd.heartbeat(StoreHeartbeatRequest.newBuilder().setStats(stats).build());
+      if (survey.isClear()) {
+        try {
+          pd.destroy(storeId);
+          return true;
+        } catch (IOException e) {
+          LOG.atWarn()
+              .addKeyValue("error", Causes.describe(e))
+              .log("failed to delete the store in PD, retrying");
+        }
+      }
       pause(POLL);
     }
   }
@@ -116,8 +169,8 @@ final class ReplicaRetirement {
     boolean complete = true;
     byte[] reached = Bytes.EMPTY;
     do {
-      byte[] from = reached;
-      List<RegionInfo> page = answers.await(() -> pd.scanRegions(from, Bytes.EMPTY, PAGE));
+
+      List<RegionInfo> page = pd.scanRegions(reached, PAGE);
       if (page.isEmpty()) {
         return new Survey(false, held);
       }

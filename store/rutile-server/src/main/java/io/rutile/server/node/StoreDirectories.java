@@ -5,6 +5,7 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.EngineDirectory;
 import io.rutile.server.config.TikvConfig;
+import io.rutile.server.identity.StartStamps;
 import io.rutile.store.Store;
 import io.rutile.store.StoreRefusedException;
 import java.io.IOException;
@@ -73,9 +74,16 @@ final class StoreDirectories {
     }
   }
 
+  static StartStamps stamps(TikvConfig config, long clusterId, long storeId) {
+    return new StartStamps(
+        Path.of(config.storage().dataDir()),
+        List.of(config.engineDir(), config.raftLogDir()),
+        clusterId,
+        storeId);
+  }
+
   private static StoreRefusedException incomplete(String what) {
     return new StoreRefusedException(
-        what
-            + ": mount or restore what is missing. If it is lost, remove the store from the cluster and empty both directories");
+        what + ": mount or restore what is missing. " + StoreStartException.REPLACE);
   }
 }

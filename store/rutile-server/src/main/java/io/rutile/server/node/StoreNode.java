@@ -210,6 +210,7 @@ public final class StoreNode implements AutoCloseable {
       storeId = store.storeId();
       membership.onFirstStart(storeId, address);
     }
+    membership.onOpened(config, storeId);
     live.onChange(changed -> store.configure(changed.raftstore()));
     TxnStorage storage = startTransactions(wire, data, store, pd, addresses, pdMemory.time());
     membership.bind(store, storage, this::meta);

@@ -7,35 +7,38 @@ import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.thread.Fatal;
 import io.rutile.client.pd.PdClient;
-import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.WriteBatch;
-import io.rutile.engine.crypt.FileKeys;
+import io.rutile.dashboard.DashboardJson;
+import io.rutile.dashboard.Vitals;
+import io.rutile.engine.api.EngineException;
 import io.rutile.engine.raftlog.DirectoryLock;
-import io.rutile.engine.raftlog.SegmentRaftLog;
-import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.proto.metapb.Store;
-import io.rutile.proto.raftserverpb.StoreIdent;
+import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.http.HttpResponse;
+import io.rutile.rpc.http.HttpServer;
+import io.rutile.rpc.http.Router;
+import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.TikvConfig;
-import io.rutile.store.region.LocalKeys;
+import io.rutile.store.pd.PdAnswers;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a store, and rebuilds it from the other stores if corruption keeps it from starting. Its
- * files stay untouched until PD has {@linkplain ReplicaRetirement removed all its peers}. Then they
- * are {@linkplain CorruptFiles set aside}, and the store starts empty under its old ID, to receive
- * peers with new IDs. Used by the thread that starts the store.
+ * Starts a store, and rebuilds it from the other stores if its own files are corrupt. They stay
+ * untouched until PD has {@linkplain ReplicaRetirement removed its peers and its ID}. Then they are
+ * {@linkplain CorruptFiles set aside}, and it starts as a new store: under its old ID it would vote
+ * for removed peers, having lost their tombstones. A start after a crash resumes the rebuild. See
+ * {@code specs/Rebuild.tla}. Used by the thread that starts the store.
  */
 public final class StoreRebuild {
   private static final Logger LOG = LoggerFactory.getLogger(StoreRebuild.class);
@@ -44,6 +47,7 @@ public final class StoreRebuild {
   private final TikvConfig config;
   private final RutileException corruption;
   private final Clock clock = Clock.system();
+  private final PdAnswers answers = new PdAnswers(clock);
 
   private StoreRebuild(TikvConfig config, RutileException corruption) {
     this.config = config;
@@ -60,6 +64,11 @@ public final class StoreRebuild {
     } catch (RutileException e) {
       if (e.category() != ErrorCategory.CORRUPTION) {
         throw e;
+      }
+      // What passes its checksum but makes no sense may be a bug, or come from elsewhere.
+      if (!EngineException.isCorruption(e) && !e.code().equals(ErrorCodes.ENGINE_DATA_LOSS)) {
+        throw StoreStartException.notRebuilt(
+            e, "neither the engine nor the Raft log reports a corrupt file");
       }
       return rebuild(live, fatal, e);
     }
@@ -81,14 +90,45 @@ public final class StoreRebuild {
     }
     LOG.error("corruption keeps the store from starting; trying to rebuild it", corruption);
     try {
-      new StoreRebuild(live.current(), corruption).run();
+      return new StoreRebuild(live.current(), corruption).run(live, fatal);
     } catch (IOException failure) {
       throw StoreStartException.unusable(live.current().storage().dataDir(), failure);
     }
-    return StoreNode.start(live.withoutListeners(), fatal);
   }
 
-  private void run() throws IOException {
+  private StoreNode run(LiveConfig live, Fatal fatal) throws IOException {
+    checkFiles();
+    try (TlsIdentity tls = config.security().tls().map(TlsIdentity::load).orElse(null);
+        EventLoops loops = EventLoops.create("rebuild", 1);
+        ChannelPool channels = new ChannelPool(ChannelOptions.of(tls), loops)) {
+      Store old;
+      try (DirectoryLock _ = DirectoryLock.take(config.raftLogDir());
+          HttpServer _ = answerProbes(loops, tls);
+          PdClient pd = connect(channels)) {
+        old = find(pd);
+        retire(old, pd, new ReplicaRetirement(pd, tls, clock), fatal);
+        CorruptFiles.setAside(config);
+      }
+      LOG.atWarn()
+          .addKeyValue("old_store_id", old.getId())
+          .addKeyValue("engine_files", CorruptFiles.ofEngine(config))
+          .addKeyValue("raft_log_files", CorruptFiles.ofRaftLog(config))
+          .log(
+              "starting the store empty under a new ID; delete its old files once all regions are"
+                  + " replicated. If the disk has no room for both, move them to another disk now, or"
+                  + " delete them if every region has a leader");
+      StoreNode node = StoreNode.start(live.withoutListeners(), fatal);
+      inheritLabels(old, node.storeId(), channels);
+      return node;
+    }
+  }
+
+  private PdClient connect(ChannelPool channels) {
+    return PdSearch.untilFound(channels, config.pd().endpoints(), clock, PD_PATIENCE, LOG::warn);
+  }
+
+  private void checkFiles() throws IOException {
+    CorruptFiles.requireAccess(config);
     if (CorruptFiles.exist(config)) {
       throw refusal(
           "it was rebuilt before. Check the disk, then delete "
@@ -96,62 +136,80 @@ public final class StoreRebuild {
               + " and "
               + CorruptFiles.ofRaftLog(config));
     }
-    FileKeys keys;
     try {
-      keys = FileEncryption.prepare(config, clock);
+      FileEncryption.prepare(config, clock);
     } catch (RutileException e) {
       throw refusal("the data keys may be at fault");
     }
-    StoreIdent ident;
-    try (DirectoryLock _ = DirectoryLock.take(Files.createDirectories(config.raftLogDir()));
-        TlsIdentity tls = config.security().tls().map(TlsIdentity::load).orElse(null);
-        ChannelPool channels = new ChannelPool(ChannelOptions.of(tls));
-        PdClient pd =
-            PdSearch.untilFound(channels, config.pd().endpoints(), clock, PD_PATIENCE, LOG::warn)) {
-      ident =
-          StoreIdent.newBuilder()
-              .setClusterId(pd.clusterId())
-              .setStoreId(retire(new ReplicaRetirement(pd, clock)))
-              .setApiVersion(config.storage().api())
-              .build();
-      CorruptFiles.setAside(config);
-    }
-    createEmpty(ident, keys);
-    LOG.atWarn()
-        .addKeyValue("store_id", ident.getStoreId())
-        .addKeyValue("engine_files", CorruptFiles.ofEngine(config))
-        .addKeyValue("raft_log_files", CorruptFiles.ofRaftLog(config))
-        .log("starting the store empty; delete its old files once all regions are replicated");
   }
 
-  /** The data may not say who this store is, so PD does. Returns its ID. */
-  private long retire(ReplicaRetirement retirement) {
+  /** A supervisor must not kill the store while it waits. */
+  private @Nullable HttpServer answerProbes(EventLoops loops, @Nullable TlsIdentity tls) {
+    if (config.server().statusAddr().isEmpty()) {
+      return null;
+    }
+    Endpoint endpoint =
+        Endpoint.of(config.server().statusAddr(), config.server().advertiseStatusAddr());
+    Router router =
+        new Router()
+            .getByAnybody("/status", _ -> HttpResponse.empty(200))
+            .get(Vitals.PATH, _ -> DashboardJson.response(Vitals.STARTING))
+            .get("/ready", _ -> HttpResponse.text(500, "the store is being rebuilt"));
+    return HttpServer.start(loops, endpoint.host(), endpoint.port(), router, tls);
+  }
+
+  /** The store that last ran here. It is already deleted if a rebuild was interrupted. */
+  private Store find(PdClient pd) {
     Endpoint endpoint = Endpoint.of(config.server().addr(), config.server().advertiseAddr());
     String address = endpoint.advertisedAt(endpoint.port());
     String directory = Path.of(config.storage().dataDir()).toAbsolutePath().toString();
-    Store store =
-        retirement
-            .find(address, directory)
-            .orElseThrow(() -> refusal("PD knows no store at " + address + " in " + directory));
-    Optional<Long> dependent = retirement.dependentRegion(store.getId());
+    List<Store> stores =
+        answers.await(pd::isBootstrapped) ? answers.await(() -> pd.getAllStores(false)) : List.of();
+    return stores.stream()
+        .filter(
+            store -> store.getAddress().equals(address) && store.getDeployPath().equals(directory))
+        .max(Comparator.comparingLong(Store::getId))
+        .orElseThrow(() -> refusal("PD knows no store at " + address + " in " + directory));
+  }
+
+  private void retire(Store store, PdClient pd, ReplicaRetirement retirement, Fatal fatal)
+      throws IOException {
+    long id = store.getId();
+    if (!StoreDirectories.stamps(config, pd.clusterId(), id).check()
+        && !retirement.holdsNothing(id)) {
+      throw refusal(
+          "nothing shows that store " + id + " last ran with these directories; check the mounts");
+    }
+    Optional<Long> dependent = retirement.dependentRegion(id);
     if (dependent.isPresent()) {
       throw refusal("region " + dependent.get() + " has no majority without it");
     }
-    if (!retirement.isSilent(store, config.raftstore().heartbeat().store())) {
-      throw refusal("another process is running as store " + store.getId());
+    try (var identity = new IdentityChecks(pd, Path.of(config.storage().dataDir()), clock, fatal)) {
+      identity.requireOriginal(id, store.getAddress());
     }
-    retirement.retireAll(store.getId());
-    return store.getId();
+    if (!retirement.isSilent(store, config.raftstore().heartbeat().store())) {
+      throw refusal("another process is running as store " + id);
+    }
+    if (!retirement.retire(id)) {
+      throw refusal("store " + id + " was deleted from the cluster");
+    }
   }
 
-  /** An ID without a Raft log would be refused, so the log comes first. */
-  private void createEmpty(StoreIdent ident, @Nullable FileKeys keys) {
-    try (RocksKvEngine engine =
-            RocksKvEngine.open(config.engineDir(), config.rocks(), Map.of(), keys);
-        SegmentRaftLog _ = SegmentRaftLog.open(config.raftLogDir(), config.raftLog(), keys);
-        WriteBatch batch = engine.newWriteBatch()) {
-      batch.put(Cf.RAFT, LocalKeys.storeIdent(), ident.toByteArray());
-      engine.write(batch, true);
+  /** Placement rules may depend on labels that were set through PD. */
+  private void inheritLabels(Store old, long storeId, ChannelPool channels) {
+    List<StoreLabel> missing =
+        old.getLabelsList().stream()
+            .filter(label -> !config.server().labels().containsKey(label.getKey()))
+            .toList();
+    if (missing.isEmpty()) {
+      return;
+    }
+    try (PdClient pd = connect(channels)) {
+      Store labeled =
+          answers.await(() -> pd.getStore(storeId)).toBuilder().addAllLabels(missing).build();
+      answers.await(() -> pd.putStore(labeled));
+    } catch (RutileException e) {
+      LOG.warn("failed to copy the old store's labels; set them with `pd-ctl store label`", e);
     }
   }
 

@@ -10,6 +10,10 @@ import java.nio.file.Path;
 
 /** A store could not start with its directory. The message is for the operator and names it. */
 public final class StoreStartException extends RutileException {
+  static final String REPLACE =
+      "If the data is lost and every region has a majority without this store, run `pd-ctl store"
+          + " delete ID --force` and start with empty directories";
+
   private StoreStartException(
       String code, ErrorCategory category, String message, Exception cause) {
     super(code, category, message, cause);
@@ -30,7 +34,11 @@ public final class StoreStartException extends RutileException {
     return new StoreStartException(
         corruption.code(),
         ErrorCategory.CORRUPTION,
-        corruption.getMessage() + "; the store was not rebuilt from other stores because " + reason,
+        corruption.getMessage()
+            + "; the store was not rebuilt from other stores because "
+            + reason
+            + ". "
+            + REPLACE,
         corruption);
   }
 

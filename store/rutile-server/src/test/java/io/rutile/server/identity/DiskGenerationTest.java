@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HexFormat;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,7 +55,7 @@ class DiskGenerationTest {
 
     assertThatThrownBy(() -> start(copy, "a"))
         .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContainingAll("old copy of store 4", "empty data directory");
+        .hasMessageContainingAll("old copy of store 4", "whole cluster", "empty data directory");
     assertThat(pd.values).isEqualTo(before);
     running.advance(true);
   }
@@ -132,6 +133,15 @@ class DiskGenerationTest {
     file.markOutdated();
     file.write(100);
     assertThatThrownBy(() -> start(original, "a")).hasMessageContaining("old copy");
+  }
+
+  @Test
+  void theReleasedFileFormatIsReadAndWritten() throws IOException {
+    byte[] released = HexFormat.of().parseHex("0000000000000004000000000000000748753c32");
+    Files.write(copy.resolve(GenerationFile.NAME), released);
+    assertThat(new GenerationFile(copy, STORE).read()).hasValue(7);
+    new GenerationFile(original, STORE).write(7);
+    assertThat(original.resolve(GenerationFile.NAME)).hasBinaryContent(released);
   }
 
   private DiskGeneration generation(Path directory, String place) {

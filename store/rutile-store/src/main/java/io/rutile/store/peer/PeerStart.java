@@ -61,7 +61,7 @@ public record PeerStart(
               + applied
               + ", but its Raft log ends at "
               + last
-              + ": log entries are missing. Restore the Raft log, or remove this store from the"
+              + ": log entries are missing. Mount or restore the Raft log, or remove this store from the"
               + " cluster and restart it with an empty data directory");
     }
   }

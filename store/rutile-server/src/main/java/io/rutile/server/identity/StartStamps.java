@@ -1,0 +1,84 @@
+package io.rutile.server.identity;
+
+import io.rutile.base.file.MarkFile;
+import io.rutile.base.text.Texts;
+import io.rutile.store.StoreRefusedException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Ties a store's directories together, since each may be a mount point that hides an older copy.
+ * Every successful start writes a higher number to all of them, the data directory last. One that
+ * is behind the data directory is therefore not the one that the store last ran with.
+ *
+ * <p>This is separate from {@link DiskGeneration}, which covers the data directory itself, so that
+ * it stays valid across a downgrade. Used by the thread that starts the store.
+ */
+public final class StartStamps {
+  public static final String NAME = "last-start";
+
+  private record Stamp(long clusterId, long storeId, long start) {}
+
+  private final Path dataDirectory;
+  private final List<Path> others;
+  private final long clusterId;
+  private final long storeId;
+
+  public StartStamps(Path dataDirectory, List<Path> others, long clusterId, long storeId) {
+    this.dataDirectory = dataDirectory;
+    this.others = others;
+    this.clusterId = clusterId;
+    this.storeId = storeId;
+  }
+
+  /**
+   * Returns whether the stamps prove that this store last ran with these directories.
+   *
+   * @throws StoreRefusedException if they prove the opposite
+   */
+  public boolean check() throws IOException {
+    Stamp last = read(dataDirectory).filter(this::isOwn).orElse(null);
+    if (last == null) {
+      return false;
+    }
+    boolean proven = true;
+    for (Path directory : others) {
+      Optional<Stamp> found = read(directory);
+      if (found.isEmpty() && Files.exists(directory.resolve(NAME))) {
+        proven = false; // the stamp is corrupt
+      } else if (found.filter(stamp -> isOwn(stamp) && stamp.start >= last.start).isEmpty()) {
+        throw new StoreRefusedException(
+            Texts.format(
+                "%s is not the directory that store %d last ran with: mount or restore the right one, and"
+                    + " check raft-engine.dir. If it is lost and the other stores are serving, run `pd-ctl store"
+                    + " delete %d --force` and start with empty directories. If the other replicas are lost too,"
+                    + " delete %s to start with these files",
+                directory, storeId, storeId, dataDirectory.resolve(NAME)));
+      }
+    }
+    return proven;
+  }
+
+  /** Call it once the store has loaded its peers from these directories. */
+  public void advance() throws IOException {
+    long next = read(dataDirectory).map(Stamp::start).orElse(0L) + 1;
+    for (Path directory : others) {
+      next = Math.max(next, read(directory).map(Stamp::start).orElse(0L) + 1);
+    }
+    for (Path directory : others) {
+      MarkFile.writeSynced(directory.resolve(NAME), clusterId, storeId, next);
+    }
+    MarkFile.writeSynced(dataDirectory.resolve(NAME), clusterId, storeId, next);
+  }
+
+  private boolean isOwn(Stamp stamp) {
+    return stamp.clusterId == clusterId && stamp.storeId == storeId;
+  }
+
+  private static Optional<Stamp> read(Path directory) throws IOException {
+    return MarkFile.read(directory.resolve(NAME), 3).map(n -> new Stamp(n[0], n[1], n[2]));
+  }
+}

@@ -1,0 +1,226 @@
+package io.rutile.verify.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.file.Directories;
+import io.rutile.base.testing.FreePorts;
+import io.rutile.client.pd.GrpcPdClient;
+import io.rutile.client.pd.PdClient;
+import io.rutile.pd.PdServer;
+import io.rutile.pd.PdServerConfig;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.StoreLabel;
+import io.rutile.proto.metapb.StoreState;
+import io.rutile.rpc.access.AccessPolicy;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.server.identity.ClientPdKeys;
+import io.rutile.server.identity.StartStamps;
+import io.rutile.server.node.StoreNode;
+import io.rutile.server.node.StoreRebuild;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One of three stores meets faults that must not empty it, and then one that must. */
+@Tag("night")
+class StoreRebuildTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final StoreLabel ZONE =
+      StoreLabel.newBuilder().setKey("zone").setValue("z1").build();
+
+  @TempDir Path directory;
+
+  private final List<AutoCloseable> opened = new CopyOnWriteArrayList<>();
+  private final List<Throwable> fatal = new CopyOnWriteArrayList<>();
+  private final Map<String, String> addresses = new ConcurrentHashMap<>();
+  private PdServerConfig pdConfig;
+  private PdServer pd;
+  private PdClient client;
+  private Path data;
+
+  @AfterEach
+  void stop() throws Exception {
+    for (AutoCloseable part : opened.reversed()) {
+      part.close();
+    }
+    assertThat(fatal).isEmpty();
+  }
+
+  @Test
+  void onlyCorruptionRebuildsAStore() throws Exception {
+    pdConfig = PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", FreePorts.next());
+    data = directory.resolve("c/tikv");
+    startPd();
+    start("a");
+    StoreNode b = start("b");
+    StoreNode c = start("c");
+    long oldId = c.storeId();
+    client.putStore(client.getStore(oldId).join().toBuilder().addLabels(ZONE).build()).join();
+    awaitReplicasOn(oldId);
+    c.close();
+    pd.close();
+    DirectoryCopies.replace(pdConfig.dataDir(), directory.resolve("pd-copy"));
+    startPd();
+
+    missingMountsAreRefused();
+    anUnreadableManifestIsRefused();
+    aBadValueInPdIsRefused();
+    start("c").close();
+
+    b.close();
+    StoreNode rebuilt = aRebuildWaitsForAMajority();
+    assertThat(rebuilt.storeId()).isNotEqualTo(oldId);
+    assertThat(client.getStore(rebuilt.storeId()).join().getLabelsList()).contains(ZONE);
+    awaitReplicasOn(rebuilt.storeId());
+    eventually().until(() -> client.getStore(oldId).join().getState() == StoreState.Tombstone);
+    eventually()
+        .until(
+            () -> get(pd.clientUrl() + "/dashboard/api/findings").body().contains("data-repaired"));
+
+    rebuilt.close();
+    pd.close();
+    DirectoryCopies.replace(directory.resolve("pd-copy"), pdConfig.dataDir());
+    startPd();
+    assertThat(start("c").storeId()).as("known to a restored PD").isEqualTo(rebuilt.storeId());
+    assertThat(client.getStore(oldId).join().getPhysicallyDestroyed()).isTrue();
+  }
+
+  /** What a mount hides is an old copy, which may have decayed. */
+  private void missingMountsAreRefused() throws IOException {
+    Path hidden = directory.resolve("hidden");
+    DirectoryCopies.replace(data, hidden);
+    Files.writeString(hidden.resolve("db/CURRENT"), "nonsense\n");
+    start("c").close();
+    for (String mount : List.of("raft-engine", "db", "")) {
+      Path disk = Files.move(data.resolve(mount), directory.resolve("disk"));
+      DirectoryCopies.replace(hidden.resolve(mount), data.resolve(mount));
+      assertRefused(mount.isEmpty() ? "is an old copy" : mount + " is not the directory");
+      Directories.delete(data.resolve(mount));
+      Files.move(disk, data.resolve(mount));
+    }
+  }
+
+  /** Permissions do not stop root, but nothing can read a directory as a file. */
+  private void anUnreadableManifestIsRefused() throws IOException {
+    Path manifest =
+        data.resolve("db").resolve(Files.readString(data.resolve("db/CURRENT")).strip());
+    Files.delete(data.resolve("db/SYNCED"));
+    Path away = Files.move(manifest, directory.resolve("away"));
+    Files.createDirectory(manifest);
+    assertRefused("a directory");
+    Files.move(away, manifest, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  private void aBadValueInPdIsRefused() {
+    assertThat(
+            new ClientPdKeys(client).compareAndSet(AccessPolicy.KEY, null, "{\"enabled\": true}"))
+        .isTrue();
+    assertRefused("correct it in PD");
+    client.metaDelete(AccessPolicy.KEY.getBytes(StandardCharsets.UTF_8), new byte[0]).join();
+  }
+
+  private StoreNode aRebuildWaitsForAMajority() throws Exception {
+    Files.writeString(data.resolve("db/CURRENT"), "nonsense\n");
+    Path stamp = Files.move(data.resolve(StartStamps.NAME), directory.resolve("stamp"));
+    assertRefused("check the mounts");
+    Files.move(stamp, data.resolve(StartStamps.NAME));
+
+    CompletableFuture<StoreNode> rebuild =
+        CompletableFuture.supplyAsync(() -> start("c"), task -> Thread.ofPlatform().start(task));
+    eventually()
+        .until(
+            () -> get(pd.clientUrl() + "/dashboard/api/findings").body().contains("data-corrupt"));
+    String status = "http://" + address("c-status");
+    assertThat(get(status + "/status").statusCode()).isEqualTo(200);
+    assertThat(get(status + "/ready").statusCode()).isEqualTo(500);
+    assertThat(data.resolve("db/corrupt")).doesNotExist();
+    start("b");
+    return rebuild.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  private void assertRefused(String reason) {
+    assertThatThrownBy(() -> start("c")).hasMessageContaining(reason);
+    assertThat(data.resolve("db/corrupt")).doesNotExist();
+  }
+
+  private void awaitReplicasOn(long storeId) {
+    eventually()
+        .untilAsserted(() ->
+            assertThat(client.scanRegions(new byte[0], new byte[0], 100).join())
+                .isNotEmpty()
+                .allSatisfy(found -> {
+                  assertThat(found.pendingPeers()).isEmpty();
+                  assertThat(found.region().getPeersList())
+                      .hasSize(3)
+                      .allMatch(peer -> peer.getRole() == PeerRole.Voter)
+                      .anyMatch(peer -> peer.getStoreId() == storeId);
+                }));
+  }
+
+  private static ConditionFactory eventually() {
+    return Awaitility.await().atMost(PATIENCE);
+  }
+
+  private static HttpResponse<String> get(String url) throws Exception {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      return http.send(
+          HttpRequest.newBuilder(URI.create(url)).build(), HttpResponse.BodyHandlers.ofString());
+    }
+  }
+
+  private void startPd() {
+    pd = PdServer.start(pdConfig);
+    opened.addFirst(pd);
+    ChannelPool channels = opened(new ChannelPool(ChannelOptions.DEFAULT));
+    client =
+        opened(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), PATIENCE));
+  }
+
+  private StoreNode start(String name) {
+    Map<String, String> items =
+        Map.of(
+            "server.addr",
+            address(name),
+            "server.status-addr",
+            address(name + "-status"),
+            "raftstore.pd-heartbeat-tick-interval",
+            "1s",
+            "raftstore.pd-store-heartbeat-tick-interval",
+            "1s");
+    return opened(
+        StoreRebuild.startOrRebuild(
+            OneNode.storeConfig(pd, directory.resolve(name), items),
+            (_, cause) -> fatal.add(cause)));
+  }
+
+  private String address(String name) {
+    return addresses.computeIfAbsent(name, _ -> "127.0.0.1:" + FreePorts.next());
+  }
+
+  private <T extends AutoCloseable> T opened(T part) {
+    opened.add(part);
+    return part;
+  }
+}
