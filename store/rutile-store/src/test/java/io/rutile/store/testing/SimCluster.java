@@ -93,6 +93,7 @@ public final class SimCluster implements AutoCloseable {
   private static final class Node {
     final DriftingClock clock;
     final SimDisk disk = new SimDisk();
+    final List<Long> formerIds = new ArrayList<>();
     RaftstoreConfig config;
     MemoryKvEngine data = new MemoryKvEngine();
     KvEngine engine = IndexedEngine.over(data, IndexOptions.SMALL);
@@ -284,7 +285,7 @@ public final class SimCluster implements AutoCloseable {
   /** Index of the store with that id. */
   public int indexOf(long storeId) {
     for (int i = 0; i < nodes.size(); i++) {
-      if (nodes.get(i).storeId == storeId) {
+      if (nodes.get(i).storeId == storeId || nodes.get(i).formerIds.contains(storeId)) {
         return i;
       }
     }
@@ -376,6 +377,12 @@ public final class SimCluster implements AutoCloseable {
   public void replaceDisks(int index, Image image) {
     nodes.get(index).reopen(image.data);
     nodes.get(index).log = image.log;
+  }
+
+  /** Empties the disks of a store that is down. Messages for its old ID still reach its address. */
+  public void wipe(int index) {
+    nodes.get(index).formerIds.add(storeId(index));
+    replaceDisks(index, new Image(new MemoryKvEngine(), new MemoryRaftLog()));
   }
 
   /** From now on the store's wall clock is wrong by so much. */

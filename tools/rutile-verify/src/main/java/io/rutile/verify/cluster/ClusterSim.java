@@ -73,6 +73,13 @@ public final class ClusterSim {
       long traceHash,
       Probes probes) {}
 
+  private enum Faults {
+    TROUBLE,
+    ACCIDENTS,
+    OVERLAPS
+  }
+
+  private final Faults faults;
   private final SimWorld world;
   private final @Nullable SimAccidents accidents;
   private final SimCluster cluster;
@@ -84,10 +91,12 @@ public final class ClusterSim {
   private final SplittableRandom random;
   private final Probes probes = new Probes();
 
-  private ClusterSim(
-      long seed, Path directory, @Nullable ClusterSteps steps, boolean withAccidents) {
+  private ClusterSim(long seed, Path directory, @Nullable ClusterSteps steps, Faults faults) {
+    this.faults = faults;
+    int stores = faults == Faults.OVERLAPS ? 3 + Math.min(2, Math.floorMod(seed, 5)) : STORES;
     random = new SplittableRandom(seed);
-    accidents = withAccidents ? new SimAccidents(STORES, random.split(), probes) : null;
+    accidents =
+        faults == Faults.ACCIDENTS ? new SimAccidents(STORES, random.split(), probes) : null;
     garbage = new SimGarbage(random.split(), probes);
     double drift = random.nextBoolean() ? DRIFT_MAX : 0;
     long storesSeed = random.nextLong();
@@ -98,14 +107,14 @@ public final class ClusterSim {
     PdConfig placementConfig = placementConfig(random.nextBoolean());
     SimLayers layers =
         new SimLayers(
-            STORES,
+            stores,
             placementConfig,
             directory,
             garbage,
             random.split(),
             probes,
             (index, pd) -> extension(steps, index, pd));
-    cluster = new SimCluster(storesSeed, STORES, drift, config, directory, layers, layers);
+    cluster = new SimCluster(storesSeed, stores, drift, config, directory, layers, layers);
     if (steps != null) {
       steps.watch(cluster);
     }
@@ -165,14 +174,17 @@ public final class ClusterSim {
    */
   public static Outcome run(long seed, int troubleSeconds) {
     return inDirectory(
-        seed, directory -> new ClusterSim(seed, directory, null, false).live(seed, troubleSeconds));
+        seed,
+        directory ->
+            new ClusterSim(seed, directory, null, Faults.TROUBLE).live(seed, troubleSeconds));
   }
 
   /** Lives a life and notes what it tells the specifications. */
   public static Outcome run(long seed, int troubleSeconds, ClusterSteps steps) {
     return inDirectory(
         seed,
-        directory -> new ClusterSim(seed, directory, steps, false).live(seed, troubleSeconds));
+        directory ->
+            new ClusterSim(seed, directory, steps, Faults.TROUBLE).live(seed, troubleSeconds));
   }
 
   /**
@@ -180,7 +192,17 @@ public final class ClusterSim {
    */
   public static Outcome runWithAccidents(long seed, int troubleSeconds) {
     return inDirectory(
-        seed, directory -> new ClusterSim(seed, directory, null, true).live(seed, troubleSeconds));
+        seed,
+        directory ->
+            new ClusterSim(seed, directory, null, Faults.ACCIDENTS).live(seed, troubleSeconds));
+  }
+
+  /** Runs three to five stores through {@link OverlappingFaults}. */
+  public static Outcome runWithOverlaps(long seed, int troubleSeconds) {
+    return inDirectory(
+        seed,
+        directory ->
+            new ClusterSim(seed, directory, null, Faults.OVERLAPS).live(seed, troubleSeconds));
   }
 
   private SimUpper.Extension extension(@Nullable ClusterSteps steps, int index, SimPlacement pd) {
@@ -223,7 +245,9 @@ public final class ClusterSim {
       bank.startOldSums(random.split(), end);
       bank.startOnlooker(random.split(), end);
       garbage.startKeeper(world, bank, random.split(), end);
-      if (accidents == null) {
+      if (faults == Faults.OVERLAPS) {
+        new OverlappingFaults(world, trouble, random.split()).run(end);
+      } else if (accidents == null) {
         trouble.run(end);
       } else {
         accidents.run(world, trouble, end);

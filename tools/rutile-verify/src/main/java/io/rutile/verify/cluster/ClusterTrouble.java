@@ -144,6 +144,21 @@ final class ClusterTrouble {
     }
   }
 
+  /** Changes a region or PD's leader, and stops no store. */
+  void reshape() {
+    RegionInfo region = anyRegion();
+    if (region == null) {
+      return;
+    }
+    switch (random.nextInt(8)) {
+      case 0 -> placement.loseLeader(random.nextLong(LEADERLESS_NANOS_MAX));
+      case 1 -> merge(region);
+      case 2 -> handOver(region);
+      case 3, 4 -> split();
+      default -> move(region);
+    }
+  }
+
   private void slowDisk(int store) {
     world.probes.hit("disk slowed");
     Io io = Io.values()[random.nextInt(Io.values().length)];
@@ -214,7 +229,7 @@ final class ClusterTrouble {
     return cluster.storeId(other);
   }
 
-  private void crash(int store) {
+  void crash(int store) {
     if (cluster.isUp(store)) {
       world.probes.hit("store crashed");
       cluster.crash(store);

@@ -23,6 +23,10 @@ final class SimCorruption {
     this.probes = probes.declare(List.of("file corrupted", "corrupt replica reported"));
   }
 
+  int store() {
+    return store;
+  }
+
   void corruptFile(SimCluster cluster) {
     if (cluster.isUp(store) && !cluster.store(store).quarantine().regionIds().isEmpty()) {
       probes.hit("corrupt replica reported");
