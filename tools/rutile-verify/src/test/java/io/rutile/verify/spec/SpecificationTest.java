@@ -97,6 +97,31 @@ class SpecificationTest {
   }
 
   @Test
+  void replicaRepair() {
+    holds("ReplicaRepair", "ReplicaRepair.cfg");
+  }
+
+  @Test
+  void everyRuleOfReplicaRepairIsNeeded() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("ReplicaRepair.tla"));
+    Map<String, String> properties =
+        Map.of(
+            "only replies after the order count", "KeepsQuorum",
+            "the leader waits for the new quorum", "KeepsQuorum",
+            "the leader waits for each new voter", "PromotesNoDeadPeer",
+            "a spare store gets the new peer first", "SpareKeepsThreeVoters",
+            "a voter is demoted before it is removed", "DiscardedIsNotNeeded",
+            "a removal leaves an intact majority", "KeepsTwoCopies",
+            "a removed peer leaves a tombstone", "NoStaleLeader");
+    assertThat(RULE.matcher(text).results().map(rule -> rule.group(1)))
+        .hasSameElementsAs(properties.keySet());
+    properties.forEach((rule, property) ->
+        assertThat(withoutRule("ReplicaRepair", rule))
+            .as("without \"%s\"", rule)
+            .contains(property));
+  }
+
+  @Test
   void largerModels() {
     holds("Percolator", "PercolatorNight.cfg");
     holds("RegionMerge", "RegionMergeNight.cfg");
