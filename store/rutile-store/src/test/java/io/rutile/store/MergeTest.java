@@ -510,7 +510,8 @@ class MergeTest {
       SimClient client = splitInTwo(cluster);
       Map<String, String> acknowledged = new TreeMap<>();
       int merges = 0;
-      for (int round = 0; round < 12; round++) {
+      // The faults can prevent every merge of the first rounds.
+      for (int round = 0; round < 12 || (merges == 0 && round < 24); round++) {
         trouble(cluster, random);
         if (id(cluster, "a") == id(cluster, "z")) {
           merges++;

@@ -7,6 +7,7 @@ import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.ChangePeer;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.AdminRequest;
@@ -16,38 +17,61 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.raft.core.PeerProgress;
 import io.rutile.raft.core.ProposalDroppedException;
 import io.rutile.raft.core.RaftNode;
-import io.rutile.raft.core.RaftStatus;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.PeerChanges;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.RegionImage;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes of a region's members, as the placement driver orders them. Owned by: store loop. An
- * order that does not fit, or that would leave the region without a healthy majority, is dropped
- * with a word in the log: the driver looks again and orders anew.
+ * Carries out the conf changes that PD orders. Owned by: store loop.
+ *
+ * <p>PD's view may be out of date, so the leader decides whether a change is safe. It appends an
+ * empty entry, the probe, and proposes the change only once a quorum of the resulting configuration
+ * and every promoted learner have acknowledged it. That proves that they are up, hold the whole log
+ * and can write to their disks. See {@code specs/ReplicaRepair.tla}.
+ *
+ * <p>An order that is invalid or unsafe is logged and dropped; PD repeats it.
  */
 final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+
+  /** How long the acknowledgments of a probe count as fresh. */
+  private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** A change that waits for acknowledgments of the entry at {@code index}. */
+  private record Probe(
+      List<ChangePeerRequest> changes,
+      RegionEpoch epoch,
+      RegionImage after,
+      long term,
+      long index,
+      long sentNanos) {}
 
   private final Replica replica;
   private final AdminQueue admin;
   private final PeerLinks links;
   private final GroupCommit groupCommit;
   private final RegionReports reports;
+  private final PeerDisks disks;
+  private @Nullable Probe probe;
 
   Membership(
       Replica replica,
       AdminQueue admin,
       PeerLinks links,
       GroupCommit groupCommit,
-      RegionReports reports) {
+      RegionReports reports,
+      PeerDisks disks) {
+    this.disks = disks;
     this.admin = admin;
     this.links = links;
     this.groupCommit = groupCommit;
@@ -64,12 +88,97 @@ final class Membership {
               .setPeer(named(order))
               .build());
     }
+    Probe pending = currentProbe();
+    if (pending != null && pending.changes().equals(changes)) {
+      return;
+    }
+    probe = null;
     String refusal = refusal(changes);
     if (refusal != null) {
       logRejected(refusal);
+    } else if (changes.size() == 1 && needsNoProbe(changes.getFirst())) {
+      propose(changes);
+    } else {
+      startProbe(changes);
+    }
+  }
+
+  /**
+   * A new learner changes no quorum. As in TiKV, a lone voter may also add a second one directly.
+   */
+  private boolean needsNoProbe(ChangePeerRequest change) {
+    return !replica.image().isMember(change.getPeer().getId())
+        && (change.getChangeType() == ConfChangeType.AddLearnerNode
+            || replica.node().isOnlyVoter());
+  }
+
+  private void startProbe(List<ChangePeerRequest> changes) {
+    RaftNode node = replica.node();
+    RegionImage image = replica.image();
+    RegionImage after = new RegionImage(PeerChanges.apply(image.region(), changes), image.self());
+    try {
+      long index = node.propose(ByteString.EMPTY, ByteString.EMPTY);
+      probe =
+          new Probe(changes, image.epoch(), after, node.term(), index, replica.host().turnNanos());
+    } catch (ProposalDroppedException e) {
+      logRejected(e.getMessage());
       return;
     }
-    propose(changes);
+    replica.markDirty();
+    advance();
+  }
+
+  /** Proposes the pending change if it has proved safe, and otherwise listens for more replies. */
+  void advance() {
+    Probe pending = currentProbe();
+    if (pending == null) {
+      return;
+    }
+    if (!isAcknowledged(pending)) {
+      replica.listen();
+      return;
+    }
+    probe = null;
+    String refusal = refusal(pending.changes());
+    if (refusal != null) {
+      logRejected(refusal);
+    } else if (disks.quorumHasRoom(replica.image()) && !disks.quorumHasRoom(pending.after())) {
+      logRejected("too few of the remaining voters have disk space");
+    } else {
+      propose(pending.changes());
+    }
+  }
+
+  /** Drops a probe that has expired or belongs to another term or epoch. */
+  private @Nullable Probe currentProbe() {
+    Probe pending = probe;
+    if (pending == null) {
+      return null;
+    }
+    if (!replica.node().isLeader()
+        || replica.node().term() != pending.term()
+        || !replica.image().epoch().equals(pending.epoch())) {
+      probe = null;
+    } else if (replica.host().turnNanos() - pending.sentNanos() > PROBE_NANOS) {
+      probe = null;
+      logRejected("a voter that the new configuration needs is down or lagging");
+    }
+    return probe;
+  }
+
+  private boolean isAcknowledged(Probe pending) {
+    Set<Long> acknowledged = new HashSet<>();
+    for (PeerProgress progress : replica.node().status().progress()) {
+      if (progress.id() == replica.peerId() || progress.match() >= pending.index()) {
+        acknowledged.add(progress.id());
+      }
+    }
+    return pending.after().isMajority(voter -> acknowledged.contains(voter.getId()))
+        && pending.changes().stream()
+            .filter(change -> change.getChangeType() == ConfChangeType.AddNode)
+            .map(change -> change.getPeer().getId())
+            .filter(replica.image()::isMember)
+            .allMatch(acknowledged::contains);
   }
 
   /** Who orders a removal may not know the peer's role; the command has to name it. */
@@ -116,35 +225,10 @@ final class Membership {
         && !changes.isEmpty()) {
       return "the leader would remove itself";
     }
-    return healthy(after) ? null : "too few healthy voters would remain to form a quorum";
+    return null;
   }
 
-  private boolean healthy(Region after) {
-    RaftStatus status = replica.node().status();
-    int voters = 0;
-    int healthy = 0;
-    for (io.rutile.proto.metapb.Peer member : after.getPeersList()) {
-      if (!RegionImage.isVoter(member) || member.getRole() == PeerRole.DemotingVoter) {
-        continue;
-      }
-      voters++;
-      if (member.getId() == replica.peerId() || caughtUp(status, member.getId())) {
-        healthy++;
-      }
-    }
-    return healthy >= voters / 2 + 1 || voters <= 2 && healthy >= 1;
-  }
-
-  private boolean caughtUp(RaftStatus status, long peerId) {
-    for (PeerProgress progress : status.progress()) {
-      if (progress.id() == peerId) {
-        return progress.match() >= replica.storage().firstIndex() - 1;
-      }
-    }
-    return false;
-  }
-
-  /** Proposes changes that somebody has found to be right. */
+  /** Proposes changes without checking that they are safe. */
   void propose(List<ChangePeerRequest> changes) {
     RaftNode node = replica.node();
     AdminRequest command =

@@ -130,7 +130,7 @@ public final class Peer {
     this.disks = new PeerDisks(replica, this::handOver);
     this.offers = new LeaderOffers(replica, links, readies);
     this.handover = new LeaderHandover(replica, admin, disks, links);
-    this.membership = new Membership(replica, admin, links, groupCommit, reports);
+    this.membership = new Membership(replica, admin, links, groupCommit, reports, disks);
     this.appliedWaits = new AppliedWaits(replica, writes);
     AdminProposer proposer = new AdminProposer(replica, admin, writes, view);
     BucketKeeper buckets = new BucketKeeper(replica, leadership);
@@ -360,6 +360,7 @@ public final class Peer {
       replica.onLeaderCommit(inner.getCommit());
     } else if (replica.isListening()) {
       replica.setListening(reports.onHeard(inner.getFrom()));
+      membership.advance();
     }
     if (type != MessageType.MsgAppendResponse || node.hasReady()) {
       host.markDirty(this);

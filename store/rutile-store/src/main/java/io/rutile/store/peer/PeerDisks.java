@@ -84,6 +84,13 @@ final class PeerDisks {
     return RegionErrors.diskFull(stores, "disk is full on a majority of peers");
   }
 
+  /** Whether a quorum of that configuration has room for ordinary writes. */
+  boolean quorumHasRoom(RegionImage image) {
+    Usage own = replica.store().disk().usage();
+    return image.isMajority(
+        member -> (member.getId() == replica.peerId() ? own : usageOf(member)) == Usage.NORMAL);
+  }
+
   /** Whether the peer could take writes if it led. */
   boolean mayLead(Peer member) {
     return usageOf(member) != Usage.ALREADY_FULL;
