@@ -30,7 +30,9 @@ class ConsistencyTest {
 
   private SimCluster cluster(long seed, Duration interval) {
     RaftstoreConfig config =
-        RaftstoreConfig.defaults().with("raftstore.consistency-check-interval", interval);
+        RaftstoreConfig.defaults()
+            .with("raftstore.consistency-check-interval", interval)
+            .with("raftstore.scrub-recheck-delay", Duration.ofMinutes(1));
     return new SimCluster(seed, 3, config, directory);
   }
 
@@ -79,6 +81,22 @@ class ConsistencyTest {
       damage(cluster, 1, "a", "2");
       cluster.runNanos(200 * SECOND);
 
+      assertThat(reportingStores(cluster)).isEmpty();
+    }
+  }
+
+  @Test
+  void aStoreThatMissedARangeDestructionHasUntilTheNextGcRound() {
+    try (SimCluster cluster = new SimCluster(76, 3, RaftstoreConfig.defaults(), directory)) {
+      cluster.allowDifferentReplicas();
+      new SimClient(cluster).put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      damage(cluster, 2, "dropped", "row");
+      var _ = check(cluster, "a");
+      cluster.runNanos(660 * SECOND);
+      var _ = check(cluster, "a");
+      cluster.runNanos(5 * SECOND);
+      assertThat(cluster.store(2).quarantine().differences()).isEqualTo(2);
       assertThat(reportingStores(cluster)).isEmpty();
     }
   }

@@ -39,6 +39,14 @@ public interface RecordReader {
     return false;
   }
 
+  /**
+   * Whether this entry of the default CF is a RawKV version of API V2 that GC keeps until it is
+   * overwritten: neither a deletion nor a value with a TTL.
+   */
+  default boolean isPermanentRawVersion(byte[] dataKey, byte[] value) {
+    return false;
+  }
+
   /** For a store without transactions: nothing in it is a record. */
   RecordReader NONE =
       new RecordReader() {

@@ -92,7 +92,7 @@ public final class ReplicationHooks implements TxnHooks {
 
   @Override
   public RecordReader recordReader() {
-    return new StoredRecords(api == APIVersion.V1TTL);
+    return new StoredRecords(api);
   }
 
   @Override

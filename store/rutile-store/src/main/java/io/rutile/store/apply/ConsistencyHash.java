@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each replica collects old versions when it likes, so the hash is over what it may not collect
  * at the given safe point: versions above it, and of each row the newest at or below it if that is
- * a Put that readers may use, with its value. The values of other versions that old are left out,
- * and with them raw keys that look like such, and raw keys with a TTL. It holds on a replica that
- * has collected at no larger safe point; at 0 it is over everything.
+ * a Put that readers may use, with its value. The same goes for RawKV versions in API V2. The
+ * values of other versions that old are left out, and with them raw keys of API V1 that look like
+ * such, and raw keys with a TTL. It holds on a replica that has collected at no larger safe point;
+ * at 0 it is over everything.
  *
  * <p>Stateless.
  */
@@ -38,6 +39,10 @@ public final class ConsistencyHash {
   private final EngineReader data;
   private final long safePoint;
   private final CRC32 checksum = new CRC32();
+
+  /** Kept apart, because a leader of release 0.3.0 or earlier sends a hash without them. */
+  private final CRC32 oldRawVersions = new CRC32();
+
   private final RecordReader records;
 
   private ConsistencyHash(EngineReader data, long safePoint, RecordReader records) {
@@ -71,14 +76,13 @@ public final class ConsistencyHash {
         && Long.compareUnsigned(collectedUpTo.getAsLong(), safePoint) <= 0;
   }
 
-  static RegionHash regionHash(
-      EngineReader data, Region region, long safePoint, RecordReader records) {
-    byte[] hash = of(data, region, safePoint, records);
-    return new RegionHash(hash, hash, true);
-  }
-
   /** Reads everything in the region's range; blocks on the disk. */
   public static byte[] of(EngineReader data, Region region, long safePoint, RecordReader records) {
+    return regionHash(data, region, safePoint, records).hash();
+  }
+
+  static RegionHash regionHash(
+      EngineReader data, Region region, long safePoint, RecordReader records) {
     byte[] start = DataKeys.of(region.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
     ConsistencyHash hash = new ConsistencyHash(data, safePoint, records);
@@ -93,15 +97,23 @@ public final class ConsistencyHash {
       }
     }
     hash.checksum.update(region.toByteArray());
-    return ByteBuffer.allocate(Integer.BYTES).putInt((int) hash.checksum.getValue()).array();
+    long common = hash.checksum.getValue();
+    return RegionHash.exchanged(common ^ hash.oldRawVersions.getValue(), common);
   }
 
   private void addAll(EngineIterator it, boolean versioned) {
+    byte[] settledRow = null;
     for (; it.valid(); it.next()) {
       byte[] key = it.key();
       byte[] value = it.value();
       if (!versioned || !(isOld(key) || records.mayExpire(value))) {
         add(key, value);
+      } else if (isOld(key) && (settledRow == null || !KeyCodec.isVersionOf(key, settledRow))) {
+        settledRow = KeyCodec.truncateTimestamp(key);
+        if (records.isPermanentRawVersion(key, value)) {
+          oldRawVersions.update(key);
+          oldRawVersions.update(value);
+        }
       }
     }
   }

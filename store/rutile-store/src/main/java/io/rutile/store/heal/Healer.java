@@ -19,6 +19,7 @@ import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -28,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,10 +40,10 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>It confirms the suspicion and {@linkplain Quarantine quarantines} the key range.
  *   <li>It asks the replicas in that range to transfer their leadership, again and again.
- *   <li>PD hears of them in the store heartbeat, and removes those that a sound majority can spare.
+ *   <li>PD hears of them in the store heartbeat, and moves or removes them where that is safe.
  *   <li>Once no replica is left in the range, the corrupt file is dropped and the range released.
  *       If the file holds the store's own records, the whole store is rebuilt instead.
- *   <li>PD adds new peers, with new IDs, here or elsewhere.
+ *   <li>If there was no spare store, PD adds new peers here, with new IDs.
  * </ol>
  *
  * <p>Invariants: the healer never removes a replica. It drops a file only if the stored region
@@ -53,7 +55,6 @@ import org.slf4j.LoggerFactory;
 public final class Healer implements Agent {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
    * @param evacuate has the leader of a region offer it to the other voters
@@ -67,9 +68,10 @@ public final class Healer implements Agent {
       Clock clock,
       LongConsumer evacuate,
       Consumer<Runnable> background,
-      LongConsumer compare) {}
+      LongConsumer compare,
+      Supplier<Duration> recheckDelay) {}
 
-  private record Recheck(long regionId, long dueNanos) {}
+  private record Recheck(long regionId, long disputedNanos) {}
 
   private final Parts parts;
   private final KvEngine engine;
@@ -143,9 +145,10 @@ public final class Healer implements Agent {
   /** Every store that saw a difference schedules the second check, since any may lead by then. */
   private void takeVerdicts(long now) {
     for (Long id = quarantine.takeDisputed(); id != null; id = quarantine.takeDisputed()) {
-      rechecks.add(new Recheck(id, now + RECHECK_NANOS));
+      rechecks.add(new Recheck(id, now));
     }
-    while (!rechecks.isEmpty() && now >= rechecks.getFirst().dueNanos()) {
+    long delayNanos = parts.recheckDelay().get().toNanos();
+    while (!rechecks.isEmpty() && now - rechecks.getFirst().disputedNanos() >= delayNanos) {
       parts.compare().accept(rechecks.remove().regionId());
     }
     for (var verdict = quarantine.takeVerdict();

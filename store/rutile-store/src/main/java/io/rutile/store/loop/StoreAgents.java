@@ -141,8 +141,8 @@ public final class StoreAgents implements AutoCloseable {
             regionId -> toLoop(new PeerCommand.Evacuate(regionId)),
             context.workers()::scan,
             regionId ->
-                toLoop(
-                    new PeerCommand.CheckConsistency(regionId, true, new CompletableFuture<>()))),
+                toLoop(new PeerCommand.CheckConsistency(regionId, true, new CompletableFuture<>())),
+            () -> context.config().scrub().recheckDelay()),
         metrics);
   }
 

@@ -9,7 +9,6 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.region.RegionImage;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,17 +17,18 @@ import org.slf4j.LoggerFactory;
  * Finds out whether this replica differs from the majority. Every replica sends its hash to all the
  * others and judges only itself, so a wrong leader condemns no follower. Owned by: store loop.
  *
- * <p>UnsafeDestroyRange bypasses Raft, so sound replicas can differ for a while. A difference
- * therefore triggers another check, and only a replica that is outvoted in both is replaced.
+ * <p>UnsafeDestroyRange bypasses Raft, so sound replicas can differ until TiDB's next GC round
+ * repeats it. A difference therefore triggers another check after {@code scrub-recheck-delay}, and
+ * only a replica that is outvoted in both is replaced.
  */
 final class HashVotes {
   private static final Logger LOG = LoggerFactory.getLogger(HashVotes.class);
 
-  /** Carries a hash in {@code extra_ctx}. It is never sent to TiKV; earlier releases ignore it. */
-  private static final ExtraMessageType MESSAGE = ExtraMessageType.MsgAvailabilityResponse;
-
-  /** A second verdict counts only this long after the first. */
-  private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(30);
+  /**
+   * Carries a hash in {@code extra_ctx}, and is never sent to TiKV. Release 0.3.1 hashes less data
+   * and uses {@code MsgAvailabilityResponse}, so that each side ignores the other's hashes.
+   */
+  private static final ExtraMessageType MESSAGE = ExtraMessageType.MsgAvailabilityRequest;
 
   private record Vote(long index, ByteString hash) {}
 
@@ -114,16 +114,18 @@ final class HashVotes {
         .addKeyValue("index", mine.index())
         .addKeyValue("local_hash", Bytes.hex(mine.hash().toByteArray()))
         .addKeyValue("other_hash", Bytes.hex(other.hash().toByteArray()))
-        .log(repeated ? "replicas still differ" : "replicas differ; checking again in a minute");
+        .log(repeated ? "replicas still differ" : "replicas differ; checking again later");
   }
 
   private void onOutvoted(Vote mine) {
     long now = replica.host().turnNanos();
+    // Half, because the first hash may have taken longer than the second.
+    long confirmNanos = replica.store().config().scrub().recheckDelay().toNanos() / 2;
     if (outvotedIndex == 0) {
       outvotedIndex = mine.index();
       outvotedNanos = now;
 
-    } else if (outvotedIndex != mine.index() && now - outvotedNanos >= CONFIRM_NANOS) {
+    } else if (outvotedIndex != mine.index() && now - outvotedNanos >= confirmNanos) {
       replica.store().quarantine().onOutvoted(replica.image(), mine.index());
     }
   }

@@ -44,7 +44,7 @@ final class PeerMessages {
       case MsgHibernateResponse -> hibernation.onResponse(from, extra.getIndex());
       case MsgSnapGenPrecheckResponse ->
           snapshots.onPrecheck(from, extra.getSnapGenPrecheckPassed());
-      case MsgAvailabilityResponse -> votes.onMessage(message);
+      case MsgAvailabilityRequest -> votes.onMessage(message);
       case MsgRegionWakeUp -> replica.wake();
       default -> {}
     }

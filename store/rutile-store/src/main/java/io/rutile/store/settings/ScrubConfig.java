@@ -28,6 +28,15 @@ public record ScrubConfig(
             online = true)
         long maxBytesPerSecond,
     @Setting(
+            key = "scrub-recheck-delay",
+            about =
+                "Delay before replicas that differ are compared again. Keep it above twice"
+                    + " TiDB's GC interval, at which a missed range destruction is repeated.",
+            byDefault = "30m",
+            min = "10s",
+            online = true)
+        Duration recheckDelay,
+    @Setting(
             key = "rebuild-corrupt-store",
             about =
                 "Whether a store that is too corrupt to start has PD remove its replicas, sets its"

@@ -8,6 +8,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.Modify;
 import io.rutile.txn.command.action.GcAction;
@@ -143,6 +144,34 @@ class ConsistencyHashTest {
       assertThat(hash(engine, 20)).as("a value that nobody refers to").isEqualTo(before);
       put(engine, 9);
       assertThat(hash(engine, 20)).isNotEqualTo(before);
+    }
+  }
+
+  @Test
+  void theLiveRawVersionBelowTheSafePointIsHashedButGarbageIsNot() {
+    byte[] live = {1, 0};
+    byte[] other = {2, 0};
+    byte[] deleted = {2};
+    byte[] expiring = {1, 0, 0, 0, 0, 0, 0, 0, 9, 1};
+    assertThat(rawHash(live).hash())
+        .isNotEqualTo(rawHash(other).hash())
+        .isNotEqualTo(rawHash().hash())
+        .isEqualTo(rawHash(live, other).hash());
+    assertThat(rawHash().hash())
+        .isEqualTo(rawHash(deleted, live).hash())
+        .isEqualTo(rawHash(expiring, live).hash());
+    assertThat(rawHash(live).matches(rawHash().hash())).as("an earlier release's hash").isTrue();
+  }
+
+  /** Hashes one raw key of API V2 with these stored values below the safe point, newest first. */
+  private static RegionHash rawHash(byte[]... versions) {
+    try (MemoryKvEngine engine = new MemoryKvEngine();
+        WriteBatch batch = engine.newWriteBatch()) {
+      for (int i = 0; i < versions.length; i++) {
+        batch.put(Cf.DEFAULT, KeyCodec.appendTimestamp(row(0), 10L - i), versions[i]);
+      }
+      engine.write(batch, false);
+      return ConsistencyHash.regionHash(engine, REGION, 20, new StoredRecords(APIVersion.V2));
     }
   }
 

@@ -148,7 +148,7 @@ class MvccHashTest {
     RegionHash hash = MvccHash.of(engine, REGION, SAFE, new StoredRecords());
     assertThat(hash.isCertain()).isFalse();
     assertThat(hash.matches(hash.hash())).isTrue();
-    assertThat(hash.matches(hash.ofOlderTikv())).isTrue();
+    assertThat(hash.matches(hash.ofOlderRelease())).isTrue();
     assertThat(hash.matches(new byte[4])).isFalse();
   }
 

@@ -2,27 +2,35 @@ package io.rutile.txn.record;
 
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.observe.RecordReader;
 
 /** Locks and write records as replication reads them. Owned by one thread. */
 public final class StoredRecords implements RecordReader {
   private final WriteRef write = new WriteRef();
-  private final boolean hasTtl;
+  private final APIVersion api;
 
   public StoredRecords() {
-    this(false);
+    this(APIVersion.V1);
   }
 
-  /**
-   * @param hasTtl whether the store has API V1TTL, whose values end with their expiry or 0
-   */
-  public StoredRecords(boolean hasTtl) {
-    this.hasTtl = hasTtl;
+  public StoredRecords(APIVersion api) {
+    this.api = api;
   }
 
+  /** A raw key of API V2 starts with {@code r}, and its value ends with a byte of flags. */
+  @Override
+  public boolean isPermanentRawVersion(byte[] dataKey, byte[] value) {
+    return api == APIVersion.V2
+        && dataKey[1] == 'r'
+        && value.length > 0
+        && value[value.length - 1] == 0;
+  }
+
+  /** A value of API V1TTL ends with its expiry, or 0. */
   @Override
   public boolean mayExpire(byte[] value) {
-    return hasTtl
+    return api == APIVersion.V1TTL
         && value.length >= Long.BYTES
         && Numbers.getLong(value, value.length - Long.BYTES) != 0;
   }
