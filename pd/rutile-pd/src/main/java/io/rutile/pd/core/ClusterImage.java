@@ -67,6 +67,12 @@ public record ClusterImage(
     return store == null || store.isDisconnected(nowNanos) || region.isDown(peer.getId());
   }
 
+  /** Whether the peer's store has reported it as corrupt. */
+  public boolean isDamaged(RegionInfo region, Peer peer) {
+    StoreInfo store = store(peer.getStoreId());
+    return store != null && store.damagedRegions().contains(region.id());
+  }
+
   public ClusterImage withStore(StoreInfo store) {
     return new ClusterImage(config, stores.put(store.id(), store), regions, nowNanos);
   }

@@ -5,10 +5,12 @@ import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.StoreStats;
+import java.util.Set;
 
 /**
  * One store: what it registered and last reported. Immutable.
  *
+ * @param damagedRegions the regions whose replicas it reported as corrupt
  * @param freeSpace what it said of that lately
  * @param heardNanos monotonic time of the last heartbeat; for a store not heard since this process
  *     started, the time that corresponds to the heartbeat its metadata tells
@@ -18,6 +20,7 @@ import io.rutile.proto.pdpb.StoreStats;
 public record StoreInfo(
     Store meta,
     StoreStats stats,
+    Set<Long> damagedRegions,
     FreeSpace freeSpace,
     long heardNanos,
     long persistedNanos,
@@ -38,6 +41,7 @@ public record StoreInfo(
     return new StoreInfo(
         meta,
         StoreStats.getDefaultInstance(),
+        Set.of(),
         FreeSpace.UNKNOWN,
         heardNanos,
         nowNanos,
@@ -129,13 +133,15 @@ public record StoreInfo(
   }
 
   public StoreInfo withMeta(Store changed) {
-    return new StoreInfo(changed, stats, freeSpace, heardNanos, persistedNanos, settings);
+    return new StoreInfo(
+        changed, stats, damagedRegions, freeSpace, heardNanos, persistedNanos, settings);
   }
 
   public StoreInfo withHeartbeat(StoreStats reported, long wallNanos, long nowNanos) {
     return new StoreInfo(
         meta.toBuilder().setLastHeartbeat(wallNanos).build(),
         reported,
+        Set.copyOf(reported.getDamagedRegionsIdList()),
         freeSpace.with(reported.getAvailable()),
         nowNanos,
         persistedNanos,
@@ -143,10 +149,11 @@ public record StoreInfo(
   }
 
   public StoreInfo withPersisted(long nanos) {
-    return new StoreInfo(meta, stats, freeSpace, heardNanos, nanos, settings);
+    return new StoreInfo(meta, stats, damagedRegions, freeSpace, heardNanos, nanos, settings);
   }
 
   public StoreInfo withSettings(StoreSettings changed) {
-    return new StoreInfo(meta, stats, freeSpace, heardNanos, persistedNanos, changed);
+    return new StoreInfo(
+        meta, stats, damagedRegions, freeSpace, heardNanos, persistedNanos, changed);
   }
 }

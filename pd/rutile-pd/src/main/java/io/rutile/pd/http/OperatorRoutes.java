@@ -179,6 +179,8 @@ public final class OperatorRoutes {
       case "remove-peer" ->
           new AdminOperators.RemovePeer(
               Body.number(body, "region_id"), Body.number(body, "store_id"));
+      case "remove-damaged-peers" ->
+          new AdminOperators.RemoveDamagedPeers(Body.number(body, "store_id"));
       case "merge-region" ->
           new AdminOperators.Merge(
               Body.number(body, "source_region_id"), Body.number(body, "target_region_id"));

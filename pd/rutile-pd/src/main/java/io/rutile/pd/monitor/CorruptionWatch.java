@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Remembers the corruption that one store reports. A repair takes seconds, but the disk that caused
- * it stays suspect, so it is shown for a day.
+ * Remembers the corruption that one store reports. A repair may take only seconds, but the disk
+ * that caused it stays suspect, so it is shown for a day.
  *
  * <p>Owned by: the health check's thread.
  */
 final class CorruptionWatch {
   private static final long MEMORY_TICKS = Duration.ofDays(1).dividedBy(Probe.TICK);
 
-  /** Longer than a repair takes to remove its replicas, unless PD is refusing to. */
+  /** Longer than a repair takes to remove its next replica, unless PD is refusing to. */
   private static final long STUCK_TICKS = Duration.ofMinutes(5).dividedBy(Probe.TICK);
 
   private static final int CAUSES_MAX = 8;
@@ -27,6 +27,7 @@ final class CorruptionWatch {
   }
 
   private final Set<String> causes = new LinkedHashSet<>();
+  private int lastReplicas;
   private long corruptTicks;
   private long soundTicks = MEMORY_TICKS;
 
@@ -36,6 +37,10 @@ final class CorruptionWatch {
    */
   void tick(int replicas, List<String> reported) {
     boolean corrupt = replicas > 0 || !reported.isEmpty();
+    if (replicas < lastReplicas) {
+      corruptTicks = 0;
+    }
+    lastReplicas = replicas;
     corruptTicks = corrupt ? corruptTicks + 1 : 0;
     soundTicks = corrupt ? 0 : soundTicks + 1;
     if (soundTicks >= MEMORY_TICKS) {

@@ -135,9 +135,11 @@ final class StoreFindings {
                   Kind.DATA_CORRUPT,
                   Severity.CRITICAL,
                   "has corrupt data that is not being repaired",
-                  "PD replaces a replica only while a majority of the others is sound, so bring back"
-                      + " any store that is down. Do not empty this store: it may hold the only"
-                      + " copy. See the fault model in the documentation.");
+                  "Bring back any store that is down, or add a store. If a second store is corrupt"
+                      + " and you cannot add one, run `pd-ctl operator add remove-damaged-peers "
+                      + store.id()
+                      + "`, which relies on a single intact replica until the repair ends. Do not"
+                      + " empty this store: it may hold the only copy.");
           case REPAIRED ->
               finding(
                   Kind.DATA_REPAIRED,

@@ -4,6 +4,7 @@ import io.rutile.base.text.Texts;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.schedule.checker.DamagedPeers;
 import io.rutile.pd.schedule.checker.RegionMerge;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
@@ -13,6 +14,7 @@ import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.pdpb.CheckPolicy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,9 @@ public final class AdminOperators {
   public record AddPeer(long regionId, long store, boolean learner) implements Order {}
 
   public record RemovePeer(long regionId, long store) implements Order {}
+
+  /** Removes all corrupt peers of a store, even where only one intact replica remains. */
+  public record RemoveDamagedPeers(long store) implements Order {}
 
   public record Merge(long sourceRegionId, long targetRegionId) implements Order {}
 
@@ -65,6 +70,7 @@ public final class AdminOperators {
         case Scatter scatter ->
             coordinator.scatter(image, scatter.regionId(), scatter.group(), false);
         case Merge merge -> start(coordinator, image, merge(planning, merge));
+        case RemoveDamagedPeers wish -> start(coordinator, image, removals(planning, wish.store()));
         case Split split -> start(coordinator, image, List.of(split(planning, split)));
         case TransferLeader wish -> {
           RegionInfo region = region(planning, wish.regionId());
@@ -94,6 +100,31 @@ public final class AdminOperators {
     } catch (Refusal refusal) {
       return refusal.getMessage();
     }
+  }
+
+  private static List<Operator> removals(Planning planning, long storeId) {
+    StoreInfo store = planning.image().store(storeId);
+    if (store == null) {
+      throw new Refusal("store " + storeId + " not found");
+    }
+    DamagedPeers damaged = new DamagedPeers(planning);
+    List<Operator> removals = new ArrayList<>();
+    for (DamagedPeers.Damaged one : damaged.on(store)) {
+      Operator removal =
+          plan(planning, one.region(), "remove-damaged-peer").remove(storeId).build();
+      if (removal == null || !damaged.mayForceRemoval(one)) {
+        throw new Refusal(
+            Texts.format(
+                "nothing was removed: without store %d, region %d would lack a quorum, a leader or"
+                    + " an intact replica",
+                storeId, one.region().id()));
+      }
+      removals.add(removal);
+    }
+    if (removals.isEmpty()) {
+      throw new Refusal("store " + storeId + " reports no corrupt replicas");
+    }
+    return removals;
   }
 
   private static OperatorBuilder plan(Planning planning, RegionInfo region, String what) {

@@ -225,15 +225,18 @@ public final class SchedulingCoordinator implements Coordinator {
   @Override
   public void onStore(ClusterImage image, StoreStats stats) {
     hot.report(stats, image.regions()::region, image.nowNanos());
-    if (stats.getDamagedRegionsIdCount() > 0 && !isHalted(image)) {
-      DamagedPeers damaged = new DamagedPeers(planning(image));
-      for (long regionId : stats.getDamagedRegionsIdList()) {
-        Operator removal = damaged.removal(regionId, stats.getStoreId());
-        if (removal != null) {
-          start(image, Proposal.of(removal));
-        }
-      }
+    StoreInfo store = image.store(stats.getStoreId());
+    if (store != null && !store.damagedRegions().isEmpty() && !isHalted(image)) {
+      Planning planning = planning(image);
+      DamagedPeers damaged = new DamagedPeers(planning);
+      damaged.removals(store).forEach(removal -> start(image, Proposal.of(removal)));
+      damaged.on(store).forEach(one -> replaceDamaged(planning, one.region()));
     }
+  }
+
+  private boolean replaceDamaged(Planning planning, RegionInfo region) {
+    Operator replacement = new DamagedPeers(planning).replacement(region);
+    return replacement != null && start(planning.image(), Proposal.of(replacement)) == null;
   }
 
   @Override
@@ -304,6 +307,9 @@ public final class SchedulingCoordinator implements Coordinator {
   private boolean check(Planning planning, RegionInfo region) {
     if (operators.operator(region.id()) != null || region.leader() == null) {
       return false;
+    }
+    if (replaceDamaged(planning, region)) {
+      return true;
     }
     for (CheckerKind checker : CheckerKind.values()) {
       Proposal proposal =

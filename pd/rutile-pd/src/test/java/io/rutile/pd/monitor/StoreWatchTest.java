@@ -93,6 +93,14 @@ class StoreWatchTest {
   }
 
   @Test
+  void aLongRepairIsNotStuckWhileReplicasLeave() {
+    for (int tick = 0; tick < 20 * MINUTE; tick++) {
+      watch.corruption().tick(100 - tick / MINUTE, List.of());
+    }
+    assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.REPAIRING);
+  }
+
+  @Test
   void vitalsOfAnEarlierReleaseAreRead() {
     String json =
         """

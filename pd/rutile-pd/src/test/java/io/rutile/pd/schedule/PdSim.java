@@ -241,7 +241,7 @@ final class PdSim {
     }
   }
 
-  private void reportStore(long id) {
+  void reportStore(long id) {
     long nowSeconds = clock.monotonicNanos() / NANOS;
     StoreStats.Builder stats =
         StoreStats.newBuilder()

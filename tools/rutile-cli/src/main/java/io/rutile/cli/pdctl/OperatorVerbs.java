@@ -63,6 +63,11 @@ final class OperatorVerbs {
             "remove a region's peer from a store",
             (pd, a) -> add(pd, a, "remove-peer", "region_id", "store_id"))
         .add(
+            "operator add remove-damaged-peers",
+            "<store>",
+            "remove a store's corrupt peers, even if only one intact replica remains",
+            (pd, a) -> add(pd, a, "remove-damaged-peers", "store_id"))
+        .add(
             "operator add merge-region",
             "<source region> <target region>",
             "merge two adjacent regions",

@@ -234,6 +234,8 @@ class PdCtlTest {
         .isEqualTo("No on-going recovery.");
     assertThatThrownBy(() -> run("unsafe remove-failed-stores 9"))
         .hasMessageContaining("store 9 doesn't exist");
+    assertThatThrownBy(() -> run("operator add remove-damaged-peers 9"))
+        .hasMessageContaining("store 9 not found");
     assertThatThrownBy(() -> run("config set max-replicas 0")).hasMessageContaining("max-replicas");
 
     StringWriter err = new StringWriter();

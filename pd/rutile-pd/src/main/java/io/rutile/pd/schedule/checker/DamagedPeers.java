@@ -1,89 +1,191 @@
 package io.rutile.pd.schedule.checker;
 
+import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.schedule.checker.PeerPlaces.Choice;
 import io.rutile.pd.schedule.operator.Operator;
+import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
+import io.rutile.pd.schedule.placement.PlacementRule;
+import io.rutile.pd.schedule.placement.RegionFit;
+import io.rutile.pd.schedule.placement.RuleFit;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.proto.metapb.Peer;
-import io.rutile.proto.metapb.PeerRole;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Set;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes the peers that stores report as corrupt; the replica checkers then add new ones. Removal
- * comes first, so that the store itself can take the new peer when there is no spare.
+ * Replaces the peers that stores report as corrupt. See {@code specs/ReplicaRepair.tla}.
  *
- * <p>A peer is removed only while a majority of the region's voters is sound without it: connected,
- * caught up and not reported as corrupt. Otherwise it may hold the only readable copy of some keys.
+ * <p>With a spare store, the new peer is added first. Without one, the peer is removed so that its
+ * own store can take the new one. That needs a sound majority of the region's voters: connected,
+ * caught up and not corrupt. A store takes no new peer until all replicas in the corrupt file have
+ * left, so these removals begin only when all of them can.
  *
- * <p>Used for one store heartbeat, by the cluster loop.
+ * <p>Used by the cluster loop.
  */
 public final class DamagedPeers {
   private final Planning planning;
-  private final Map<Long, Set<Long>> damagedByStore = new HashMap<>();
+  private final ClusterImage image;
 
   public DamagedPeers(Planning planning) {
     this.planning = planning;
+    this.image = planning.image();
   }
 
-  /** The operator that removes the region's peer on that store; null if it has to stay for now. */
-  public @Nullable Operator removal(long regionId, long storeId) {
-    RegionInfo region = planning.image().regions().region(regionId);
-    if (region == null
-        || region.leader() == null
-        || region.peerOnStore(storeId) == null
-        || isBusy(regionId)
-        || !hasSoundMajority(region, storeId)) {
-      return null;
-    }
-    return planning
-        .plan("remove-damaged-peer", OperatorKind.ADMIN, region)
-        .remove(storeId)
-        .mayLead(store -> !isDamaged(regionId, store))
-        .build();
-  }
+  /** A peer that its store has reported as corrupt. */
+  public record Damaged(RegionInfo region, Peer peer) {}
 
-  /**
-   * The schedulers' operators give way. One may be waiting for the corrupt peer, which neither
-   * takes the leadership nor catches up.
-   */
-  private boolean isBusy(long regionId) {
-    Operator running = planning.operators().operator(regionId);
-    return running != null && running.kind() == OperatorKind.ADMIN;
-  }
-
-  private boolean hasSoundMajority(RegionInfo region, long without) {
-    int voters = 0;
-    int sound = 0;
-    for (Peer peer : region.peers()) {
-      if (peer.getRole() == PeerRole.Voter) {
-        voters++;
-        sound += peer.getStoreId() != without && isSound(region, peer) ? 1 : 0;
-      } else if (peer.getRole() != PeerRole.Learner) {
-        return false; // a joint configuration
+  /** The reported peers of a store that are still members of their regions. */
+  public List<Damaged> on(StoreInfo store) {
+    List<Damaged> found = new ArrayList<>();
+    for (long regionId : store.stats().getDamagedRegionsIdList()) {
+      RegionInfo region = image.regions().region(regionId);
+      Peer peer = region == null ? null : region.peerOnStore(store.id());
+      if (region != null && peer != null) {
+        found.add(new Damaged(region, peer));
       }
     }
-    return sound > voters / 2;
+    return found;
+  }
+
+  /** The removals that may begin on a store that has just sent its heartbeat. */
+  public List<Operator> removals(StoreInfo store) {
+    List<Damaged> all = on(store);
+    boolean allCanLeave = all.stream().allMatch(this::isRemovable);
+    return all.stream()
+        .filter(one ->
+            RegionInfo.isLearner(one.peer())
+                ? isRemovable(one)
+                : allCanLeave && !isBusy(one.region()))
+        .filter(one -> !isBeingRemoved(one))
+        .map(one -> plan("remove-damaged-peer", one.region()).remove(store.id()).build())
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  private boolean isRemovable(Damaged damaged) {
+    RegionInfo region = damaged.region();
+    long sound = region.voters().stream().filter(peer -> isSound(region, peer)).count();
+    return isSettled(region)
+        && sound > region.voters().size() / 2
+        && (RegionInfo.isLearner(damaged.peer())
+            || spare(region, damaged.peer()).equals(Choice.NONE));
+  }
+
+  private boolean isBeingRemoved(Damaged damaged) {
+    Operator running = planning.operators().operator(damaged.region().id());
+    return running != null && running.currentStep().retiredPeers().contains(damaged.peer().getId());
+  }
+
+  /** Whether a quorum and at least one intact replica would remain without the peer. */
+  public boolean mayForceRemoval(Damaged damaged) {
+    RegionInfo region = damaged.region();
+    List<Peer> others =
+        region.voters().stream()
+            .filter(peer -> !peer.equals(damaged.peer()) && image.works(region, peer))
+            .toList();
+    return isSettled(region)
+        && others.size() > region.voters().size() / 2
+        && others.stream().anyMatch(peer -> isSound(region, peer));
+  }
+
+  /** The next operator that moves a corrupt voter to a spare store; null if there is none now. */
+  public @Nullable Operator replacement(RegionInfo region) {
+    for (Peer peer : region.peers()) {
+      if (!image.isDamaged(region, peer) || RegionInfo.isLearner(peer) || !mayReplace(region)) {
+        continue;
+      }
+      StoreInfo target = spare(region, peer).store();
+      if (target != null) {
+        return image.isDamaged(region, Objects.requireNonNull(region.leader()))
+            ? leaderTransfer(region)
+            : plan("replace-damaged-peer", region)
+                .addVoter(target.id())
+                .remove(peer.getStoreId())
+                .build();
+      }
+    }
+    return null;
+  }
+
+  private boolean mayReplace(RegionInfo region) {
+    return isSettled(region)
+        && !isBusy(region)
+        && planning.operators().isAllowed(OperatorKind.REPAIR, planning.schedule());
+  }
+
+  /** The new peer is a copy of the leader, which therefore has to be intact. */
+  private @Nullable Operator leaderTransfer(RegionInfo region) {
+    return region.voters().stream()
+        .filter(peer -> isSound(region, peer) && planning.mayLead(region, peer.getStoreId()))
+        .findFirst()
+        .map(peer -> plan("transfer-damaged-leader", region).leader(peer.getStoreId()).build())
+        .orElse(null);
+  }
+
+  private Choice spare(RegionInfo region, Peer old) {
+    if (!planning.byRules()) {
+      return spare(
+          ReplicaChecker.places(planning, region).intactOnly(),
+          old,
+          region.voters(),
+          region.learners());
+    }
+    RegionFit fit = planning.fit(region);
+    RuleFit served = fit.of(old.getId());
+    if (served == null) {
+      return Choice.NONE;
+    }
+    PlacementRule rule = served.rule();
+    PeerPlaces places =
+        new PeerPlaces(
+            planning, region, rule.locationLabels(), rule.isolationLevel(), rule::admits);
+    return spare(places.intactOnly(), old, served.peers(), fit.orphans());
+  }
+
+  /** Prefers an extra peer, such as an interrupted operator leaves behind, to a new one. */
+  private Choice spare(PeerPlaces places, Peer old, List<Peer> placed, List<Peer> extra) {
+    for (Peer peer : extra) {
+      StoreInfo store = image.store(peer.getStoreId());
+      if (store != null
+          && store.isUp()
+          && !store.isTiFlash()
+          && places.admits().test(store)
+          && !image.isLost(places.region(), peer)) {
+        return places.region().isPending(peer.getId()) ? Choice.LATER : new Choice(store, false);
+      }
+    }
+    return places.toAdd(
+        placed.stream()
+            .filter(peer -> !peer.equals(old))
+            .map(peer -> image.store(peer.getStoreId()))
+            .filter(Objects::nonNull)
+            .toList());
+  }
+
+  private OperatorBuilder plan(String description, RegionInfo region) {
+    return planning.plan(description, OperatorKind.REPAIR, region);
+  }
+
+  private static boolean isSettled(RegionInfo region) {
+    return region.leader() != null && !region.inJointState();
+  }
+
+  /** Other operators give way, since one may be waiting for the corrupt peer to become leader. */
+  private boolean isBusy(RegionInfo region) {
+    Operator running = planning.operators().operator(region.id());
+    return running != null && running.kind().isUrgent();
   }
 
   private boolean isSound(RegionInfo region, Peer peer) {
-    StoreInfo store = planning.image().store(peer.getStoreId());
+    StoreInfo store = image.store(peer.getStoreId());
     return store != null
         && store.hasReported()
-        && !store.isDisconnected(planning.image().nowNanos())
-        && !region.isDown(peer.getId())
-        && !region.isPending(peer.getId())
-        && !isDamaged(region.id(), store.id());
-  }
-
-  private boolean isDamaged(long regionId, long storeId) {
-    StoreInfo store = planning.image().store(storeId);
-    return store != null
-        && damagedByStore
-            .computeIfAbsent(storeId, _ -> Set.copyOf(store.stats().getDamagedRegionsIdList()))
-            .contains(regionId);
+        && image.works(region, peer)
+        && !image.isDamaged(region, peer);
   }
 }

@@ -48,7 +48,17 @@ record PeerPlaces(
 
   /** For a peer that is to be farther from the others than it is on {@code present}. */
   Choice toImprove(List<StoreInfo> others, StoreInfo present) {
-    return farther(others, Locations.distinctScore(labels, others, present));
+    return intactOnly().farther(others, Locations.distinctScore(labels, others, present));
+  }
+
+  /** Leaves out stores with corrupt files, which accept no snapshot in those files' ranges. */
+  PeerPlaces intactOnly() {
+    return new PeerPlaces(
+        planning,
+        region,
+        labels,
+        isolationLevel,
+        admits.and(store -> store.damagedRegions().isEmpty()));
   }
 
   private Choice farther(List<StoreInfo> others, double than) {

@@ -107,7 +107,7 @@ public final class ReplicaChecker {
     return operator == null ? Proposal.nothing(otherwise) : Proposal.of(operator);
   }
 
-  private static PeerPlaces places(Planning planning, RegionInfo region) {
+  static PeerPlaces places(Planning planning, RegionInfo region) {
     ReplicationConfig replication = planning.image().config().replication();
     return new PeerPlaces(
         planning,

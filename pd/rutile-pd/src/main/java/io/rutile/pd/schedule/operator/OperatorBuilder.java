@@ -142,11 +142,12 @@ public final class OperatorBuilder {
         demoted.add(peer);
       }
     });
-    boolean swaps = joint && !promoted.isEmpty();
+    // A demoted voter keeps its data until the remaining voters commit its removal by themselves.
+    boolean demotesFirst = joint && (!promoted.isEmpty() || kind != OperatorKind.ADMIN);
     for (Peer peer : region.peers()) {
       if (!target.containsKey(peer.getStoreId())) {
         removed.add(peer);
-        if (swaps && !RegionInfo.isLearner(peer)) {
+        if (demotesFirst && !RegionInfo.isLearner(peer)) {
           demoted.add(peer);
         }
       }

@@ -4,6 +4,7 @@ import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.OperatorStatus;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
@@ -82,7 +83,7 @@ public final class OperatorController {
         switch (kind) {
           case ADMIN, SPLIT -> Long.MAX_VALUE;
           case MERGE -> config.mergeScheduleLimit();
-          case REPLICA -> config.replicaScheduleLimit();
+          case REPLICA, REPAIR -> config.replicaScheduleLimit();
           case HOT_REGION -> config.hotRegionScheduleLimit();
           case REGION -> config.regionScheduleLimit();
           case LEADER -> config.leaderScheduleLimit();
@@ -160,17 +161,31 @@ public final class OperatorController {
       return "region " + operator.regionId() + " has changed since the operator was created";
     }
     Operator old = running.get(operator.regionId());
-    if (old != null && operator.kind() != OperatorKind.ADMIN) {
+    if (old != null && !operator.kind().isUrgent()) {
       return "region " + operator.regionId() + " has an operator already";
     }
-    if (operator.kind() != OperatorKind.ADMIN
-        && !isAllowed(operator.kind(), image.config().schedule())) {
+    if (!operator.kind().isUrgent() && !isAllowed(operator.kind(), image.config().schedule())) {
       return "too many operators of kind " + operator.kind().wireName();
     }
-    if (operator.kind() != OperatorKind.ADMIN && !isWithinStoreLimits(image, operator)) {
+    if (!operator.kind().isUrgent() && !isWithinStoreLimits(image, operator)) {
       return "store limit exceeded";
     }
-    return null;
+    return hazard(image, region, operator);
+  }
+
+  /**
+   * Why the current step must not give up a replica: too many of the remaining voters are corrupt.
+   * The leader cannot tell, since they still acknowledge entries. An administrator may insist.
+   */
+  private static @Nullable String hazard(ClusterImage image, RegionInfo region, Operator operator) {
+    List<Long> leaving = operator.currentStep().retiredPeers();
+    if (operator.kind() == OperatorKind.ADMIN || leaving.isEmpty()) {
+      return null;
+    }
+    List<Peer> remaining =
+        region.voters().stream().filter(peer -> !leaving.contains(peer.getId())).toList();
+    long intact = remaining.stream().filter(peer -> !image.isDamaged(region, peer)).count();
+    return intact > remaining.size() / 2 ? null : "too many of the remaining voters are corrupt";
   }
 
   private void start(ClusterImage image, Operator operator) {
@@ -205,8 +220,9 @@ public final class OperatorController {
     OperatorStep step = operator.advance(region, now);
     if (step != null) {
       String stale = staleness(operator, step, region);
-      if (stale != null) {
-        operator.end(OperatorStatus.CANCEL, stale, now);
+      String reason = stale == null ? hazard(image, region, operator) : stale;
+      if (reason != null) {
+        operator.end(OperatorStatus.CANCEL, reason, now);
       }
     }
     if (step == null || !operator.isRunning()) {

@@ -3,6 +3,7 @@ package io.rutile.pd.schedule.operator;
 /** Why an operator exists; each kind but the administrator's has a limit of its own. */
 public enum OperatorKind {
   ADMIN("admin"),
+  REPAIR("repair"),
   MERGE("merge"),
   REPLICA("replica"),
   SPLIT("split"),
@@ -14,6 +15,11 @@ public enum OperatorKind {
 
   OperatorKind(String wireName) {
     this.wireName = wireName;
+  }
+
+  /** Whether it replaces a running operator, and starts regardless of limits. */
+  public boolean isUrgent() {
+    return this == ADMIN || this == REPAIR;
   }
 
   public String wireName() {

@@ -50,6 +50,11 @@ public sealed interface OperatorStep {
     return List.of();
   }
 
+  /** Peers that this step removes, or demotes without promoting another. */
+  default List<Long> retiredPeers() {
+    return List.of();
+  }
+
   private static RegionHeartbeatResponse.Builder change(ConfChangeType type, Peer peer) {
     return RegionHeartbeatResponse.newBuilder()
         .setChangePeerV2(
@@ -204,6 +209,11 @@ public sealed interface OperatorStep {
     }
 
     @Override
+    public List<Long> retiredPeers() {
+      return List.of(peerId);
+    }
+
+    @Override
     public String toString() {
       return "remove peer on store " + store;
     }
@@ -214,6 +224,11 @@ public sealed interface OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
       return changed(region) == promoted.size() + demoted.size();
+    }
+
+    @Override
+    public List<Long> retiredPeers() {
+      return promoted.isEmpty() ? demoted.stream().map(Peer::getId).toList() : List.of();
     }
 
     private int changed(RegionInfo region) {

@@ -62,12 +62,13 @@ public record Planning(
   }
 
   /**
-   * Whether the region's leadership may go to the store now: the store is fit to lead, and the
-   * rules let a peer there do so.
+   * Whether the region's leadership may go to the store now: the store is fit to lead, its replica
+   * is not corrupt, and the rules let a peer there do so.
    */
   public boolean mayLead(RegionInfo region, long storeId) {
     StoreInfo store = image.store(storeId);
     return store != null
+        && !store.damagedRegions().contains(region.id())
         && StoreFilters.leaderTarget(this, store) == null
         && (!byRules() || rulesLetLead(region, store));
   }

@@ -1,0 +1,146 @@
+package io.rutile.pd.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.testing.FirstSeed;
+import io.rutile.pd.config.PdConfig;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Repairs that meet a second fault, or have a spare store. Stores 1 to 3 hold three regions. */
+class DamagedPeersTest {
+  private PdSim sim;
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void oneSpareStoreRepairsTwoStoresWithoutGivingUpAVoter(boolean rules) {
+    start(4, rules);
+    damage(1, 1, 2, 3);
+    damage(2, 1, 2, 3);
+    for (int second = 0; second < 180; second++) {
+      sim.runSeconds(1);
+      assertThat(sim.regions.values()).allMatch(region -> voters(region) >= 3);
+    }
+    assertRepaired();
+  }
+
+  @Test
+  void aStoreKeepsAllItsReplicasWhileOneCannotLeave() {
+    start(3, true);
+    var before = Map.copyOf(sim.regions);
+    damage(1, 3);
+    damage(2, 1, 2, 3);
+    sim.runSeconds(120);
+    assertThat(sim.regions).isEqualTo(before);
+
+    assertThat(force(2)).isNull();
+    sim.runSeconds(120);
+    assertRepaired();
+  }
+
+  @Test
+  void aForcedRemovalNeedsAQuorumAndAnIntactReplica() {
+    start(3, true);
+    var before = Map.copyOf(sim.regions);
+    damage(1, 3);
+    damage(2, 1, 2, 3);
+    sim.runSeconds(20);
+    assertThat(force(3)).contains("no corrupt replicas");
+    assertThat(force(9)).contains("not found");
+
+    sim.dead.add(1L);
+    sim.runSeconds(30);
+    assertThat(force(2)).contains("nothing was removed");
+
+    sim.dead.clear();
+    damage(3, 3);
+    sim.runSeconds(20);
+    assertThat(force(2)).contains("nothing was removed", "region 3");
+    assertThat(sim.regions).isEqualTo(before);
+  }
+
+  @Test
+  void aDemotedPeerIsKeptWhenAnotherTurnsOutToBeCorrupt() {
+    start(3, true);
+    List<Peer> before = sim.regions.get(1L).getPeersList();
+    damage(2, 1);
+    sim.reportStore(2);
+    sim.loop.turn();
+    assertThat(sim.regions.get(1L).getPeers(1).getRole()).isEqualTo(PeerRole.Learner);
+
+    damage(3, 1);
+    sim.reportStore(3);
+    sim.runSeconds(120);
+
+    assertThat(sim.regions.get(1L).getPeersList()).isEqualTo(before);
+  }
+
+  @Test
+  void aScaleInKeepsAnIntactReplicaWhileMostOthersAreCorrupt() {
+    start(4, true);
+    sim.setOffline(3);
+    for (int second = 0; second < 60 && sim.regions.get(1L).getPeersCount() < 4; second++) {
+      sim.runSeconds(1);
+    }
+    assertThat(sim.regions.get(1L).getPeersCount()).isEqualTo(4);
+    damage(1, 1);
+    damage(2, 1);
+    for (int second = 0; second < 120; second++) {
+      sim.reportStore(1);
+      sim.reportStore(2);
+      sim.runSeconds(1);
+      assertThat(sim.regions.get(1L).getPeersList())
+          .filteredOn(peer -> !sim.damaged.containsKey(peer.getId()))
+          .hasSizeGreaterThanOrEqualTo(2);
+    }
+  }
+
+  private void start(int stores, boolean rules) {
+    sim =
+        new PdSim(
+            PdConfig.DEFAULT.with(
+                Map.of(
+                    "replication",
+                    Map.of("enable-placement-rules", rules),
+                    "schedule",
+                    Map.of("region-schedule-limit", 0))),
+            FirstSeed.get());
+    for (long id = 1; id <= stores; id++) {
+      sim.addStore(id);
+    }
+    sim.addRegions(3, 1, 1, 2, 3);
+    sim.runSeconds(5);
+  }
+
+  private void damage(int store, long... regions) {
+    for (long region : regions) {
+      sim.damaged.put(sim.regions.get(region).getPeers(store - 1).getId(), region);
+    }
+  }
+
+  private String force(long store) {
+    return AdminOperators.start(
+        sim.scheduling, sim.image(), new AdminOperators.RemoveDamagedPeers(store));
+  }
+
+  private static long voters(Region region) {
+    return region.getPeersList().stream()
+        .filter(peer -> peer.getRole() != PeerRole.Learner)
+        .count();
+  }
+
+  private void assertRepaired() {
+    for (Region region : sim.regions.values()) {
+      assertThat(region.getPeersList())
+          .hasSize(3)
+          .allMatch(peer -> peer.getRole() == PeerRole.Voter)
+          .noneMatch(peer -> sim.damaged.containsKey(peer.getId()));
+    }
+  }
+}
