@@ -197,6 +197,7 @@ public record TikvConfig(
         "raftstore.store-liveness-timeout",
         raftstore.election().livenessTimeout().toMillis() + "ms");
     items.putAll(BackupSettings.derived(cores, raftstore.split().regionMaxBytes()));
+    items.putAll(ResolvedTsSettings.derived(machine.heapBytes()));
     items.putAll(CdcSettings.derived(machine.heapBytes()));
     items.putAll(LogSettings.derived(machine.heapBytes()));
     return items;

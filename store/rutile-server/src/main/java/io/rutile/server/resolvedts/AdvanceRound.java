@@ -135,11 +135,11 @@ final class AdvanceRound {
     }
     open.remove(regionId);
     long safeTs = region.resolver().resolve(timestamp);
+    // A scan may have seen a commit that feeds have yet to hear of. This is checked before the
+    // applied index is read, so that the index covers that commit too.
+    boolean observed = progress.isObserved(regionId, region.resolver().readIndex());
     ReadProgress.State state = progress.state(regionId);
-    // The locks may have been read behind a commit of which feeds have yet to hear.
-    if (safeTs == 0
-        || state == null
-        || !progress.isObserved(regionId, region.resolver().readIndex())) {
+    if (safeTs == 0 || state == null || !observed) {
       return;
     }
     LeaderInfo info =

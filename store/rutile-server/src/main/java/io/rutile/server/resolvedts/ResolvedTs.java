@@ -4,6 +4,8 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.log.LogThrottle;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
@@ -20,6 +22,7 @@ import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.resolvedts.RegionResolver;
 import io.rutile.txn.storage.TxnStorage;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,9 +59,6 @@ import org.slf4j.LoggerFactory;
  *
  * So no commit at or below the resulting timestamp can still come.
  *
- * <p>Locks over the memory quota make the regions that hold them wait: they are forgotten, and read
- * again when there is room.
- *
  * <p>Threads: {@link RegionObserver} methods run on store loops and apply workers and only change
  * the map and the resolvers; rounds begin on {@code resolved-ts-0}.
  */
@@ -86,11 +86,12 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       MetricRegistry metrics) {}
 
   private final Map<Long, LedRegion> led = new ConcurrentHashMap<>();
+  private final MemoryQuota memory;
   private volatile ResolvedTsSettings settings;
   private volatile @Nullable Parts parts;
   private volatile @Nullable RoundTimes times;
 
-  private volatile boolean withinQuota = true;
+  private @Nullable LogThrottle quotaWarnings;
   private @Nullable Gauge minTs;
   private @Nullable Gauge gapMillis;
   private @Nullable Gauge minRegion;
@@ -98,6 +99,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   public ResolvedTs(ResolvedTsSettings settings) {
     this.settings = settings;
+    this.memory = new MemoryQuota(settings.memoryQuotaBytes());
   }
 
   /** Begins to run rounds; leaderships of before are known. */
@@ -144,7 +146,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         .metrics()
         .gauge("tikv_resolved_ts_lock_heap_bytes", "Memory used to track locks for the resolved ts")
         .labels()
-        .callback(this::lockBytes);
+        .callback(memory::usedBytes);
     RoundTimes rounds =
         new RoundTimes(
             given.clock(),
@@ -152,6 +154,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             () -> settings,
             given.followers(),
             () -> drawTimestamp(given));
+    quotaWarnings = new LogThrottle(given.clock(), Duration.ofMinutes(1));
     parts = given;
     times = rounds;
     given.storage().onRangeDestroyed(this::onDestroyed);
@@ -161,6 +164,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   /** Changes the settings that may change while running: all but whether it is enabled. */
   public void setSettings(ResolvedTsSettings changed) {
     settings = changed;
+    memory.setLimitBytes(changed.memoryQuotaBytes());
   }
 
   private void later() {
@@ -202,7 +206,6 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private void advance(Parts with, long timestamp) {
     try {
       long limit = fence(with, timestamp);
-      withinQuota = keepToQuota();
       RoundTimes rounds = times;
       boolean all = rounds != null && rounds.beginForAll();
       List<LedRegion> ready = new ArrayList<>();
@@ -240,7 +243,13 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   /** Whether the region's locks are known. If not, they are read for a later round. */
   private boolean prepare(Parts with, LedRegion region) {
     boolean ready = region.resolver().isReady();
-    if (!ready && withinQuota) {
+    if (region.resolver().isOverQuota() && Objects.requireNonNull(quotaWarnings).record() > 0) {
+      LOG.atWarn()
+          .addKeyValue("region_id", region.id())
+          .addKeyValue("quota_bytes", memory.limitBytes())
+          .log("resolved ts is paused: the open transactions exceed resolved-ts.memory-quota");
+    }
+    if (region.resolver().needsScan()) {
       read(with, region);
     }
     return ready;
@@ -353,37 +362,19 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     later();
   }
 
-  private double lockBytes() {
-    long bytes = 0;
-    for (LedRegion region : led.values()) {
-      bytes += region.resolver().bytes();
-    }
-    return bytes;
-  }
-
-  /** Forgets locks until they are within the quota; whether they were. */
-  private boolean keepToQuota() {
-    double over = lockBytes() - settings.memoryQuotaBytes();
-    if (over <= 0) {
-      return true;
-    }
-    for (LedRegion region : led.values()) {
-      if (over <= 0) {
-        break;
-      }
-      over -= region.resolver().bytes();
-      region.resolver().reset();
-    }
-    return false;
-  }
-
   @Override
   public void onRoleChange(Region region, long term, boolean leader) {
     if (leader) {
-      RegionResolver resolver = new RegionResolver(this::pipelinedFloor);
-      led.put(region.getId(), new LedRegion(region, term, resolver));
+      RegionResolver resolver = new RegionResolver(this::pipelinedFloor, memory);
+      release(led.put(region.getId(), new LedRegion(region, term, resolver)));
     } else {
-      led.remove(region.getId());
+      release(led.remove(region.getId()));
+    }
+  }
+
+  private static void release(@Nullable LedRegion region) {
+    if (region != null) {
+      region.resolver().close();
     }
   }
 
@@ -411,7 +402,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   @Override
   public void onRegionRemoved(Region region) {
-    led.remove(region.getId());
+    release(led.remove(region.getId()));
   }
 
   @Override

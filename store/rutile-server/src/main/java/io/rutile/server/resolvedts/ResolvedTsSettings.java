@@ -3,6 +3,7 @@ package io.rutile.server.resolvedts;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
+import java.util.Map;
 
 /** Section {@code [resolved-ts]}: safe timestamps. */
 @Section("resolved-ts")
@@ -23,6 +24,13 @@ public record ResolvedTsSettings(
             key = "memory-quota",
             about = "Memory for tracking the locks of all regions for the resolved ts.",
             byDefault = "256MB",
+            derived = true,
             bytes = true,
             online = true)
-        long memoryQuotaBytes) {}
+        long memoryQuotaBytes) {
+
+  /** The defaults that depend on the heap size, by key. */
+  public static Map<String, String> derived(long heapBytes) {
+    return Map.of("resolved-ts.memory-quota", Math.min(heapBytes / 16, 256L << 20) + "");
+  }
+}

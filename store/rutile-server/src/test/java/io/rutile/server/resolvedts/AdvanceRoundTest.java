@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
@@ -129,7 +130,9 @@ class AdvanceRoundTest {
         new ReadView(
             image, true, rangeChanging, TERM, 1, TERM, true, 0, new LeaderLease(0, 1), safeTs));
     directory.add(handle);
-    LedRegion led = new LedRegion(region, TERM, new RegionResolver(startTs -> startTs));
+    LedRegion led =
+        new LedRegion(
+            region, TERM, new RegionResolver(startTs -> startTs, MemoryQuota.unlimited()));
     long number = led.resolver().begin();
     try (MemoryKvEngine engine = new MemoryKvEngine();
         EngineSnapshot empty = engine.snapshot()) {

@@ -3,12 +3,19 @@ package io.rutile.txn.resolvedts;
 import io.rutile.base.bytes.Bytes;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** Which keys are locked by whom, with the oldest owner at hand. Not safe for several threads. */
+/**
+ * The locks of a region by key and by transaction. Not thread-safe.
+ *
+ * <p>A transaction with too many keys is <i>summarized</i>: of its further locks only the latest is
+ * remembered, as a witness that the transaction is still open. It then counts as an owner for good.
+ * Once the witness is released, only a new scan can tell whether other locks remain.
+ */
 final class OpenLocks {
   /** Rough memory of an entry of {@link #keysOfOwner}. */
   private static final long OWNER_BYTES = 64;
@@ -17,13 +24,56 @@ final class OpenLocks {
   private final TreeMap<Long, Integer> keysOfOwner =
       new TreeMap<>((Comparator<Long>) Long::compareUnsigned);
 
-  void put(byte[] encodedKey, long startTs) {
-    owners.put(encodedKey, startTs).ifPresent(this::forget);
-    keysOfOwner.merge(startTs, 1, Integer::sum);
+  /** The latest key of each summarized transaction. */
+  private final Map<Long, byte[]> summarized = new HashMap<>();
+
+  /** Those of these keys that are still locked, with their start_ts. */
+  private final TreeMap<byte[], Long> witnesses = new TreeMap<>(Bytes.ORDER);
+
+  private long summaryBytes;
+
+  /**
+   * @param maxKeys the transaction is summarized if it already has this many keys
+   */
+  void put(byte[] encodedKey, long startTs, int maxKeys) {
+    Long owner = startTs;
+    byte[] previous = summarized.get(owner);
+    if (previous == null && keysOfOwner.merge(owner, 1, Integer::sum) <= maxKeys) {
+      witnesses.remove(encodedKey);
+      owners.put(encodedKey, startTs).ifPresent(this::forget);
+      return;
+    }
+    // The first witness was counted above and is never subtracted, which keeps its owner listed.
+    remove(encodedKey);
+    if (previous != null) {
+      witnesses.remove(previous, owner);
+    }
+    summaryBytes += encodedKey.length + (previous == null ? 2 * OWNER_BYTES : -previous.length);
+    summarized.put(owner, encodedKey);
+    witnesses.put(encodedKey, owner);
   }
 
   void remove(byte[] encodedKey) {
+    witnesses.remove(encodedKey);
     owners.remove(encodedKey).ifPresent(this::forget);
+  }
+
+  /** Whether {@link #list} has every lock. */
+  boolean isComplete() {
+    return summarized.isEmpty();
+  }
+
+  /** Whether some owner may have no locks left. */
+  boolean anyMayHaveEnded() {
+    return witnesses.size() < summarized.size();
+  }
+
+  boolean oldestMayHaveEnded() {
+    if (!anyMayHaveEnded()) {
+      return false;
+    }
+    Long oldest = keysOfOwner.firstKey();
+    return summarized.containsKey(oldest) && !witnesses.containsValue(oldest);
   }
 
   /** Removes [start, end); an empty end means no bound. */
@@ -35,6 +85,7 @@ final class OpenLocks {
       }
     });
     keys.forEach(this::remove);
+    witnesses.keySet().removeIf(key -> Bytes.inRange(key, start, end));
   }
 
   private void forget(long startTs) {
@@ -64,6 +115,6 @@ final class OpenLocks {
 
   /** Approximate memory. */
   long bytes() {
-    return owners.bytes() + OWNER_BYTES * keysOfOwner.size();
+    return owners.bytes() + OWNER_BYTES * keysOfOwner.size() + summaryBytes;
   }
 }

@@ -3,6 +3,7 @@ package io.rutile.txn.resolvedts;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
@@ -21,132 +22,189 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the locks of one region during one leadership.
+ * Tracks the locks of one region during one leadership.
  *
- * <p>From {@link #begin} on it keeps the changes that are applied; then the region's locks are read
- * from a snapshot, the kept changes that are newer are laid over them, and from then on every
- * change is taken in at once. Laying a change over a snapshot that holds it already does no harm: a
- * change sets the state of a key.
+ * <p>A scan loads the locks of a snapshot, then replays the newer changes that were buffered since
+ * {@link #begin}. From then on, each applied change is tracked at once.
  *
- * <p>Only locks that will change a value count: pessimistic ones become others before they commit,
- * and a commit of type Lock shows readers nothing. A lock bounds the resolved timestamp by its
- * start_ts, one of a pipelined transaction by what {@link PipelinedTxns} knows.
+ * <p>Only locks that will change a value count: pessimistic ones are prewritten before they commit,
+ * and a commit of type Lock shows readers nothing. A lock bounds the resolved ts by its start_ts,
+ * and that of a pipelined transaction by what {@link PipelinedTxns} knows.
  *
- * <p>Safe for use by any thread.
+ * <p>Memory is charged as it grows to a quota that all regions share. Above a third of it, large
+ * transactions are {@linkplain OpenLocks summarized}. When one of those may have ended, the region
+ * is scanned again, and the old locks keep bounding the resolved ts until that is done. A region
+ * that exceeds the quota even so drops its locks, and resolves nothing until a later scan fits.
+ *
+ * <p>Thread-safe.
  */
 public final class RegionResolver {
   /** With more locks than this, searching them for every range is not worth it. */
   private static final int SEARCHED_LOCKS_MAX = 1024;
 
-  private enum Phase {
-    /** Knows nothing. */
-    IDLE,
-    /** Keeps changes while a snapshot is read. */
-    READING,
-    READY,
-    /** Something in the lock family is no lock. */
-    UNREADABLE
-  }
+  /** When memory is scarce, a transaction keeps one key per region for this much of the quota. */
+  private static final long QUOTA_BYTES_PER_KEY = 512 << 10;
+
+  /** The last quarter of the quota is for regions that hold less than this share of it. */
+  private static final int SMALL_SHARE = 64;
+
+  private static final int CHANGE_OVERHEAD_BYTES = 96;
+  private static final ReadOptions NO_CACHE = ReadOptions.DEFAULT.withFillCache(false);
 
   private record Change(long index, Modify modify) {}
 
-  private final LongUnaryOperator pipelinedFloor;
-  private Phase phase = Phase.IDLE;
-  private OpenLocks locks = new OpenLocks();
-  private OpenLocks pipelined = new OpenLocks();
-  private List<Change> kept = new ArrayList<>();
-  private long keptBytes;
-  private long readIndex;
+  private record Locks(OpenLocks ordinary, OpenLocks pipelined) {
+    long bytes() {
+      return ordinary.bytes() + pipelined.bytes();
+    }
+  }
 
-  /** Grows with every reading of the locks, so that one that was given up changes nothing. */
-  private long reading;
+  private static final class Scan {
+    final Locks found = new Locks(new OpenLocks(), new OpenLocks());
+    final List<Change> buffered = new ArrayList<>();
+    long bufferedBytes;
+  }
+
+  private final LongUnaryOperator pipelinedFloor;
+  private final MemoryQuota quota;
+  private @Nullable Locks locks;
+  private @Nullable Scan scan;
+  private long readIndex;
+  private long chargedBytes;
+
+  /** Identifies the latest scan, so that an abandoned one changes nothing. */
+  private long scanNumber;
+
+  /** The lock CF holds something that is not a lock, as RawKV on API V1 allows. */
+  private boolean unreadable;
+
+  private boolean overQuota;
+  private boolean closed;
 
   /**
    * @param pipelinedFloor see {@link PipelinedTxns#floor}
    */
-  public RegionResolver(LongUnaryOperator pipelinedFloor) {
+  public RegionResolver(LongUnaryOperator pipelinedFloor, MemoryQuota quota) {
     this.pipelinedFloor = pipelinedFloor;
+    this.quota = quota;
   }
 
-  /** One that knows nothing yet, for another range. */
+  /** Closes this resolver, and returns an empty one for the region's new range. */
   public RegionResolver successor() {
-    return new RegionResolver(pipelinedFloor);
+    close();
+    return new RegionResolver(pipelinedFloor, quota);
   }
 
   /** Changes were applied at {@code index}. Called in the order of the log; never throws. */
   public synchronized void onApplied(long index, List<Modify> modifies) {
-    if (phase == Phase.IDLE || phase == Phase.UNREADABLE) {
-      return;
-    }
     for (Modify modify : modifies) {
       if (cf(modify) != Cf.LOCK) {
         continue;
       }
-      if (phase == Phase.READING) {
-        kept.add(new Change(index, modify));
-        keptBytes += sizeOf(modify);
-      } else {
-        take(modify);
+      if (scan != null) {
+        scan.buffered.add(new Change(index, modify));
+        scan.bufferedBytes += CHANGE_OVERHEAD_BYTES + sizeOf(modify);
       }
+      if (locks != null && index > readIndex) {
+        track(locks, modify);
+      }
+      updateCharge();
     }
+  }
+
+  /** Whether {@link #begin} would start a scan. */
+  public synchronized boolean needsScan() {
+    if (closed || unreadable || scan != null) {
+      return false;
+    }
+    return locks == null
+        || locks.ordinary.oldestMayHaveEnded()
+        || locks.pipelined.anyMayHaveEnded();
   }
 
   /**
-   * Somebody is about to take a snapshot and read it.
+   * Starts a scan. The caller then takes a snapshot and passes it to {@link #read}.
    *
-   * @return the number of this reading; 0 when there is nothing to read: that is being done, or
-   *     was, or is in vain
+   * @return the number of the scan, or 0 if none is needed
    */
   public synchronized long begin() {
-    if (phase != Phase.IDLE) {
+    if (!needsScan()) {
       return 0;
     }
-    phase = Phase.READING;
-    return ++reading;
+    scan = new Scan();
+    return ++scanNumber;
   }
 
-  /** Forgets everything: the locks have to be read anew. */
+  /** Drops all locks, so that they have to be scanned again. */
   public synchronized void reset() {
-    phase = Phase.IDLE;
-    clear();
+    locks = null;
+    scan = null;
+    unreadable = false;
+    quota.release(chargedBytes);
+    chargedBytes = 0;
   }
 
-  private void clear() {
-    locks = new OpenLocks();
-    pipelined = new OpenLocks();
-    kept = new ArrayList<>();
-    keptBytes = 0;
+  /** Releases its memory, and never resolves again. */
+  public synchronized void close() {
+    closed = true;
+    reset();
   }
 
   /** Reads the locks of a snapshot that was asked for after {@link #begin} gave the number. */
   public void read(long number, RegionSnapshot snapshot) {
-    List<Modify> found = new ArrayList<>();
     try (EngineIterator rows =
-        snapshot.iterator(Cf.LOCK, snapshot.startKey(), snapshot.endKey(), ReadOptions.DEFAULT)) {
+        snapshot.iterator(Cf.LOCK, snapshot.startKey(), snapshot.endKey(), NO_CACHE)) {
       for (boolean valid = rows.seek(snapshot.startKey()); valid; valid = rows.next()) {
-        byte[] value = rows.value();
-        if (isOpen(value)) {
-          found.add(new Modify.Put(Cf.LOCK, rows.key(), value));
+        if (!addToScan(number, new Modify.Put(Cf.LOCK, rows.key(), rows.value()))) {
+          return;
         }
       }
     }
-    onRead(number, snapshot.lastIndex(), found);
+    finishScan(number, snapshot.lastIndex());
   }
 
-  private synchronized void onRead(long number, long index, List<Modify> found) {
-    if (phase != Phase.READING || number != reading) {
+  /** Returns false if the scan has been abandoned. */
+  private synchronized boolean addToScan(long number, Modify modify) {
+    if (scan == null || number != scanNumber) {
+      return false;
+    }
+    track(scan.found, modify);
+    updateCharge();
+    return scan != null;
+  }
+
+  private synchronized void finishScan(long number, long index) {
+    Scan finished = scan;
+    if (finished == null || number != scanNumber) {
       return;
     }
-    phase = Phase.READY;
-    readIndex = index;
-    found.forEach(this::take);
-    for (Change change : kept) {
-      if (change.index() > index) {
-        take(change.modify());
+    for (Change change : finished.buffered) {
+      if (change.index() > index && !addToScan(number, change.modify())) {
+        return;
       }
     }
-    kept = new ArrayList<>();
-    keptBytes = 0;
+    locks = finished.found;
+    scan = null;
+    readIndex = index;
+    overQuota = false;
+    updateCharge();
+  }
+
+  private void updateCharge() {
+    long bytes =
+        (locks == null ? 0 : locks.bytes())
+            + (scan == null ? 0 : scan.found.bytes() + scan.bufferedBytes);
+    long growth = bytes - chargedBytes;
+    if (growth == 0) {
+      return;
+    }
+    quota.charge(growth);
+    chargedBytes = bytes;
+    long limit = quota.limitBytes();
+    if (growth > 0 && quota.usedBytes() > (bytes < limit / SMALL_SHARE ? limit : limit / 4 * 3)) {
+      reset();
+      overQuota = true;
+    }
   }
 
   /** The last entry of the snapshot in which the locks were read. */
@@ -156,7 +214,12 @@ public final class RegionResolver {
 
   /** Whether the region's locks have been read. */
   public synchronized boolean isReady() {
-    return phase == Phase.READY;
+    return locks != null;
+  }
+
+  /** Whether the locks were dropped for lack of memory, and no scan has succeeded since. */
+  public synchronized boolean isOverQuota() {
+    return overQuota;
   }
 
   /**
@@ -167,11 +230,12 @@ public final class RegionResolver {
    *     above it
    */
   public synchronized long resolve(long timestamp) {
-    if (phase != Phase.READY) {
+    if (locks == null) {
       return 0;
     }
-    OptionalLong oldest = locks.oldest();
-    return belowPipelined(oldest.isPresent() ? lesser(oldest.getAsLong(), timestamp) : timestamp);
+    OptionalLong oldest = locks.ordinary.oldest();
+    return belowPipelined(
+        locks.pipelined, oldest.isPresent() ? lesser(oldest.getAsLong(), timestamp) : timestamp);
   }
 
   /**
@@ -180,11 +244,13 @@ public final class RegionResolver {
    */
   public synchronized ToLongFunction<KeyRange> resolveRanges(long timestamp) {
     long ofRegion = resolve(timestamp);
-    if (phase != Phase.READY || locks.size() > SEARCHED_LOCKS_MAX) {
+    if (locks == null
+        || !locks.ordinary.isComplete()
+        || locks.ordinary.size() > SEARCHED_LOCKS_MAX) {
       return _ -> ofRegion;
     }
-    long limit = belowPipelined(timestamp);
-    List<Map.Entry<byte[], Long>> open = locks.list();
+    long limit = belowPipelined(locks.pipelined, timestamp);
+    List<Map.Entry<byte[], Long>> open = locks.ordinary.list();
     return range -> {
       long resolved = limit;
       for (Map.Entry<byte[], Long> lock : open) {
@@ -196,7 +262,7 @@ public final class RegionResolver {
     };
   }
 
-  private long belowPipelined(long timestamp) {
+  private long belowPipelined(OpenLocks pipelined, long timestamp) {
     long resolved = timestamp;
     for (long startTs : pipelined.owners()) {
       resolved = lesser(resolved, pipelinedFloor.applyAsLong(startTs));
@@ -208,58 +274,49 @@ public final class RegionResolver {
     return Long.compareUnsigned(a, b) <= 0 ? a : b;
   }
 
-  /** Locks that hold the resolved timestamp back or may do so. */
-  public synchronized int openLocks() {
-    return locks.size() + pipelined.size();
+  /** The number of locks that are tracked by key. */
+  synchronized int openLocks() {
+    return locks == null ? 0 : locks.ordinary.size() + locks.pipelined.size();
   }
 
-  /** Approximate memory. */
-  public synchronized long bytes() {
-    return locks.bytes() + pipelined.bytes() + keptBytes;
-  }
-
-  private void take(Modify modify) {
+  private void track(Locks into, Modify modify) {
     switch (modify) {
       case Modify.Put put -> {
         try {
-          Lock lock = openLock(put.value());
-          if (lock == null) {
-            remove(put.key());
-          } else if (lock.generation() == 0) {
-            pipelined.remove(put.key());
-            locks.put(put.key(), lock.startTs());
-          } else {
-            locks.remove(put.key());
-            pipelined.put(put.key(), lock.startTs());
-          }
+          set(into, put.key(), openLock(put.value()));
         } catch (CorruptionException e) {
-          // Raw data of API V1 may stand in the lock family. Nothing is resolved then.
-          phase = Phase.UNREADABLE;
-          clear();
+          reset();
+          unreadable = true;
         }
       }
-      case Modify.Delete delete -> remove(delete.key());
+      case Modify.Delete delete -> set(into, delete.key(), null);
       case Modify.DeleteRange range -> {
         if (!range.notifyOnly()) {
-          locks.removeRange(range.start(), range.end());
-          pipelined.removeRange(range.start(), range.end());
+          into.ordinary.removeRange(range.start(), range.end());
+          into.pipelined.removeRange(range.start(), range.end());
         }
       }
     }
   }
 
-  private void remove(byte[] key) {
-    locks.remove(key);
-    pipelined.remove(key);
+  private void set(Locks into, byte[] key, @Nullable Lock lock) {
+    if (lock == null) {
+      into.ordinary.remove(key);
+      into.pipelined.remove(key);
+    } else if (lock.generation() == 0) {
+      into.pipelined.remove(key);
+      into.ordinary.put(key, lock.startTs(), maxKeysPerTransaction());
+    } else {
+      into.ordinary.remove(key);
+      into.pipelined.put(key, lock.startTs(), maxKeysPerTransaction());
+    }
   }
 
-  /** Whether the record is to be looked at: not a lock that will change nothing. */
-  private static boolean isOpen(byte[] record) {
-    try {
-      return openLock(record) != null;
-    } catch (CorruptionException e) {
-      return true;
-    }
+  private int maxKeysPerTransaction() {
+    long limit = quota.limitBytes();
+    return quota.usedBytes() <= limit / 3
+        ? Integer.MAX_VALUE
+        : Math.clamp(limit / QUOTA_BYTES_PER_KEY, 1, Integer.MAX_VALUE);
   }
 
   /** A lock that will change a value; null for others. */

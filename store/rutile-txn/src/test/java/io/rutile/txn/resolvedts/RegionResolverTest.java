@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.memory.MemoryKvEngine;
@@ -34,7 +35,8 @@ class RegionResolverTest {
   private final MemoryKvEngine engine = new MemoryKvEngine();
   private final SingleEngineGate gate = new SingleEngineGate(engine);
   private final PipelinedTxns pipelined = new PipelinedTxns();
-  private final RegionResolver resolver = new RegionResolver(pipelined::floor);
+  private final MemoryQuota quota = new MemoryQuota(64 << 10);
+  private final RegionResolver resolver = new RegionResolver(pipelined::floor, quota);
 
   @AfterEach
   void close() {
@@ -53,7 +55,7 @@ class RegionResolverTest {
     assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
     resolver.reset();
     assertThat(resolver.resolve(NOW)).isZero();
-    assertThat(resolver.bytes()).isZero();
+    assertThat(quota.usedBytes()).isZero();
   }
 
   @Test
@@ -161,6 +163,92 @@ class RegionResolverTest {
         assertThat(resolver.resolve(NOW)).as("step %s", step).isEqualTo(oldest);
         assertThat(resolver.openLocks()).isEqualTo(open.size());
       }
+    }
+  }
+
+  @Test
+  void aTransactionLargerThanTheQuotaHoldsItBackUntilItsLastLockIsReleased() {
+    ready();
+    for (int i = 1000; i < 5000; i++) {
+      apply(lock("k" + i, LockType.PUT, 10));
+    }
+    assertThat(resolver.resolve(NOW)).isEqualTo(10);
+    resolver.reset();
+    ready();
+    assertThat(quota.usedBytes()).isLessThan(quota.limitBytes());
+    assertThat(resolver.needsScan()).isFalse();
+    assertThat(resolver.resolveRanges(NOW).applyAsLong(new KeyRange(key("k4000"), key("k4001"))))
+        .isEqualTo(10);
+
+    apply(new Modify.DeleteRange(Cf.LOCK, Bytes.EMPTY, key("k4000"), false));
+    apply(new Modify.DeleteRange(Cf.LOCK, key("k4001"), key("l"), false));
+    long rescan = resolver.begin();
+    assertThat(resolver.resolve(NOW)).isEqualTo(10);
+    read(rescan);
+    assertThat(resolver.resolve(NOW)).isEqualTo(10);
+    apply(new Modify.Delete(Cf.LOCK, key("k4000")));
+    assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
+  }
+
+  @Test
+  void tooManyTransactionsPauseTheRegionUntilTheyEnd() {
+    ready();
+    for (int i = 1; i < 900; i++) {
+      apply(lock("k" + i, LockType.PUT, i));
+      assertThat(quota.usedBytes()).isLessThan(quota.limitBytes());
+    }
+    ready();
+    assertThat(resolver.isOverQuota()).isTrue();
+    assertThat(resolver.resolve(NOW)).isZero();
+    apply(new Modify.DeleteRange(Cf.LOCK, Bytes.EMPTY, key("k9"), false));
+    ready();
+    assertThat(resolver.resolve(NOW)).isEqualTo(9);
+
+    resolver.successor();
+    assertThat(quota.usedBytes()).isZero();
+    assertThat(resolver.begin()).isZero();
+  }
+
+  @Seeds(40)
+  void underAnyQuotaItNeverPassesALockAndIsExactUnlessAScanIsDue(long seed) {
+    Random random = new Random(seed);
+    quota.setLimitBytes(1000 + random.nextInt(8000));
+    quota.charge(random.nextLong(quota.limitBytes() / 2));
+    pipelined.tell(TxnStatus.newBuilder().setStartTs(2).setMinCommitTs(8).build());
+    TreeMap<String, Long> bounds = new TreeMap<>();
+    RegionSnapshot scanned = null;
+    long number = 0;
+    for (int step = 0; step < 300; step++) {
+      String key = "key" + random.nextInt(12);
+      if (random.nextBoolean()) {
+        bounds.remove(key);
+        apply(new Modify.Delete(Cf.LOCK, key(key)));
+      } else {
+        long startTs = 1L + step / 30 + random.nextInt(3);
+        bounds.put(key, pipelined.floor(startTs));
+        Lock lock =
+            Lock.builder(LockType.PUT, key(key), startTs).generation(startTs % 3 / 2).build();
+        apply(new Modify.Put(Cf.LOCK, key(key), lock.encode()));
+      }
+      if (random.nextInt(3) == 0) {
+        if (number == 0) {
+          number = resolver.begin();
+        } else if (scanned == null) {
+          scanned = snapshot();
+        } else {
+          resolver.read(number, scanned);
+          scanned.close();
+          scanned = null;
+          number = 0;
+        }
+      }
+      long bound = bounds.values().stream().min(Long::compare).orElse(NOW);
+      boolean exact = number == 0 && !resolver.needsScan();
+      assertThat(resolver.resolve(NOW)).as("step %s", step).isBetween(exact ? bound : 0, bound);
+      assertThat(quota.usedBytes()).isLessThanOrEqualTo(quota.limitBytes());
+    }
+    if (scanned != null) {
+      scanned.close();
     }
   }
 
