@@ -103,7 +103,7 @@ final class SplitEstimate {
 
   private List<byte[]> edges(byte[] start, byte[] end, boolean first) {
     List<byte[]> keys = new ArrayList<>();
-    for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
+    for (Cf cf : Cf.data()) {
       try (EngineIterator cursor = engine.iterator(cf, start, end, SEEKS)) {
         if (first ? cursor.seekToFirst() : cursor.seekToLast()) {
           keys.add(cursor.key());

@@ -98,18 +98,24 @@ public final class SplitScan {
     byte[] end = DataKeys.endOf(image.end());
     ReadOptions options = ReadOptions.DEFAULT.withFillCache(false);
     try (EngineIterator data = engine.iterator(Cf.DEFAULT, start, end, options);
+        EngineIterator lock = engine.iterator(Cf.LOCK, start, end, options);
         EngineIterator write = engine.iterator(Cf.WRITE, start, end, options)) {
       data.seekToFirst();
+      lock.seekToFirst();
       write.seekToFirst();
-      boolean goOn = true;
-      while (goOn && (data.valid() || write.valid())) {
-        boolean first =
-            !write.valid() || (data.valid() && Bytes.compare(data.key(), write.key()) <= 0);
-        EngineIterator least = first ? data : write;
-        goOn = visitor.visit(first ? Cf.DEFAULT : Cf.WRITE, least.key(), least.value().length);
+      while (true) {
+        EngineIterator least = earlier(earlier(data, lock), write);
+        Cf cf = least == data ? Cf.DEFAULT : least == lock ? Cf.LOCK : Cf.WRITE;
+        if (!least.valid() || !visitor.visit(cf, least.key(), least.value().length)) {
+          return;
+        }
         least.next();
       }
     }
+  }
+
+  private static EngineIterator earlier(EngineIterator a, EngineIterator b) {
+    return !b.valid() || (a.valid() && Bytes.compare(a.key(), b.key()) <= 0) ? a : b;
   }
 
   /** Where to split at an entry, null when its key is that of the part's first entry. */

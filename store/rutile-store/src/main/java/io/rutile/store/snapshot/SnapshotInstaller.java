@@ -29,6 +29,7 @@ import java.util.Map;
  */
 public final class SnapshotInstaller {
   private static final int COPIED_KEYS = 1024;
+  private static final int COPIED_BYTES = 1 << 20;
 
   private SnapshotInstaller() {}
 
@@ -103,7 +104,7 @@ public final class SnapshotInstaller {
           file,
           (key, value) -> {
             batch.put(cf, key, value);
-            if (batch.count() >= COPIED_KEYS) {
+            if (batch.count() >= COPIED_KEYS || batch.sizeBytes() >= COPIED_BYTES) {
               engine.write(batch, false);
               batch.clear();
             }

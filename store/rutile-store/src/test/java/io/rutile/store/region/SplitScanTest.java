@@ -120,4 +120,22 @@ class SplitScanTest {
     put(Cf.WRITE, 2, 1, 10);
     assertThat(split(true)).containsExactly(2);
   }
+
+  @Test
+  void aRegionThatHoldsOnlyLocksSplits() {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      for (int i = 0; i < 100; i++) {
+        batch.put(Cf.LOCK, DataKeys.of(key(i)), new byte[90]);
+      }
+      engine.write(batch, false);
+    }
+    RaftstoreConfig.Split bySize =
+        RaftstoreConfig.defaults()
+            .with("coprocessor.region-split-size", 6000)
+            .with("coprocessor.region-max-size", 9000)
+            .split();
+    assertThat(SplitScan.run(engine, image, bySize, false).splitKeys()).containsExactly(key(60));
+    assertThat(split(true)).containsExactly(50);
+    assertThat(new SplitEstimate(engine, image, 2500, Long.MAX_VALUE).keys(10, 0.5)).hasSize(3);
+  }
 }
