@@ -22,6 +22,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   private static final long ENDED = -1;
 
   private final MemoryQuota quota;
+  private final UnsentResponses unsent;
   private final AtomicLong held = new AtomicLong();
   private volatile boolean unary;
   private volatile boolean oneRequest;
@@ -29,6 +30,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
 
   private MemoryQuotaTracer(MemoryQuota quota) {
     this.quota = quota;
+    this.unsent = StalledStreams.watchNewCall(quota);
   }
 
   static ServerStreamTracer.Factory factory(MemoryQuota quota) {
@@ -78,7 +80,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
 
   @Override
   public Context filterContext(Context context) {
-    return context.withValue(KEY, this);
+    return context.withValues(KEY, this, UnsentResponses.KEY, unsent);
   }
 
   @Override
@@ -97,8 +99,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   @Override
   public void outboundUncompressedSize(long bytes) {
     if (unary) {
-      quota.charge(bytes);
-      hold(bytes);
+      unsent.charge(bytes);
     }
   }
 
@@ -112,6 +113,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
 
   @Override
   public void streamClosed(Status status) {
+    unsent.onCallEnded();
     long bytes = held.getAndSet(ENDED);
     if (bytes > 0) {
       quota.release(bytes);

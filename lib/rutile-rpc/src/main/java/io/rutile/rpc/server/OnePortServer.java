@@ -260,10 +260,13 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    private List<ChannelHandler> beforeGrpc(GrpcHttp2ConnectionHandler grpc) {
+    /** The first one is next to gRPC. */
+    private List<ChannelHandler> beforeGrpc(GrpcHttp2ConnectionHandler grpc, MemoryQuota limit) {
+      ChannelHandler stalls =
+          new StalledStreams(grpc, limit, config.keepAlive().plus(config.keepAliveTimeout()));
       return direct.isEmpty()
-          ? List.of()
-          : List.of(new DirectStreams(grpc.connection(), config.streamWindowBytes()));
+          ? List.of(stalls)
+          : List.of(stalls, new DirectStreams(grpc.connection(), config.streamWindowBytes()));
     }
 
     private <Q, R> @Nullable Executor executorOf(ServerCall<Q, R> call, Metadata headers) {
@@ -297,7 +300,7 @@ public final class OnePortServer implements AutoCloseable {
                           router, virtualThreads, HttpServer.MAX_BODY_BYTES, tls, access),
                       tls,
                       new ConnectionLimit(maxConnections),
-                      this::beforeGrpc))
+                      grpc -> beforeGrpc(grpc, limit)))
               .executor(executor)
               .fallbackHandlerRegistry(late)
               .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));

@@ -1,6 +1,8 @@
 package io.rutile.server.metrics;
 
 import io.rutile.base.log.ErrorCounts;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.metric.ProcessMetrics;
 import io.rutile.server.config.LiveConfig;
@@ -10,7 +12,8 @@ import io.rutile.server.config.Machine;
 public final class StoreReadings {
   private StoreReadings() {}
 
-  public static void register(MetricRegistry metrics, LiveConfig live, DiskMetrics disk) {
+  public static void register(
+      MetricRegistry metrics, LiveConfig live, DiskMetrics disk, MemoryQuota requests) {
     Machine machine = Machine.here();
     metrics
         .gauge("tikv_server_cpu_cores_quota", "CPU cores available to this store")
@@ -18,6 +21,13 @@ public final class StoreReadings {
     metrics
         .gauge("tikv_server_memory_quota_bytes", "Memory available to this store, in bytes")
         .set(machine.memoryBytes());
+    Gauge quota =
+        metrics.gauge(
+            "rutile_request_memory_bytes",
+            "Use and capacity of server.grpc-memory-pool-quota",
+            "type");
+    quota.labels("in_use").callback(requests::usedBytes);
+    quota.labels("capacity").callback(requests::limitBytes);
     metrics.readings(new ProcessMetrics());
     metrics.readings(new MemoryMetrics());
     metrics.readings(new ThreadMetrics());

@@ -196,7 +196,8 @@ public final class StoreNode implements AutoCloseable {
     version = membership.check(config, storeId, address, wire.tls());
     live.onChange(changed -> metrics.setBrief(changed.server().simplifyMetrics()));
     metrics.setBrief(config.server().simplifyMetrics());
-    StoreReadings.register(metrics, live, new DiskMetrics(data.engine(), data.log(), data.space()));
+    StoreReadings.register(
+        metrics, live, new DiskMetrics(data.engine(), data.log(), data.space()), memory);
 
     ReplicationHooks hooks = new ReplicationHooks(config.storage().api());
     LeadershipObserver leadership = new LeadershipObserver();

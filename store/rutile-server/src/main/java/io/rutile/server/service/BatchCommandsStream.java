@@ -47,8 +47,8 @@ import org.slf4j.LoggerFactory;
  * <p>The point gets of a frame are handed over together, so that those of one region share a
  * snapshot and a task, and so are its raw puts, which share a write. Everything else is one
  * request, one answer. A stream with {@value #IN_FLIGHT_MAX} requests unanswered is not read until
- * half of them are answered, so a client that does not read its answers cannot fill the server's
- * memory.
+ * half of them are answered. Nor is it read while its connection has too many bytes of unsent
+ * responses.
  *
  * <p>A frame counts against the {@link MemoryQuota} until all of it is answered. Where it does not
  * fit any more, its items are refused as busy and the stream goes on: other requests on it have
@@ -127,7 +127,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
   /** Takes a frame past gRPC, which remains in charge of backpressure and of malformed frames. */
   private boolean receive(byte[] message) {
-    if (refused || halfClosed || paused.get() || inFlight.get() >= IN_FLIGHT_MAX / 2) {
+    if (refused || halfClosed || paused.get() || !hasRoom(IN_FLIGHT_MAX / 2)) {
       return false;
     }
     try {
@@ -147,7 +147,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
     if (context.memory().tryAcquire(work.memoryBytes)) {
-      Asker.askInline(call::isCancelled, writer.eventLoop(), () -> serve(work, count));
+      Asker.askInline(
+          call::isCancelled, writer::isOverShare, writer.eventLoop(), () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }
@@ -180,12 +181,16 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     if (halfClosed) {
       return;
     }
-    if (inFlight.get() < IN_FLIGHT_MAX) {
+    if (hasRoom(IN_FLIGHT_MAX)) {
       call.request(1);
       return;
     }
     paused.set(true);
     resumeWhenDrained();
+  }
+
+  private boolean hasRoom(int maxInFlight) {
+    return inFlight.get() < maxInFlight && !writer.isBacklogged();
   }
 
   private void onWritten(int count) {
@@ -195,7 +200,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   }
 
   private void resumeWhenDrained() {
-    if (paused.get() && inFlight.get() < IN_FLIGHT_MAX / 2 && paused.compareAndSet(true, false)) {
+    if (paused.get() && hasRoom(IN_FLIGHT_MAX / 2) && paused.compareAndSet(true, false)) {
       call.request(1);
     }
   }

@@ -4,9 +4,9 @@ import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 import io.rutile.rpc.server.DirectStream;
+import io.rutile.rpc.server.UnsentResponses;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * #addAll}). Others leave it to the connection's event loop ({@link #add}), which has to wake up
  * for the socket anyway.
  *
- * <p>Answers count against the {@link MemoryQuota} from when they are added until the transport has
+ * <p>Answers count as {@link UnsentResponses} from when they are added until the transport has
  * passed them on, so that clients which do not read them cannot fill the heap.
  *
  * <p>Threads: answers are added by any thread. A turn runs on one thread at a time; {@code
@@ -75,7 +75,7 @@ final class BatchWriter {
   private final HealthReporter health;
   private final long feedbackIntervalNanos;
   private final RpcMetrics metrics;
-  private final MemoryQuota memory;
+  private final UnsentResponses memory;
   private final IntConsumer written;
 
   private final Queue<Answers> answers = new ConcurrentLinkedQueue<>();
@@ -105,7 +105,7 @@ final class BatchWriter {
     this.health = context.health();
     this.feedbackIntervalNanos = context.healthFeedbackInterval().toNanos();
     this.metrics = context.metrics();
-    this.memory = context.memory();
+    this.memory = UnsentResponses.ofCurrentCall(context.memory());
     this.written = written;
     this.feedbackDueNanos = clock.monotonicNanos();
     call.setOnReadyHandler(this::startTurn);
@@ -114,6 +114,15 @@ final class BatchWriter {
 
   Executor eventLoop() {
     return eventLoop;
+  }
+
+  boolean isOverShare() {
+    return memory.isOverShare();
+  }
+
+  /** Whether to stop reading requests. If so, {@code written} is certain to be called again. */
+  boolean isBacklogged() {
+    return !answers.isEmpty() && memory.isOverShare();
   }
 
   void add(long id, BatchCommandsResponse.Response response) {

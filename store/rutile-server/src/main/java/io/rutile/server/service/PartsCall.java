@@ -4,6 +4,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.rutile.coprocessor.request.QueryParts;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
+import io.rutile.rpc.server.UnsentResponses;
 import io.rutile.txn.read.Asker;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,10 +17,18 @@ final class PartsCall {
   private final Command<Request, Response> query;
   private final QueryParts parts;
   private final ServerCallStreamObserver<Response> call;
+  private final UnsentResponses unsent;
   private final AtomicBoolean idle = new AtomicBoolean(true);
 
+  /** Size of the last part. Owned by the thread that has cleared {@link #idle}. */
+  private long partBytes;
+
   PartsCall(
-      Command<Request, Response> query, Request request, ServerCallStreamObserver<Response> call) {
+      Command<Request, Response> query,
+      Request request,
+      ServerCallStreamObserver<Response> call,
+      UnsentResponses unsent) {
+    this.unsent = unsent;
     this.query = query;
     this.parts = new QueryParts(request);
     this.call = call;
@@ -30,11 +39,12 @@ final class PartsCall {
   /** Begins the next part, unless one is under way or the client has enough to read. */
   void goOn() {
     if (call.isReady() && idle.compareAndSet(true, false)) {
+      unsent.release(partBytes);
       Request next = parts.next();
       if (next == null) {
         call.onCompleted(); // and never idle again
       } else {
-        Asker.ask(call::isCancelled, () -> ask(next));
+        Asker.ask(call::isCancelled, unsent::isOverShare, () -> ask(next));
       }
     }
   }
@@ -42,7 +52,10 @@ final class PartsCall {
   private void ask(Request next) {
     CompletionStage<Response> served = query.start(next);
     served.whenComplete((page, failure) -> {
-      call.onNext(parts.take(failure == null ? page : query.failed(failure)));
+      Response part = parts.take(failure == null ? page : query.failed(failure));
+      partBytes = part.getSerializedSize();
+      unsent.charge(partBytes);
+      call.onNext(part);
       idle.set(true);
       goOn();
     });

@@ -21,6 +21,7 @@ import io.rutile.proto.raftserverpb.SnapshotChunk;
 import io.rutile.proto.tikvpb.BatchRaftMessage;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.server.ServiceMethods;
+import io.rutile.rpc.server.UnsentResponses;
 import io.rutile.store.transport.RaftFrames;
 import io.rutile.txn.read.Asker;
 import java.util.ArrayList;
@@ -96,7 +97,8 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     new PartsCall(
             commands.coprocessor,
             request,
-            (ServerCallStreamObserver<io.rutile.proto.coprocessor.Response>) call)
+            (ServerCallStreamObserver<io.rutile.proto.coprocessor.Response>) call,
+            UnsentResponses.ofCurrentCall(context.memory()))
         .goOn();
   }
 
@@ -153,6 +155,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     client.setOnCancelHandler(() -> {});
     Asker.askInline(
         client::isCancelled,
+        UnsentResponses.ofCurrentCall(context.memory())::isOverShare,
         context.eventLoop().get(),
         () -> serve(command, request, call, beginNanos));
   }

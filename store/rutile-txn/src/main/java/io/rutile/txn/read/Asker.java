@@ -17,14 +17,16 @@ public final class Asker {
   static final long INLINE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final ScopedValue<Asker> CURRENT = ScopedValue.newInstance();
-  private static final Asker NONE = new Asker(() -> false, null);
+  private static final Asker NONE = new Asker(() -> false, () -> false, null);
 
   private final BooleanSupplier gone;
+  private final BooleanSupplier backlogged;
   private final @Nullable Executor eventLoop;
   private long inlineNanos;
 
-  private Asker(BooleanSupplier gone, @Nullable Executor eventLoop) {
+  private Asker(BooleanSupplier gone, BooleanSupplier backlogged, @Nullable Executor eventLoop) {
     this.gone = gone;
+    this.backlogged = backlogged;
     this.eventLoop = eventLoop;
     this.inlineNanos = eventLoop == null ? 0 : INLINE_NANOS;
   }
@@ -33,9 +35,10 @@ public final class Asker {
    * Submits requests for one client. Reads run on the pools.
    *
    * @param gone whether the client has stopped waiting; called often, by any thread
+   * @param backlogged whether it has so many unread responses that its reads are refused; likewise
    */
-  public static void ask(BooleanSupplier gone, Runnable requests) {
-    ScopedValue.where(CURRENT, new Asker(gone, null)).run(requests);
+  public static void ask(BooleanSupplier gone, BooleanSupplier backlogged, Runnable requests) {
+    ScopedValue.where(CURRENT, new Asker(gone, backlogged, null)).run(requests);
   }
 
   /**
@@ -43,8 +46,9 @@ public final class Asker {
    *
    * @param eventLoop the calling thread, on which short commands also resume after a wait
    */
-  public static void askInline(BooleanSupplier gone, Executor eventLoop, Runnable requests) {
-    ScopedValue.where(CURRENT, new Asker(gone, eventLoop)).run(requests);
+  public static void askInline(
+      BooleanSupplier gone, BooleanSupplier backlogged, Executor eventLoop, Runnable requests) {
+    ScopedValue.where(CURRENT, new Asker(gone, backlogged, eventLoop)).run(requests);
   }
 
   /** Has the client's event loop run a task with a new inline budget; false if there is none. */
@@ -53,7 +57,7 @@ public final class Asker {
       return false;
     }
     try {
-      eventLoop.execute(() -> askInline(gone, eventLoop, task));
+      eventLoop.execute(() -> askInline(gone, backlogged, eventLoop, task));
       return true;
     } catch (RejectedExecutionException e) {
       return false;
@@ -66,6 +70,10 @@ public final class Asker {
 
   boolean isGone() {
     return gone.getAsBoolean();
+  }
+
+  boolean isBacklogged() {
+    return backlogged.getAsBoolean();
   }
 
   boolean hasInlineBudget() {

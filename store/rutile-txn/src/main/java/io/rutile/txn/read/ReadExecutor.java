@@ -46,6 +46,8 @@ import org.jspecify.annotations.Nullable;
 public final class ReadExecutor {
   private static final int[] NONE = {};
   private static final String BUSY = "scheduler is busy";
+  private static final String BACKLOGGED =
+      "unread responses exceed this connection's share of server.grpc-memory-pool-quota";
   private static final long DEFAULT_DEADLINE_NANOS = TimeUnit.HOURS.toNanos(24);
 
   private final RegionGate gate;
@@ -346,6 +348,11 @@ public final class ReadExecutor {
       RegionSnapshot snapshot = prefetched == null ? new WatchedSnapshot(taken, check) : prefetched;
       for (int position = 0; position < open.length; position++) {
         int index = open[position];
+        if (asker.isBacklogged()) {
+          leaveOpen(position);
+          failAll(RegionErrors.serverIsBusy(BACKLOGGED));
+          return;
+        }
         R response;
         try {
           if (prefetched != null) {

@@ -152,6 +152,7 @@ class InlineReadTest {
           clock.advanceNanos(1_000_000); // The executor asks this while it runs a read.
           return false;
         },
+        () -> false,
         Runnable::run,
         () -> {
           responses.add(get(CONTEXT, 0).toCompletableFuture());
@@ -242,7 +243,7 @@ class InlineReadTest {
   private <R> CompletableFuture<R> submit(Supplier<CompletionStage<R>> read) {
     List<CompletionStage<R>> response = new ArrayList<>();
     long blockReads = engine.readCounters().blockReads();
-    Asker.askInline(() -> false, Runnable::run, () -> response.add(read.get()));
+    Asker.askInline(() -> false, () -> false, Runnable::run, () -> response.add(read.get()));
     assertThat(engine.readCounters().blockReads()).isEqualTo(blockReads);
     return response.getFirst().toCompletableFuture();
   }

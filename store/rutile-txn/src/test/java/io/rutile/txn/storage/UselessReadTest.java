@@ -101,7 +101,7 @@ class UselessReadTest {
     for (Supplier<CompletionStage<Error>> read : reads) {
       looks.set(0);
       CompletableFuture<Error> error = new CompletableFuture<>();
-      Asker.ask(gone, () -> read.get().thenAccept(error::complete));
+      Asker.ask(gone, () -> false, () -> read.get().thenAccept(error::complete));
       assertThat(await(error).toString()).contains(text);
       assertThat(looks.get()).isEqualTo(LOOKS);
     }

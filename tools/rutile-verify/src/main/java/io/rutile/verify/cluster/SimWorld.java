@@ -210,6 +210,7 @@ final class SimWorld {
     List<CompletionStage<A>> submitted = new ArrayList<>(1);
     Asker.askInline(
         () -> false,
+        () -> false,
         uppers[store].eventLoop(),
         () -> submitted.add(request.apply(uppers[store].storage(), context)));
     CompletableFuture<A> answer = submitted.getFirst().toCompletableFuture();

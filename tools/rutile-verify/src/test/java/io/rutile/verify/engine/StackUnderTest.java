@@ -123,7 +123,8 @@ final class StackUnderTest implements AutoCloseable {
   /** Runs code that sends requests, as an event loop does if inline requests are on. */
   void asClient(Runnable requests) {
     if (inline) {
-      Asker.askInline(() -> false, task -> pool.resume(Priority.NORMAL, task), requests);
+      Asker.askInline(
+          () -> false, () -> false, task -> pool.resume(Priority.NORMAL, task), requests);
     } else {
       requests.run();
     }

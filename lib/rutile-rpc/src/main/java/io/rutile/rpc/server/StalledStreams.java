@@ -1,0 +1,145 @@
+package io.rutile.rpc.server;
+
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.concurrent.FastThreadLocal;
+import io.rutile.base.memory.MemoryQuota;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Cancels the calls of a connection whose client has stopped reading their {@link UnsentResponses},
+ * if over a quarter of the quota is in use.
+ *
+ * <p>It works below gRPC for two reasons. gRPC would queue a call's status behind its unread data,
+ * and free nothing. And it reports progress by whole messages, so a slow link would look stalled.
+ *
+ * <p>Owned by the connection's event loop.
+ */
+final class StalledStreams extends ChannelDuplexHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(StalledStreams.class);
+  private static final int CHECKS_PER_TIMEOUT = 3;
+
+  /** The handler whose frames gRPC is reading on this thread. */
+  private static final FastThreadLocal<@Nullable StalledStreams> READING = new FastThreadLocal<>();
+
+  private static final class Call {
+    final UnsentResponses unsent;
+    long stalledChecks;
+
+    Call(UnsentResponses unsent) {
+      this.unsent = unsent;
+    }
+  }
+
+  private final GrpcHttp2ConnectionHandler grpc;
+  private final Http2Connection connection;
+  private final Http2Connection.PropertyKey callKey;
+  private final MemoryQuota quota;
+  private final long checkNanos;
+  private final AtomicLong unsentBytes = new AtomicLong();
+  private final FrameScanner outbound = new FrameScanner(0);
+
+  StalledStreams(GrpcHttp2ConnectionHandler grpc, MemoryQuota quota, Duration timeout) {
+    this.grpc = grpc;
+    this.connection = grpc.connection();
+    this.callKey = connection.newKey();
+    this.quota = quota;
+    this.checkNanos = timeout.toNanos() / CHECKS_PER_TIMEOUT;
+  }
+
+  /** Starts to watch the call whose headers gRPC is reading on this thread. */
+  static UnsentResponses watchNewCall(MemoryQuota quota) {
+    StalledStreams reading = READING.get();
+    return reading == null ? new UnsentResponses(quota, new AtomicLong()) : reading.watchNewest();
+  }
+
+  private UnsentResponses watchNewest() {
+    Call call = new Call(new UnsentResponses(quota, unsentBytes));
+    connection.stream(connection.remote().lastStreamCreated()).setProperty(callKey, call);
+    return call.unsent;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext ctx) {
+    Future<?> checks =
+        ctx.executor()
+            .scheduleWithFixedDelay(() -> check(ctx), checkNanos, checkNanos, TimeUnit.NANOSECONDS);
+    ctx.channel().closeFuture().addListener(_ -> checks.cancel(false));
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    READING.set(this);
+    try {
+      ctx.fireChannelRead(message);
+    } finally {
+      READING.set(null);
+    }
+  }
+
+  @Override
+  public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+    ByteBuf bytes = (ByteBuf) message;
+    int at = bytes.readerIndex();
+    while ((at = outbound.nextHeader(bytes, at)) >= 0) {
+      Http2Stream stream = connection.stream(outbound.streamId());
+      Call call = stream == null ? null : stream.getProperty(callKey);
+      if (call != null && outbound.type() == Http2FrameTypes.DATA && outbound.length() > 0) {
+        call.stalledChecks = 0;
+      }
+    }
+    var _ = ctx.write(message, promise);
+  }
+
+  private void check(ChannelHandlerContext ctx) {
+    List<Http2Stream> stalled = new ArrayList<>();
+    try {
+      connection.forEachActiveStream(stream -> {
+        Call call = stream.getProperty(callKey);
+        if (call != null
+            && call.unsent.bytes() > 0
+            && connection.remote().flowController().hasFlowControlled(stream)
+            && ++call.stalledChecks > CHECKS_PER_TIMEOUT) {
+          stalled.add(stream);
+        }
+        return true;
+      });
+      if (!stalled.isEmpty() && quota.usedBytes() > quota.limitBytes() / 4) {
+        cancel(ctx.pipeline().context(grpc), stalled);
+      }
+    } catch (Http2Exception | RuntimeException e) {
+      ctx.fireExceptionCaught(e);
+    }
+  }
+
+  private void cancel(ChannelHandlerContext ctx, List<Http2Stream> streams) throws Http2Exception {
+    LOG.atWarn()
+        .addKeyValue("client", ctx.channel().remoteAddress())
+        .addKeyValue("calls", streams.size())
+        .addKeyValue("unsent_bytes", unsentBytes.get())
+        .log("cancelling gRPC calls: the client has stopped reading their responses");
+    long code = Http2Error.CANCEL.code();
+    for (Http2Stream stream : streams) {
+      grpc.decoder().frameListener().onRstStreamRead(ctx, stream.id(), code); // tells the service
+      var _ = grpc.resetStream(ctx, stream.id(), code, ctx.newPromise());
+      stream.close(); // drops its data even if the socket has no room for the reset
+    }
+    grpc.flush(ctx);
+  }
+}

@@ -1,0 +1,62 @@
+package io.rutile.rpc.server;
+
+import io.grpc.Context;
+import io.rutile.base.memory.MemoryQuota;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The responses of one call that the transport has not sent yet. They count against the server's
+ * quota and against their connection's share of it, at most until the call ends.
+ *
+ * <p>A connection's share is as much as the quota has left. One connection can therefore hold about
+ * half of the quota, and each further one half of the rest. Thread-safe.
+ */
+public final class UnsentResponses {
+  static final Context.Key<UnsentResponses> KEY = Context.key("rutile-unsent-responses");
+  private static final long ENDED = Long.MIN_VALUE;
+
+  private final MemoryQuota quota;
+  private final AtomicLong connectionBytes;
+  private final AtomicLong callBytes = new AtomicLong();
+
+  UnsentResponses(MemoryQuota quota, AtomicLong connectionBytes) {
+    this.quota = quota;
+    this.connectionBytes = connectionBytes;
+  }
+
+  /** Outside a {@link OnePortServer}, the call gets a share of {@code quota} to itself. */
+  public static UnsentResponses ofCurrentCall(MemoryQuota quota) {
+    UnsentResponses current = KEY.get();
+    return current == null ? new UnsentResponses(quota, new AtomicLong()) : current;
+  }
+
+  public void charge(long bytes) {
+    if (callBytes.getAndAccumulate(bytes, (now, more) -> now == ENDED ? ENDED : now + more)
+        != ENDED) {
+      connectionBytes.addAndGet(bytes);
+      quota.charge(bytes);
+    }
+  }
+
+  public void release(long bytes) {
+    charge(-bytes);
+  }
+
+  /** Whether the client has to read some responses before more are produced for it. */
+  public boolean isOverShare() {
+    long bytes = connectionBytes.get();
+    return bytes > 0 && bytes > quota.limitBytes() - quota.usedBytes();
+  }
+
+  long bytes() {
+    return Math.max(0, callBytes.get());
+  }
+
+  void onCallEnded() {
+    long bytes = callBytes.getAndSet(ENDED);
+    if (bytes != ENDED) {
+      connectionBytes.addAndGet(-bytes);
+      quota.release(bytes);
+    }
+  }
+}
