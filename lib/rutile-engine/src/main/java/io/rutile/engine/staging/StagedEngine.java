@@ -373,16 +373,18 @@ public final class StagedEngine extends ForwardingEngine {
     }
   }
 
-  /** Returns how many locks it has read. */
+  /** Returns the weight of the keys that it has read. */
   private int scan(StoredLocks.Unknown range, int limit) {
     long before = engine.changes();
     List<byte[]> found = new ArrayList<>();
+    int weight = 0;
     ReadOptions once = ReadOptions.DEFAULT.withFillCache(false);
     try (EngineIterator locks = engine.iterator(Cf.LOCK, range.start, range.end, once)) {
-      for (locks.seekToFirst(); locks.valid() && found.size() <= limit; locks.next()) {
+      for (locks.seekToFirst(); locks.valid() && weight <= limit; locks.next()) {
         found.add(locks.key());
+        weight += StoredLocks.weightOf(found.getLast());
       }
-      if (found.size() > limit) {
+      if (weight > limit) {
         range.postpone();
       } else {
         resolve(range, found, before);
@@ -390,7 +392,7 @@ public final class StagedEngine extends ForwardingEngine {
     } catch (EngineException e) {
       range.postpone(); // Readers of the range report the error.
     }
-    return found.size();
+    return weight;
   }
 
   /** Gives up if a writer hangs, so that the caller does not. */

@@ -23,6 +23,9 @@ final class StoredLocks {
   /** This share of the keys is folded into one range when there are too many. */
   private static final int FOLDED_SHARE = 32;
 
+  /** A key counts once more for each multiple of this length, which bounds the bytes too. */
+  private static final int KEY_BYTES = 256;
+
   /** A range that may hold any locks. Its identity tells a scan whether it was replaced since. */
   static final class Unknown {
     private static final int MAX_BACKOFF = 64;
@@ -57,11 +60,14 @@ final class StoredLocks {
 
   private final int maxKeys;
   private final SortedTree<Boolean> keys;
+  private final int weight;
 
   /** Disjoint, by start key. */
   private final SortedTree<Unknown> unknown;
 
-  private StoredLocks(int maxKeys, SortedTree<Boolean> keys, SortedTree<Unknown> unknown) {
+  private StoredLocks(
+      int maxKeys, SortedTree<Boolean> keys, int weight, SortedTree<Unknown> unknown) {
+    this.weight = weight;
     this.maxKeys = maxKeys;
     this.keys = keys;
     this.unknown = unknown;
@@ -73,7 +79,7 @@ final class StoredLocks {
    * @param maxKeys 0 to never know anything
    */
   static StoredLocks unknown(int maxKeys) {
-    return new StoredLocks(maxKeys, SortedTree.empty(), SortedTree.empty())
+    return new StoredLocks(maxKeys, SortedTree.empty(), 0, SortedTree.empty())
         .forgetting(Bytes.EMPTY, Bytes.EMPTY);
   }
 
@@ -81,9 +87,13 @@ final class StoredLocks {
     return keys;
   }
 
-  /** How many more keys fit. */
+  static int weightOf(byte[] key) {
+    return 1 + key.length / KEY_BYTES;
+  }
+
+  /** How many more short keys fit. */
   int room() {
-    return maxKeys - keys.size();
+    return maxKeys - weight;
   }
 
   List<Unknown> unknownRanges() {
@@ -108,7 +118,7 @@ final class StoredLocks {
 
   /** What holds while a batch is being written, and if that fails: its puts, but no deletions. */
   StoredLocks during(EncodedBatch batch) {
-    return maxKeys == 0 ? this : withKeys(new Replay(keys, null).of(batch).keys);
+    return maxKeys == 0 ? this : withKeys(new Replay(this, null).of(batch));
   }
 
   /**
@@ -120,8 +130,8 @@ final class StoredLocks {
     if (maxKeys == 0) {
       return this;
     }
-    Replay replay = new Replay(keys, gone).of(batch);
-    StoredLocks next = withKeys(replay.keys);
+    Replay replay = new Replay(this, gone).of(batch);
+    StoredLocks next = withKeys(replay);
     while (next.room() < 0) {
       next = next.foldedAround(replay.lastPut);
     }
@@ -135,8 +145,8 @@ final class StoredLocks {
     return adds[0];
   }
 
-  private StoredLocks withKeys(SortedTree<Boolean> changed) {
-    return new StoredLocks(maxKeys, changed, unknown);
+  private StoredLocks withKeys(Replay changed) {
+    return new StoredLocks(maxKeys, changed.keys, changed.weight, unknown);
   }
 
   /** Replaces a run of keys by a range. The last put is where a large transaction is writing. */
@@ -152,7 +162,9 @@ final class StoredLocks {
       SortedTree.Node<Boolean> next = keys.atOrAfter(end);
       end = next == null ? end : Bytes.next(next.key);
     }
-    return withKeys(keys.removeRange(start, end)).forgetting(start, end);
+    Replay folded = new Replay(this, _ -> true);
+    folded.deleteRange(start, end);
+    return withKeys(folded).forgetting(start, end);
   }
 
   /** The same, but [start, end) may hold any locks. */
@@ -172,7 +184,7 @@ final class StoredLocks {
     SortedTree.Node<Unknown> last = to.length == 0 ? null : unknown.before(to);
     to = last == null ? to : largerEnd(to, last.value.end);
     return new StoredLocks(
-        maxKeys, keys, unknown.removeRange(from, to).put(from, new Unknown(from, to)));
+        maxKeys, keys, weight, unknown.removeRange(from, to).put(from, new Unknown(from, to)));
   }
 
   private static byte[] largerEnd(byte[] one, byte[] other) {
@@ -185,14 +197,13 @@ final class StoredLocks {
    * @param found by a scan that began after the range was created
    */
   StoredLocks resolving(Unknown range, List<byte[]> found) {
-    if (unknown.get(range.start) != range || found.size() > room()) {
+    if (unknown.get(range.start) != range
+        || found.stream().mapToInt(StoredLocks::weightOf).sum() > room()) {
       return this;
     }
-    SortedTree<Boolean> known = keys;
-    for (byte[] key : found) {
-      known = known.put(key, true);
-    }
-    return new StoredLocks(maxKeys, known, unknown.remove(range.start));
+    Replay known = new Replay(this, null);
+    found.forEach(known::put);
+    return new StoredLocks(maxKeys, known.keys, known.weight, unknown.remove(range.start));
   }
 
   private static final class Replay implements EncodedBatch.KeyVisitor {
@@ -200,10 +211,12 @@ final class StoredLocks {
     private final @Nullable Predicate<byte[]> gone;
 
     private SortedTree<Boolean> keys;
+    private int weight;
     private byte[] lastPut = Bytes.EMPTY;
 
-    Replay(SortedTree<Boolean> keys, @Nullable Predicate<byte[]> gone) {
-      this.keys = keys;
+    Replay(StoredLocks from, @Nullable Predicate<byte[]> gone) {
+      this.keys = from.keys;
+      this.weight = from.weight;
       this.gone = gone;
     }
 
@@ -215,13 +228,17 @@ final class StoredLocks {
     @Override
     public void put(byte[] key) {
       lastPut = key;
-      keys = keys.get(key) == null ? keys.put(key, true) : keys;
+      if (keys.get(key) == null) {
+        keys = keys.put(key, true);
+        weight += weightOf(key);
+      }
     }
 
     @Override
     public void delete(byte[] key) {
       if (gone != null && keys.get(key) != null && gone.test(key)) {
         keys = keys.remove(key);
+        weight -= weightOf(key);
       }
     }
 

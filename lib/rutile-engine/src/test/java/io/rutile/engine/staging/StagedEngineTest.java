@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -383,6 +384,20 @@ class StagedEngineTest {
       IntStream.range(0, 100).forEach(i -> snapshot.get(Cf.LOCK, new byte[] {(byte) i}));
     }
     assertThat(reads).hasValue(0);
+  }
+
+  @Test
+  void theLockIndexHoldsFewerKeysIfTheyAreLong() {
+    List<byte[]> keys =
+        IntStream.range(0, STORED_LOCKS)
+            .mapToObj(i -> Arrays.copyOf(new byte[] {(byte) i}, 1000))
+            .toList();
+    write(batch -> keys.forEach(key -> batch.put(Cf.LOCK, key, Bytes.EMPTY)));
+    engine.maintain();
+    assertThat(engine.storedLocks()).isLessThanOrEqualTo(STORED_LOCKS / 4);
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      assertThat(keys).allMatch(key -> snapshot.get(Cf.LOCK, key) != null);
+    }
   }
 
   @Test
