@@ -86,6 +86,11 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
   /** One message at least, so that the client knows that the store logs. */
   private static void send(
       LongLivedCall<SubscribeFlushEventResponse> call, List<FlushEvent> events) {
+    if (!call.isReady()) {
+      call.end(
+          Status.UNAVAILABLE.withDescription("earlier flush events are unread; subscribe again"));
+      return;
+    }
     for (int from = 0; from == 0 || from < events.size(); from += EVENTS_MAX) {
       call.send(
           SubscribeFlushEventResponse.newBuilder()
