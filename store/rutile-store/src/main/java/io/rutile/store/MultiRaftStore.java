@@ -394,13 +394,22 @@ final class MultiRaftStore implements Store {
     Map<Mailbox<StoreCommand>, List<RaftMessage>> shares = new IdentityHashMap<>();
     for (RaftMessage message : messages) {
       if (message.getToPeer().getStoreId() == store.storeId()
-          && message.getMessage().getMsgType() != MessageType.MsgSnapshot) {
+          && message.getMessage().getMsgType() != MessageType.MsgSnapshot
+          && !overflows(message)) {
         shares
             .computeIfAbsent(agents.loopOf(message.getRegionId()), loop -> new ArrayList<>())
             .add(message);
       }
     }
     shares.forEach((loop, share) -> loop.offer(new StoreCommand.Messages(share)));
+  }
+
+  /** Whether it brings entries for a loop that is too far behind. The leader resends them. */
+  private boolean overflows(RaftMessage message) {
+    return message.getMessage().getMsgType() == MessageType.MsgAppend
+        && message.getMessage().getEntriesCount() > 0
+        && agents.loopOf(message.getRegionId()).bytes()
+            > store.config().log().appendBacklogLimit() / 2;
   }
 
   @Override

@@ -7,8 +7,10 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.region.Applied;
 import io.rutile.region.RegionErrorException;
+import io.rutile.store.disk.DiskActivity.Io;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
+import io.rutile.store.testing.SimLatency;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a leader keeps for others, in memory and on disk, does not grow for ever. */
 class ReplicationLimitsTest {
@@ -73,6 +77,41 @@ class ReplicationLimitsTest {
       cluster.crash(leader);
       client.put("b", "2");
       assertThat(client.get("b")).isEqualTo("2");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DATA, 1", "LOG, 0"})
+  void aSlowFollowersQueuesDoNotGrowWithItsRegions(Io disk, int logWriters) {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults()
+            .with("raftstore.entry-cache-bytes", 4096)
+            .with("raftstore.append-backlog-bytes", 4096)
+            .with("raftstore.store-io-pool-size", logWriters);
+    try (SimCluster cluster = new SimCluster(86, 3, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      List<String> keys = List.of("bcdefghijklmnopqrstuvwxyz".split(""));
+      keys.forEach(key -> MergeTest.split(cluster, key, key));
+      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      int slow = (leader + 1) % cluster.size();
+      cluster.latency(slow).set(disk, SimLatency.HUNG);
+      keys.forEach(key -> client.put(key, "x".repeat(1000)));
+      cluster.runNanos(5 * SECOND);
+      assertThat(cluster.latency(slow).queuedBytes()).isBetween(1L, 8192L);
+
+      cluster.latency(slow).heal();
+      for (String key : keys) {
+        long region = ReplicationTest.where(cluster, key).getRegion().getId();
+        long applied = cluster.store(leader).region(region).orElseThrow().appliedIndex();
+        assertThat(
+                cluster.runUntil(
+                    () ->
+                        cluster.store(slow).region(region).orElseThrow().appliedIndex() >= applied,
+                    60 * SECOND))
+            .isTrue();
+      }
     }
   }
 

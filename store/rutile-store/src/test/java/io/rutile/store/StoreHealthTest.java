@@ -135,7 +135,19 @@ class StoreHealthTest {
 
   @Test
   void aStalledFollowerDropsEntriesAndGetsThemLater() {
-    start(3, withTinyCache());
+    dropsEntriesAndGetsThemLater(withTinyCache());
+  }
+
+  @Test
+  void soDoesAFollowerThatDoesNotCountAsStalled() {
+    dropsEntriesAndGetsThemLater(
+        RaftstoreConfig.defaults()
+            .with("raftstore.append-backlog-bytes", 4_096)
+            .with("raftstore.disk-stall-timeout", "0s"));
+  }
+
+  private void dropsEntriesAndGetsThemLater(RaftstoreConfig config) {
+    start(3, config);
     int stalled = follower(1);
     cluster.latency(stalled).set(Io.LOG, SimLatency.HUNG);
     client.put(KEY, "x".repeat(5_000));

@@ -1,21 +1,36 @@
 package io.rutile.store.agent;
 
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Commands on their way to one agent: any thread offers, the owner polls. It has no bound of its
  * own, since what the store's parts tell each other must not be lost; whoever takes commands from
- * outside looks at {@link #size()} first.
+ * outside looks at {@link #size()} or {@link #bytes()} first.
  */
 public final class Mailbox<T> {
   private static final int CHUNK = 1024;
 
   private final MpscUnboundedAtomicArrayQueue<T> queue = new MpscUnboundedAtomicArrayQueue<>(CHUNK);
+  private final AtomicLong bytes = new AtomicLong();
+  private final ToLongFunction<T> weigher;
   private volatile Runnable wake = () -> {};
 
+  public Mailbox() {
+    this(_ -> 0);
+  }
+
+  /**
+   * @param weigher the bytes of a command's payload
+   */
+  public Mailbox(ToLongFunction<T> weigher) {
+    this.weigher = weigher;
+  }
+
   public void offer(T command) {
-    queue.offer(command);
+    passOn(command);
     wake.run();
   }
 
@@ -24,12 +39,28 @@ public final class Mailbox<T> {
    * crew looks for mail after each turn.
    */
   public void passOn(T command) {
+    count(weigher.applyAsLong(command));
     queue.offer(command);
   }
 
   /** Owner only. */
   public @Nullable T poll() {
-    return queue.poll();
+    T command = queue.poll();
+    if (command != null) {
+      count(-weigher.applyAsLong(command));
+    }
+    return command;
+  }
+
+  private void count(long change) {
+    if (change != 0) {
+      bytes.addAndGet(change);
+    }
+  }
+
+  /** The payload of the queued commands. */
+  public long bytes() {
+    return bytes.get();
   }
 
   public int size() {

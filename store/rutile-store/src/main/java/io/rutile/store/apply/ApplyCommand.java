@@ -11,6 +11,17 @@ import java.util.List;
 public sealed interface ApplyCommand {
   long regionId();
 
+  /** The size of the entries that it carries. */
+  default long bytes() {
+    long bytes = 0;
+    if (this instanceof Commit commit) {
+      for (Entry entry : commit.entries()) {
+        bytes += entry.getData().size();
+      }
+    }
+    return bytes;
+  }
+
   /** Takes on a region whose applied state is as given. */
   record Register(
       RegionHandle handle,

@@ -22,7 +22,7 @@ public final class ApplyWorker implements Agent {
   private static final long BATCH_BYTES = 1 << 20;
 
   private final String name;
-  private final Mailbox<ApplyCommand> mailbox = new Mailbox<>();
+  private final Mailbox<ApplyCommand> mailbox = new Mailbox<>(ApplyCommand::bytes);
   private final ApplyContext context;
   private final Long2ObjectHashMap<AppliedRegion> regions = new Long2ObjectHashMap<>();
 

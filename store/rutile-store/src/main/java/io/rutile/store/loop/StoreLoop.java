@@ -47,7 +47,9 @@ public final class StoreLoop implements Agent, PeerHost {
   private final int index;
   private final StoreContext store;
   private final LoopLinks links;
-  private final Mailbox<StoreCommand> mailbox = new Mailbox<>();
+  private final Mailbox<StoreCommand> mailbox =
+      new Mailbox<>(
+          command -> command instanceof StoreCommand.Messages frame ? frame.entryBytes() : 0);
   private final Long2ObjectHashMap<Peer> peers = new Long2ObjectHashMap<>(8, 0.65f, false);
   private final LongHashSet removing = new LongHashSet();
   private final Map<Long, StoreCommand.CatchUp> awaited = new HashMap<>();
@@ -454,6 +456,12 @@ public final class StoreLoop implements Agent, PeerHost {
   @Override
   public long unpersistedBytes() {
     return log.unpersistedBytes();
+  }
+
+  @Override
+  public boolean isApplyBacklogged(long regionId) {
+    long share = store.config().log().entryCacheBytes() / 2 / links.applies().size();
+    return links.applyOf(regionId).bytes() > share;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.rutile.store.peer;
 
 import io.rutile.proto.eraftpb.Entry;
+import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.util.List;
 
@@ -8,6 +9,9 @@ import java.util.List;
  * Bounds the bytes of one region's entries that are in flight to its apply worker. Without it a
  * follower that catches up, or a store that replays its log, would load the whole backlog into the
  * heap. When the window is full, committed entries stay in the log until the worker has drained it.
+ *
+ * <p>The windows of many regions add up, so a region also waits while its worker's queue is long.
+ * That cannot deadlock: a worker takes commands from its queue whatever their regions wait for.
  * Owned by: store loop.
  */
 final class ApplyWindow {
@@ -17,6 +21,7 @@ final class ApplyWindow {
   private final Replica replica;
   private long inFlightBytes;
   private boolean full;
+  private boolean awaitsWorker;
 
   ApplyWindow(Replica replica) {
     this.replica = replica;
@@ -27,7 +32,7 @@ final class ApplyWindow {
   }
 
   boolean isFull() {
-    return full;
+    return full || awaitsWorker;
   }
 
   /** These entries were sent to the apply worker. */
@@ -41,12 +46,27 @@ final class ApplyWindow {
     }
   }
 
-  /** Empties the window if everything in it is applied. */
+  /** Empties the window if everything in it is applied, and pauses or resumes the region. */
   void settle() {
     if (inFlightBytes > 0 && replica.appliedIndex() >= replica.applyingIndex()) {
       inFlightBytes = 0;
       full = false;
-      replica.node().pauseApply(false);
     }
+    PeerHost host = replica.host();
+    long regionId = replica.regionId();
+    if (!isFull()
+        && replica.node().commitIndex() > replica.applyingIndex()
+        && host.isApplyBacklogged(regionId)) {
+      awaitsWorker = true;
+      host.apply(
+          new ApplyCommand.Probe(
+              regionId, () -> host.post(regionId, new PeerCommand.ApplyDrained(regionId))));
+    }
+    replica.node().pauseApply(isFull());
+  }
+
+  void onWorkerDrained() {
+    awaitsWorker = false;
+    replica.markDirty();
   }
 }

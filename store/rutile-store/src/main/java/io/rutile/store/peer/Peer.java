@@ -309,6 +309,7 @@ public final class Peer {
       case PeerCommand.Absorbed absorbed -> host.retire(this);
       case PeerCommand.DataProbed _ -> offers.onDataProbed();
       case PeerCommand.LocksReplicated locks -> handover.transferWithLocks(locks.successorId());
+      case PeerCommand.ApplyDrained _ -> readies.onApplyDrained();
       case PeerCommand.Evacuate _ -> evacuate();
       case PeerCommand.Maintenance task -> maintenance.on(task);
     }

@@ -271,4 +271,7 @@ public sealed interface PeerCommand extends StoreCommand {
 
   /** The region was taken in by another one, which has its data now. Never lost. */
   record Absorbed(long regionId) implements PeerCommand {}
+
+  /** The apply worker has worked off the backlog that the peer was waiting behind. Never lost. */
+  record ApplyDrained(long regionId) implements PeerCommand {}
 }

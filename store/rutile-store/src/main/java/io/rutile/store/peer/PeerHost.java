@@ -20,6 +20,9 @@ public interface PeerHost {
   /** Bytes of this loop's entries that wait for the log writer. */
   long unpersistedBytes();
 
+  /** Whether the region's apply worker has too many bytes queued to take more entries. */
+  boolean isApplyBacklogged(long regionId);
+
   void apply(ApplyCommand command);
 
   /** Forgets the log below an index once the engine has made the changes durable. */

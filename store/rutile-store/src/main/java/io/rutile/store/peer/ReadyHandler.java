@@ -164,12 +164,14 @@ final class ReadyHandler {
     return replica.host().unpersistedBytes() > replica.store().config().log().entryCacheBytes();
   }
 
-  /** Whether a message brings entries that would only pile up in front of a stalled disk. */
+  /** Whether a message brings entries that would only pile up in front of a slow disk. */
   boolean overflows(Message message) {
-    return replica.store().health().condition().isDiskStalled()
-        && message.getMsgType() == MessageType.MsgAppend
-        && message.getEntriesCount() > 0
-        && isBacklogged();
+    if (message.getMsgType() != MessageType.MsgAppend || message.getEntriesCount() == 0) {
+      return false;
+    }
+    StoreContext store = replica.store();
+    return replica.host().unpersistedBytes() > store.config().log().appendBacklogLimit()
+        || (store.health().condition().isDiskStalled() && isBacklogged());
   }
 
   /** Tells the node what has become durable and what was applied since the last call. */
@@ -274,6 +276,10 @@ final class ReadyHandler {
     replica
         .storage()
         .evictCacheBelow(isCacheFull() ? index + 1 : Math.min(index, node.replicatedIndex()));
+  }
+
+  void onApplyDrained() {
+    window.onWorkerDrained();
   }
 
   private boolean isCacheFull() {

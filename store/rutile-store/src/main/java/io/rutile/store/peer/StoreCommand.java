@@ -32,7 +32,17 @@ public sealed interface StoreCommand
         StoreCommand.Unreachable {
 
   /** What one frame brought for the regions of this loop. May be lost: Raft sends again. */
-  record Messages(List<RaftMessage> messages) implements StoreCommand {}
+  record Messages(List<RaftMessage> messages) implements StoreCommand {
+    public long entryBytes() {
+      long bytes = 0;
+      for (RaftMessage message : messages) {
+        for (var entry : message.getMessage().getEntriesList()) {
+          bytes += entry.getData().size();
+        }
+      }
+      return bytes;
+    }
+  }
 
   /** From the log writer, in order. Never lost. */
   record Persisted(List<LogAppend> appends) implements StoreCommand {}

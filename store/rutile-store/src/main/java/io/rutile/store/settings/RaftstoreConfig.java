@@ -107,10 +107,24 @@ public record RaftstoreConfig(
               internal = true)
           long entryCacheBytes,
       @Setting(
+              about =
+                  "Size of a store loop's entries that wait for the log, above which it drops appends; 0 for an eighth of the heap. Its mailbox may hold half as much.",
+              byDefault = "0KB",
+              bytes = true,
+              internal = true)
+          long appendBacklogBytes,
+      @Setting(
               about = "Whether multiple writes may be batched into one Raft entry.",
               byDefault = "true",
               online = true)
-          boolean cmdBatch) {}
+          boolean cmdBatch) {
+    private static final long DEFAULT_APPEND_BACKLOG_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
+    /** A leader's flow control is per region, so only the follower can bound the sum. */
+    public long appendBacklogLimit() {
+      return appendBacklogBytes == 0 ? DEFAULT_APPEND_BACKLOG_BYTES : appendBacklogBytes;
+    }
+  }
 
   /** When and where regions split. */
   public record Split(

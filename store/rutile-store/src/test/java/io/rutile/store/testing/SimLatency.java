@@ -47,6 +47,11 @@ public final class SimLatency {
     }
   }
 
+  /** The entries queued for the store loops and apply workers that wait for a disk, in bytes. */
+  public long queuedBytes() {
+    return waiting.keySet().stream().mapToLong(agent -> agent.mailbox().bytes()).sum();
+  }
+
   public void heal() {
     latencies.clear();
   }
