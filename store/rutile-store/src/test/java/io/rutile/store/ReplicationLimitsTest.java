@@ -93,7 +93,11 @@ class ReplicationLimitsTest {
       client.put("a", "1");
       ReplicationTest.replicate(cluster, "a");
       List<String> keys = List.of("bcdefghijklmnopqrstuvwxyz".split(""));
-      keys.forEach(key -> MergeTest.split(cluster, key, key));
+      keys.reversed()
+          .forEach(key -> {
+            MergeTest.split(cluster, "a", key);
+            client.put("a", key);
+          });
       int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
       int slow = (leader + 1) % cluster.size();
       cluster.latency(slow).set(disk, SimLatency.HUNG);

@@ -49,6 +49,7 @@ class StalledReadersTest {
   private static StoreNode store;
   private static Context context;
 
+  private final List<ClientCall<?, ?>> unread = new ArrayList<>();
   private final Queue<Status.Code> ends = new ConcurrentLinkedQueue<>();
   private final ManagedChannel reader =
       NettyChannelBuilder.forTarget(store.address())
@@ -119,6 +120,7 @@ class StalledReadersTest {
     sendUnread(TikvGrpc.getBatchCommandsMethod(), gets(0, GETS));
     othersAreServed();
     await().atMost(PATIENCE).until(() -> usedBytes() == 0);
+    unread.forEach(call -> call.request(GETS));
     await().atMost(PATIENCE).until(() -> ends.size() == 2);
     assertThat(ends).containsOnly(Status.Code.CANCELLED);
     assertThat(TikvGrpc.newBlockingStub(reader).rawGet(get()).getValue().size())
@@ -146,6 +148,7 @@ class StalledReadersTest {
         new Metadata());
     call.sendMessage(request);
     call.halfClose();
+    unread.add(call);
   }
 
   private static RawGetRequest get() {
