@@ -213,8 +213,13 @@ public final class StoreRegistry {
       if (same && other.id() != store.getId() && !other.meta().getPhysicallyDestroyed()) {
         throw ClusterException.unknown(
             Texts.format(
-                "duplicated store address: id:%d address:\"%s\" , already registered by id:%d address:\"%s\"",
-                store.getId(), store.getAddress(), other.id(), other.meta().getAddress()));
+                "duplicated store address: id:%d address:\"%s\" , already registered by id:%d address:\"%s\"."
+                    + " If that store's data is lost for good, run `pd-ctl store delete %d --force`",
+                store.getId(),
+                store.getAddress(),
+                other.id(),
+                other.meta().getAddress(),
+                other.id()));
       }
     }
   }
@@ -455,7 +460,8 @@ public final class StoreRegistry {
     if (remaining < image.config().replication().maxReplicas() && !image.isEmptied(leaving)) {
       throw ClusterException.unknown(
           Texts.format(
-              "can not remove store %d since the number of up stores would be %d while need %d",
+              "can not remove store %d since the number of up stores would be %d while need %d."
+                  + " Add a store first, or use --force if this one's data is lost for good",
               leaving.id(), remaining, image.config().replication().maxReplicas()));
     }
   }

@@ -45,7 +45,7 @@ final class StoreFindings {
             ? "It is being removed. PD is rebuilding its replicas on other stores."
             : Texts.format(
                 "Check its host and log, and restart it. If it is lost for good, run `pd-ctl store"
-                    + " delete %d`; otherwise PD moves its replicas to spare stores after"
+                    + " delete %d --force` and start an empty store; otherwise PD moves its replicas to spare stores after"
                     + " %s (`max-store-down-time`).",
                 store.id(),
                 Words.duration(image.config().schedule().maxStoreDownTime().duration().toMillis()));

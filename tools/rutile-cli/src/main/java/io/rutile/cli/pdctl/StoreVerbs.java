@@ -25,14 +25,15 @@ final class StoreVerbs {
             StoreVerbs::show)
         .add(
             "store delete",
-            "<id>",
-            "take a store offline and move its regions to other stores",
-            (pd, a) -> pd.delete(STORE + "/" + a.number(0)))
+            "<id> [--force]",
+            "take a store offline and move its regions to other stores; --force declares its data"
+                + " lost, so that an empty store can replace it, and cannot be canceled",
+            (pd, a) -> delete(pd, a.number(0), a))
         .add(
             "store delete addr",
-            "<address>",
+            "<address> [--force]",
             "take the store at an address offline and move its regions to other stores",
-            (pd, a) -> pd.delete(STORE + "/" + idOf(pd, a.text(0))))
+            (pd, a) -> delete(pd, idOf(pd, a.text(0)), a))
         .add(
             "store addr",
             "<address>",
@@ -77,6 +78,10 @@ final class StoreVerbs {
             "",
             "delete the records of tombstone stores",
             (pd, a) -> pd.delete(STORES + "/remove-tombstone"));
+  }
+
+  private static String delete(PdHttp pd, long id, Arguments arguments) {
+    return pd.delete(STORE + "/" + id + (arguments.flag("force") ? "?force=true" : ""));
   }
 
   private static String stores(PdHttp pd, Arguments arguments) {

@@ -180,7 +180,7 @@ class PdCtlTest {
   void refusesWhatAVerbDoesNotTake() {
     assertThatThrownBy(() -> run("store 1 2")).hasMessageContaining("usage: store");
     assertThatThrownBy(() -> run("cluster now")).hasMessageContaining("usage: cluster");
-    assertThatThrownBy(() -> run("store delete 1 --force")).hasMessageContaining("--force");
+    assertThatThrownBy(() -> run("store delete 1 --now")).hasMessageContaining("--now");
     assertThatThrownBy(() -> run("stores --state")).hasMessageContaining("usage: stores");
     assertThat(json("hot read 1 2 3").has("as_leader")).isTrue();
   }
