@@ -15,6 +15,7 @@ import io.rutile.pd.meta.KeyDigits;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.resource.ControllerSettings;
 import io.rutile.pd.resource.ResourceGroups;
+import io.rutile.pd.schedule.placement.PlacementRules;
 import io.rutile.pd.schedule.placement.RegionLabelRule;
 import io.rutile.pd.schedule.placement.RegionLabels;
 import io.rutile.pd.tso.TimestampOracle;
@@ -102,6 +103,18 @@ public final class LeaderSession implements AutoCloseable {
         running.loop().offer(new ClusterCommand.ConfigChange(changed));
         running.replicationMode().follow(changed.replicationMode());
       }
+    });
+    if (exists) {
+      config.adopt(cluster().placement()::appliedTo);
+    }
+  }
+
+  /** Changes placement rules, and with the default rule the section {@code replication}. */
+  public void changeRules(PlacementRules.Change change) {
+    PlacementRules rules = cluster().placement();
+    config.adopt(current -> {
+      rules.change(change);
+      return rules.appliedTo(current);
     });
   }
 

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
@@ -143,6 +144,20 @@ public final class ConfigStore {
       meta.put(paths.config(), stored(changed));
       current = changed;
       listener.accept(inForce());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Takes over values that are durable elsewhere. No other change runs during {@code source}. */
+  public void adopt(UnaryOperator<PdConfig> source) {
+    lock.lock();
+    try {
+      PdConfig changed = source.apply(current);
+      if (!changed.equals(current)) {
+        current = changed;
+        listener.accept(inForce());
+      }
     } finally {
       lock.unlock();
     }

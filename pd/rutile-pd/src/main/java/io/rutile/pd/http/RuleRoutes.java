@@ -70,12 +70,8 @@ public final class RuleRoutes {
     });
   }
 
-  private static PlacementRules placement(LeaderSession session) {
-    return session.cluster().placement();
-  }
-
   private static RuleSet rules(LeaderSession session) {
-    return placement(session).current();
+    return session.cluster().placement().current();
   }
 
   private static HttpResponse list(List<PlacementRule> rules) {
@@ -89,18 +85,17 @@ public final class RuleRoutes {
   private static HttpResponse putAll(LeaderSession session, HttpRequest request) {
     List<PlacementRule> given =
         Body.objects(checked(request)).stream().map(RuleJson::rule).toList();
-    placement(session).change(draft -> given.forEach(draft::put));
+    session.changeRules(draft -> given.forEach(draft::put));
     return HttpResponse.json("Update rules successfully.");
   }
 
   private static HttpResponse batch(LeaderSession session, HttpRequest request) {
     List<Map<String, Object>> operations = Body.objects(checked(request));
-    placement(session)
-        .change(draft -> {
-          for (Map<String, Object> operation : operations) {
-            apply(draft, operation);
-          }
-        });
+    session.changeRules(draft -> {
+      for (Map<String, Object> operation : operations) {
+        apply(draft, operation);
+      }
+    });
     return HttpResponse.json("Batch operations successfully.");
   }
 
@@ -174,13 +169,13 @@ public final class RuleRoutes {
 
   private static HttpResponse put(LeaderSession session, HttpRequest request) {
     PlacementRule rule = RuleJson.rule(Body.object(checked(request)));
-    placement(session).change(draft -> draft.put(rule));
+    session.changeRules(draft -> draft.put(rule));
     return HttpResponse.json("Update rule successfully.");
   }
 
   private static HttpResponse delete(LeaderSession session, HttpRequest request) {
-    placement(session)
-        .change(draft -> draft.delete(request.pathParameter("group"), request.pathParameter("id")));
+    session.changeRules(
+        draft -> draft.delete(request.pathParameter("group"), request.pathParameter("id")));
     return HttpResponse.json("Delete rule successfully.");
   }
 
@@ -200,12 +195,12 @@ public final class RuleRoutes {
 
   private static HttpResponse putGroup(LeaderSession session, HttpRequest request) {
     RuleGroup group = RuleJson.group(Body.object(checked(request)));
-    placement(session).change(draft -> draft.put(group));
+    session.changeRules(draft -> draft.put(group));
     return HttpResponse.json("Update rule group successfully.");
   }
 
   private static HttpResponse deleteGroup(LeaderSession session, HttpRequest request) {
-    placement(session).change(draft -> draft.deleteGroup(request.pathParameter("id")));
+    session.changeRules(draft -> draft.deleteGroup(request.pathParameter("id")));
     return HttpResponse.json("Delete rule group successfully.");
   }
 
@@ -231,24 +226,23 @@ public final class RuleRoutes {
   private static HttpResponse putBundles(LeaderSession session, HttpRequest request) {
     List<Map<String, Object>> given = Body.objects(checked(request));
     boolean partial = request.query().containsKey("partial");
-    placement(session)
-        .change(draft -> {
-          List<String> kept = given.stream().map(bundle -> Body.text(bundle, "group_id")).toList();
-          for (String group : draft.groupIds()) {
-            if (!partial && !kept.contains(group)) {
-              draft.deleteFrom(group, id -> true);
-              draft.deleteGroup(group);
-            }
-          }
-          given.forEach(bundle -> replace(draft, Body.text(bundle, "group_id"), bundle));
-        });
+    session.changeRules(draft -> {
+      List<String> kept = given.stream().map(bundle -> Body.text(bundle, "group_id")).toList();
+      for (String group : draft.groupIds()) {
+        if (!partial && !kept.contains(group)) {
+          draft.deleteFrom(group, id -> true);
+          draft.deleteGroup(group);
+        }
+      }
+      given.forEach(bundle -> replace(draft, Body.text(bundle, "group_id"), bundle));
+    });
     return HttpResponse.json("Update rules and groups successfully.");
   }
 
   private static HttpResponse putBundle(LeaderSession session, HttpRequest request) {
     Map<String, Object> bundle = Body.object(checked(request));
     String group = request.pathParameter("group");
-    placement(session).change(draft -> replace(draft, group, bundle));
+    session.changeRules(draft -> replace(draft, group, bundle));
     return HttpResponse.json("Update group and rules successfully.");
   }
 
@@ -289,14 +283,13 @@ public final class RuleRoutes {
       }
     }
     Predicate<String> doomed = meant;
-    placement(session)
-        .change(draft ->
-            draft.groupIds().stream()
-                .filter(doomed)
-                .forEach(id -> {
-                  draft.deleteFrom(id, any -> true);
-                  draft.deleteGroup(id);
-                }));
+    session.changeRules(draft ->
+        draft.groupIds().stream()
+            .filter(doomed)
+            .forEach(id -> {
+              draft.deleteFrom(id, any -> true);
+              draft.deleteGroup(id);
+            }));
     return HttpResponse.json("Delete group and rules successfully.");
   }
 

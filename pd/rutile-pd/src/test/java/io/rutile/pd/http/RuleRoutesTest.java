@@ -91,13 +91,49 @@ class RuleRoutesTest {
   }
 
   @Test
-  void theDefaultRuleFollowsTheSectionAsLongAsItIsAlone() {
+  void theDefaultRuleAndMaxReplicasAreOneSetting() {
     pd.post(CONFIG, "{\"max-replicas\": 2}");
     assertThat(pd.get(CONFIG + "/rule/pd/default").get("count").asInt()).isEqualTo(2);
 
     pd.post(CONFIG + "/rule", "{\"group_id\":\"t\",\"id\":\"r\",\"role\":\"voter\",\"count\":1}");
-    assertRefused("", "{\"max-replicas\": 3}", "not only default rule exists");
-    assertThat(pd.get(CONFIG + "/replicate").get("max-replicas").asInt()).isEqualTo(2);
+    String rule =
+        """
+        {"group_id":"pd","id":"default","role":"voter","count":1,"index":7,
+         "location_labels":["zone"],"isolation_level":"%s","start_key":"%s"}
+        """;
+    pd.post(CONFIG + "/rule", rule.formatted("zone", ""));
+    JsonNode section = pd.get(CONFIG + "/replicate");
+    assertThat(section.get("max-replicas").asInt()).isEqualTo(1);
+    assertThat(section.get("isolation-level").asString()).isEqualTo("zone");
+    pd.restart();
+    assertThat(pd.get(CONFIG + "/replicate")).isEqualTo(section);
+
+    pd.post(CONFIG, "{\"max-replicas\": 5}");
+    JsonNode changed = pd.get(CONFIG + "/rule/pd/default");
+    assertThat(changed.get("count").asInt()).isEqualTo(5);
+    assertThat(changed.get("index").asInt()).isEqualTo(7);
+    assertThat(changed.get("isolation_level").asString()).isEqualTo("zone");
+
+    pd.post(CONFIG, "{\"enable-placement-rules\": \"false\", \"max-replicas\": 4}");
+    pd.post(CONFIG, "{\"enable-placement-rules\": \"true\"}");
+    assertThat(pd.get(CONFIG + "/rule/pd/default").get("count").asInt()).isEqualTo(4);
+
+    pd.post(CONFIG + "/rule", rule.formatted("", "7480000000000000ff5f00000000000000f8"));
+    assertRefused("", "{\"max-replicas\": 3}", "does not cover all keys");
+    assertThat(pd.get(CONFIG + "/replicate").get("max-replicas").asInt()).isEqualTo(4);
+  }
+
+  @Test
+  void aRuleWithOddLabelsLeavesTheStoredSettingsReadable() {
+    pd.post(
+        CONFIG + "/rule",
+        """
+        {"group_id":"pd","id":"default","role":"voter","count":3,
+         "location_labels":["a,b"," c"],"isolation_level":"a,b"}
+        """);
+    pd.post(CONFIG, "{\"leader-schedule-limit\": 9}");
+    pd.restart();
+    assertThat(pd.get(CONFIG + "/schedule").get("leader-schedule-limit").asInt()).isEqualTo(9);
   }
 
   @Test

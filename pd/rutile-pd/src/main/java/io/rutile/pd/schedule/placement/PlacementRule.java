@@ -57,6 +57,22 @@ public record PlacementRule(
         config.isolationLevel());
   }
 
+  /** This rule with the section's replica count and topology. */
+  PlacementRule with(ReplicationConfig config) {
+    return new PlacementRule(
+        groupId,
+        id,
+        index,
+        override,
+        startKey,
+        endKey,
+        role,
+        config.maxReplicas(),
+        constraints,
+        config.locationLabels(),
+        config.isolationLevel());
+  }
+
   public Key key() {
     return new Key(groupId, id);
   }

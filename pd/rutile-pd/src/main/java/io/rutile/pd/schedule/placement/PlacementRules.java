@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
@@ -31,8 +32,9 @@ import tools.jackson.databind.json.JsonMapper;
  * one at a time under a lock, from virtual threads; {@link #current()} is for any thread.
  *
  * <p>A cluster begins with the rule {@code pd/default}, which says what the section {@code
- * replication} says. As long as it is the only rule it follows that section; with others present,
- * changing the section is refused, since nobody could tell which rules it means.
+ * replication} says. While that rule covers all keys, it is the source of the replica count,
+ * location labels and isolation level: a change of the section is written to it, and the section
+ * shows its values.
  */
 public final class PlacementRules {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -225,32 +227,49 @@ public final class PlacementRules {
    * Lets the default rule follow the section {@code replication}, before that change is made
    * durable.
    *
-   * @throws ConfigException when other rules exist, so that the section does not decide
+   * @throws ConfigException when there is no default rule that covers all keys
    */
   public void follow(PdConfig before, PdConfig after) {
     ReplicationConfig old = before.replication();
     ReplicationConfig now = after.replication();
+    if (!now.enablePlacementRules()) {
+      return;
+    }
     boolean same =
         old.maxReplicas() == now.maxReplicas()
             && old.locationLabels().equals(now.locationLabels())
             && old.isolationLevel().equals(now.isolationLevel());
-    if (same || !now.enablePlacementRules()) {
-      return;
-    }
-    if (!isOnlyDefault()) {
+    PlacementRule rule = defaultRule();
+    if (rule == null && !same) {
       throw new ConfigException(
           "cannot update MaxReplicas, LocationLabels or IsolationLevel when placement rules feature"
-              + " is enabled and not only default rule exists, please update rule instead");
+              + " is enabled and the default rule does not cover all keys, please update rule instead");
     }
-    change(draft -> draft.put(PlacementRule.ofConfig(now)));
+    // The section may have changed while the rules were off.
+    if (rule != null && !(same && old.enablePlacementRules())) {
+      change(draft -> draft.put(rule.with(now)));
+    }
   }
 
-  private boolean isOnlyDefault() {
-    List<PlacementRule> rules = current.rules();
-    PlacementRule first = rules.getFirst();
-    return rules.size() == 1
-        && first.groupId().equals(PlacementRule.DEFAULT_GROUP)
-        && first.id().equals(PlacementRule.DEFAULT_ID)
-        && first.isEverywhere();
+  /** {@code config} with the default rule's values, if the section can express them. */
+  public PdConfig appliedTo(PdConfig config) {
+    PlacementRule rule = defaultRule();
+    if (rule == null || !config.replication().enablePlacementRules()) {
+      return config;
+    }
+    try {
+      return config.with(
+          Map.of(
+              "replication.max-replicas", rule.count(),
+              "replication.location-labels", String.join(",", rule.locationLabels()),
+              "replication.isolation-level", rule.isolationLevel()));
+    } catch (ConfigException e) {
+      return config; // over 100 replicas, or a label with a comma
+    }
+  }
+
+  private @Nullable PlacementRule defaultRule() {
+    PlacementRule rule = current.rule(PlacementRule.DEFAULT_GROUP, PlacementRule.DEFAULT_ID);
+    return rule != null && rule.isEverywhere() ? rule : null;
   }
 }
