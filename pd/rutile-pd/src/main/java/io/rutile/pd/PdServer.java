@@ -106,6 +106,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -362,7 +363,11 @@ public final class PdServer implements AutoCloseable {
     LeaderRedirect redirect = opened(new LeaderRedirect(members, check, client::build));
     Leading leading = new Leading(cycle, redirect, clock);
     Router router = new Router(new BodyQuota(RequestLimits.PARSED_BODY_BYTES));
-    new MemberRoutes(cycle, members, redirect::answers, metrics, clock.wallMillis() / 1000)
+    Future<Void> barrier = store.readBarrier().toCompletableFuture();
+    BooleanSupplier caughtUp =
+        () -> barrier.state() == Future.State.SUCCESS && store.isVoter(memberId);
+    new MemberRoutes(
+            cycle, members, redirect::answers, caughtUp, metrics, clock.wallMillis() / 1000)
         .addTo(router);
     new LeadershipRoutes(leading).addTo(router);
     new StoreRoutes(leading).addTo(router);

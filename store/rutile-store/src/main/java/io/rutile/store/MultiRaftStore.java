@@ -536,6 +536,11 @@ final class MultiRaftStore implements Store {
         .toList();
   }
 
+  @Override
+  public List<Long> regionIds() {
+    return store.directory().handles().stream().map(RegionHandle::regionId).toList();
+  }
+
   private static Optional<RegionStatus> status(RegionHandle handle) {
     ReadView view = handle.view();
     if (view == null) {

@@ -133,6 +133,9 @@ public interface Store extends RegionGate, AutoCloseable {
   /** Every initialised region of this store, in key order. */
   List<RegionStatus> regions();
 
+  /** Every region with a peer here, including peers that have no data yet. */
+  List<Long> regionIds();
+
   /** The corruption that this store has found and not yet repaired. */
   Quarantine quarantine();
 

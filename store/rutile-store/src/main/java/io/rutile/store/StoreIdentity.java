@@ -117,6 +117,11 @@ public final class StoreIdentity {
     }
   }
 
+  /** Whether the data belongs to a cluster. */
+  public static boolean exists(KvEngine engine) {
+    return stored(engine) != null;
+  }
+
   /**
    * The ID in the data; 0 for a store that has none yet.
    *

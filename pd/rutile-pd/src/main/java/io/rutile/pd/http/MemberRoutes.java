@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** Pages that every member answers: who is there, is it well, what version. */
@@ -24,22 +25,26 @@ public final class MemberRoutes {
   private final LeaderCycle cycle;
   private final MemberDirectory members;
   private final Predicate<Member> healthy;
+  private final BooleanSupplier caughtUp;
   private final MetricRegistry metrics;
   private final long startSeconds;
 
   /**
    * @param healthy whether a member answers; asked for others than this one
+   * @param caughtUp whether this member votes, and has all that was committed before it started
    * @param startSeconds when this process started, in seconds since 1970
    */
   public MemberRoutes(
       LeaderCycle cycle,
       MemberDirectory members,
       Predicate<Member> healthy,
+      BooleanSupplier caughtUp,
       MetricRegistry metrics,
       long startSeconds) {
     this.cycle = cycle;
     this.members = members;
     this.healthy = healthy;
+    this.caughtUp = caughtUp;
     this.metrics = metrics;
     this.startSeconds = startSeconds;
   }
@@ -65,10 +70,13 @@ public final class MemberRoutes {
         .allow(Right.CLIENT, V1 + "/status", V1 + "/members", V1 + "/leader");
   }
 
-  /** Whether clients can be served over this member. */
+  /** Whether this member serves clients and counts toward the quorum, so that another may stop. */
   private HttpResponse ready(HttpRequest request) {
     if (members.leader() == null) {
       throw new HttpException(500, "no leader is known");
+    }
+    if (!caughtUp.getAsBoolean()) {
+      throw new HttpException(500, "this member is catching up with the leader");
     }
     return HttpResponse.text(200, "ok");
   }

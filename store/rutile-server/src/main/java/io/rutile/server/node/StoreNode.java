@@ -174,16 +174,19 @@ public final class StoreNode implements AutoCloseable {
     KnownStores knownStores = new KnownStores(clock, wire.timers());
     OnePortServer server = listen(wire, knownStores);
     Readiness readiness = new Readiness();
+    readiness.require("store_serving", () -> serving.get() != null);
     DashboardRoutes dashboard = dashboard(wire);
     PdMemory pdMemory = new PdMemory(directory, clock);
     openStatusPort(wire, readiness, dashboard, pdMemory);
-    readiness.require("store_serving", () -> serving.get() != null);
 
     Opening<StoreData> recovery =
         opened(
             new Opening<>(
                 "open-data",
-                owner -> StoreData.open(directory, live, metrics, clock, pdMemory.time(), owner)));
+                owner ->
+                    reportJoined(
+                        readiness,
+                        StoreData.open(directory, live, metrics, clock, pdMemory.time(), owner))));
     PdClient pd = opened(connectToPd(wire));
     clusterId = pd.clusterId();
     ClientPdGateway gateway = opened(new ClientPdGateway(pd, new PdMetrics(metrics, clock)));
@@ -224,12 +227,13 @@ public final class StoreNode implements AutoCloseable {
     transactions.bind(storage.concurrency(), new Cluster(wire.channels(), pd, clock));
     hooks.bind(storage);
     leadership.bind(storage);
+    var leaderChecks = new GrpcLeaderChecks(wire.channels(), addresses);
     resolvedTs.start(
         new ResolvedTs.Parts(
             store,
             storage,
             pd::tso,
-            new GrpcLeaderChecks(wire.channels(), addresses),
+            leaderChecks,
             least -> pd.reportMinResolvedTs(storeId, least),
             new FeedFollowers(movement.feeds(), movement.log(), live),
             TaskPools.threads(clock, metrics).create("resolved-ts", 1, Integer.MAX_VALUE),
@@ -268,6 +272,8 @@ public final class StoreNode implements AutoCloseable {
     dashboard.bind(activity(store, movement));
     knownStores.bind(clusterId, gateway::allStores);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
+    var catchUp = opened(new CatchUpPolling(store, addresses, leaderChecks, clock, wire.timers()));
+    readiness.require("raft_peers_caught_up", catchUp::isCaughtUp);
     serving.set(store);
     LOG.atInfo()
         .addKeyValue("cluster_id", pd.clusterId())
@@ -277,6 +283,13 @@ public final class StoreNode implements AutoCloseable {
         .addKeyValue("store_id", storeId)
         .addKeyValue("address", address())
         .log("store is ready to serve");
+  }
+
+  /** The Helm chart creates a cluster only if every store says that it has never joined one. */
+  private StoreData reportJoined(Readiness readiness, StoreData data) {
+    boolean joined = StoreIdentity.exists(data.engine());
+    readiness.require("joined_cluster", () -> joined || serving.get() != null);
+    return data;
   }
 
   private PdClient connectToPd(Wire wire) {

@@ -2,7 +2,6 @@ package io.rutile.server.status;
 
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -10,18 +9,14 @@ import java.util.function.BooleanSupplier;
  * store starts and asked by any thread.
  */
 public final class Readiness {
-  private final Map<String, BooleanSupplier> conditions = new ConcurrentHashMap<>();
+  private final Map<String, BooleanSupplier> conditions = new TreeMap<>();
 
   /** A condition that must hold, by the name that {@code /ready?verbose} shows. */
-  public void require(String name, BooleanSupplier holds) {
+  public synchronized void require(String name, BooleanSupplier holds) {
     conditions.put(name, holds);
   }
 
-  boolean isReady() {
-    return conditions.values().stream().allMatch(BooleanSupplier::getAsBoolean);
-  }
-
-  Map<String, Boolean> details() {
+  synchronized Map<String, Boolean> details() {
     Map<String, Boolean> details = new TreeMap<>();
     conditions.forEach((name, holds) -> details.put(name, holds.getAsBoolean()));
     return details;

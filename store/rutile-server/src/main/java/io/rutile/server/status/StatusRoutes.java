@@ -103,9 +103,10 @@ public final class StatusRoutes {
   }
 
   private HttpResponse ready(HttpRequest request) {
-    int status = readiness.isReady() ? 200 : 500;
+    Map<String, Boolean> details = readiness.details();
+    int status = details.containsValue(false) ? 500 : 200;
     return request.query().containsKey("verbose")
-        ? HttpResponse.json(status, readiness.details())
+        ? HttpResponse.json(status, details)
         : HttpResponse.empty(status);
   }
 

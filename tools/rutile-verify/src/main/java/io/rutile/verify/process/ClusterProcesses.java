@@ -448,7 +448,7 @@ public final class ClusterProcesses implements AutoCloseable {
           if (!store.process().alive()) {
             throw new IllegalStateException(store.name + " ended:\n" + store.process().output());
           }
-          return answers("127.0.0.1:" + store.statusPort, "/ready");
+          return StoreProbe.isServing(http, "127.0.0.1:" + store.statusPort);
         });
   }
 

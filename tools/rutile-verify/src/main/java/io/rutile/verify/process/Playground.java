@@ -164,7 +164,7 @@ public final class Playground implements AutoCloseable {
         return false;
       }
       for (int i = 0; i < this.stores; i++) {
-        if (http.fetch("GET", "127.0.0.1:" + (statusPort + i), "/ready").statusCode() != 200) {
+        if (!StoreProbe.isServing(http, "127.0.0.1:" + (statusPort + i))) {
           return false;
         }
       }

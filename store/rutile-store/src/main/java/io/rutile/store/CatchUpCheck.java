@@ -1,0 +1,163 @@
+package io.rutile.store;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.store.disk.StoreHealth.Condition;
+import io.rutile.store.region.RegionImage;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out when a restarted store has caught up, so that the next store may stop. It only observes
+ * the store. Owned by: the thread that calls {@link #poll}.
+ *
+ * <p>The store must accept leaders, and each replica must have served a follower read. A replica's
+ * own indexes would prove nothing: one that its leader cannot reach, or that needs a snapshot, does
+ * not know how far behind it is.
+ *
+ * <p>A region is ignored while most of its stores are down, so that stores can be started one after
+ * another. Store liveness cannot decide that, since it also reports a store as down that still
+ * dials this one's old IP address.
+ */
+public final class CatchUpCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(CatchUpCheck.class);
+  private static final ReadGuard FOLLOWER_READ = new ReadGuard.Replica(0, List.of());
+  private static final int READS_MAX = 1_024;
+  private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** A stale replica never catches up, and may not be destroyed for hours. */
+  private static final long STALLED_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  private final Store store;
+  private final Clock clock;
+  private final LongFunction<CompletionStage<Boolean>> probe;
+  private final Set<Long> confirmed = new HashSet<>();
+  private final Map<Long, CompletableFuture<Void>> reads = new HashMap<>();
+  private final Map<Long, CompletableFuture<Boolean>> probes = new HashMap<>();
+  private final Set<Long> downStores = new HashSet<>();
+  private long progressNanos;
+  private volatile boolean caughtUp;
+
+  /**
+   * @param probe whether the store with an ID answers a call; fails if that is unknown
+   */
+  public CatchUpCheck(Store store, Clock clock, LongFunction<CompletionStage<Boolean>> probe) {
+    this.store = store;
+    this.clock = clock;
+    this.probe = probe;
+  }
+
+  /** Any thread. */
+  public boolean isCaughtUp() {
+    return caughtUp;
+  }
+
+  /** Never blocks. Returns whether to call it again; if not, the store has caught up for good. */
+  public boolean poll() {
+    long now = clock.monotonicNanos();
+    collectAnswers(now);
+    if (store.health().condition() != Condition.FIT) {
+      caughtUp = false;
+      progressNanos = now;
+      return true;
+    }
+    int behind = 0;
+    int ignored = 0;
+    for (long id : store.regionIds()) {
+      if (confirmed.contains(id)) {
+        continue;
+      }
+      RegionStatus region = store.region(id).orElse(null);
+      if (region == null) {
+        behind++; // waiting for a snapshot, or installing one
+      } else if (region.isLeader()) {
+        confirm(id, now);
+      } else if (region.leader() == null
+          && (region.region().getPeersCount() == 1 || lacksQuorum(region))) {
+        ignored++;
+      } else {
+        behind++;
+        read(region, now);
+      }
+    }
+    boolean stalled = behind > 0 && !confirmed.isEmpty() && now - progressNanos >= STALLED_NANOS;
+    if (stalled) {
+      LOG.atWarn()
+          .addKeyValue("regions", behind)
+          .log("some replicas are not catching up, reporting the store as ready without them");
+    } else if (behind == 0) {
+      progressNanos = now;
+    }
+    caughtUp = behind == 0 || stalled;
+    return behind + ignored > 0 && !stalled;
+  }
+
+  private void collectAnswers(long now) {
+    Map.copyOf(reads)
+        .forEach((id, read) -> {
+          if (read.isDone()) {
+            reads.remove(id);
+            if (read.state() == Future.State.SUCCESS) {
+              confirm(id, now);
+            }
+          }
+        });
+    Map.copyOf(probes)
+        .forEach((id, answer) -> {
+          if (answer.isDone()) {
+            probes.remove(id);
+            if (answer.state() == Future.State.SUCCESS && !answer.resultNow()) {
+              downStores.add(id);
+            } else {
+              downStores.remove(id);
+            }
+          }
+        });
+  }
+
+  private void confirm(long regionId, long now) {
+    confirmed.add(regionId);
+    progressNanos = now;
+  }
+
+  private void read(RegionStatus region, long now) {
+    if (region.leader() != null && reads.size() < READS_MAX) {
+      var context = RegionContext.of(region.context()).withDeadlineNanos(now + READ_TIMEOUT_NANOS);
+      reads.computeIfAbsent(
+          context.regionId(),
+          _ ->
+              store
+                  .snapshot(context, FOLLOWER_READ)
+                  .thenAccept(RegionSnapshot::close)
+                  .toCompletableFuture());
+    }
+  }
+
+  private boolean lacksQuorum(RegionStatus region) {
+    int voters = 0;
+    int up = 0;
+    for (Peer peer : region.region().getPeersList()) {
+      if (RegionImage.isVoter(peer)) {
+        if (peer.getStoreId() != store.storeId()) {
+          probes.computeIfAbsent(peer.getStoreId(), id -> probe.apply(id).toCompletableFuture());
+        }
+        voters++;
+        up += downStores.contains(peer.getStoreId()) ? 0 : 1;
+      }
+    }
+    return up <= voters / 2;
+  }
+}

@@ -1,0 +1,120 @@
+package io.rutile.store;
+
+import static io.rutile.store.SimClient.SECOND;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When a restarted store reports that it has caught up. */
+class CatchUpCheckTest {
+  @TempDir Path directory;
+  private SimCluster cluster;
+  private SimClient client;
+  private int leader;
+  private int follower;
+
+  @BeforeEach
+  void start() {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults().with("raftstore.raft-log-gc-count-limit", 60);
+    cluster = new SimCluster(91, 3, config, directory);
+    client = new SimClient(cluster);
+    client.put("a", "1");
+    ReplicationTest.replicate(cluster, "a");
+    leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+    follower = (leader + 1) % 3;
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void notWhileTheOthersCannotReachIt() {
+    cluster.stop(follower);
+    client.put("a", "2");
+    for (int other : new int[] {leader, (leader + 2) % 3}) {
+      cluster.network().cut(cluster.storeId(other), cluster.storeId(follower));
+    }
+    CatchUpCheck check = restart(follower);
+    assertThat(catchesUp(check, 320)).isFalse();
+    cluster.network().heal();
+    assertHasEverything(check);
+  }
+
+  @Test
+  void notWhileItNeedsASnapshot() {
+    cluster.stop(follower);
+    for (int i = 0; i < 200; i++) {
+      client.put("a", "v" + i);
+    }
+    cluster.runNanos(30 * SECOND);
+    cluster.network().damageSnapshots(true);
+    CatchUpCheck check = restart(follower);
+    assertThat(catchesUp(check, 20)).isFalse();
+    assertThat(region(follower).leader()).isNotNull();
+    cluster.network().damageSnapshots(false);
+    assertHasEverything(check);
+  }
+
+  @Test
+  void promptlyIfItsRegionHibernates() {
+    assertThat(cluster.runUntil(() -> region(leader).hibernating(), 60 * SECOND)).isTrue();
+    cluster.stop(follower);
+    cluster.runNanos(2 * SECOND);
+    assertThat(catchesUp(restart(follower), 5)).isTrue();
+  }
+
+  @Test
+  void storesCanStartOneAfterAnother() {
+    cluster.runNanos(SECOND);
+    for (int i = 0; i < 3; i++) {
+      cluster.stop(i);
+    }
+    CatchUpCheck first = restart(0);
+    assertThat(catchesUp(first, 5)).isTrue();
+    assertThat(first.poll()).as("still watching the region").isTrue();
+    assertThat(catchesUp(restart(1), 45)).isTrue();
+    assertThat(region(1).leader()).isNotNull();
+    assertThat(catchesUp(restart(2), 5)).isTrue();
+    assertThat(catchesUp(first, 5)).isTrue();
+    assertThat(first.poll()).isFalse();
+  }
+
+  private void assertHasEverything(CatchUpCheck check) {
+    long applied = region(leader).appliedIndex();
+    assertThat(catchesUp(check, 60)).isTrue();
+    assertThat(region(follower).appliedIndex()).isGreaterThanOrEqualTo(applied);
+  }
+
+  private RegionStatus region(int store) {
+    return cluster.store(store).regions().getFirst();
+  }
+
+  private CatchUpCheck restart(int store) {
+    cluster.start(store);
+    return new CatchUpCheck(
+        cluster.store(store),
+        cluster.clock(),
+        id -> completedFuture(cluster.isUp(cluster.indexOf(id))));
+  }
+
+  private boolean catchesUp(CatchUpCheck check, int seconds) {
+    for (int i = 0; i < 4 * seconds; i++) {
+      check.poll();
+      if (check.isCaughtUp()) {
+        return true;
+      }
+      cluster.runNanos(SECOND / 4);
+    }
+    return false;
+  }
+}
