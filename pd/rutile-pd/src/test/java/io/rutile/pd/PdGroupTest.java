@@ -151,6 +151,11 @@ class PdGroupTest {
   }
 
   private static void redirectsHttp(PdServer leader, PdServer follower) throws Exception {
+    for (PdServer member : List.of(leader, follower)) {
+      Awaitility.await()
+          .atMost(PATIENCE)
+          .until(() -> request("GET", member, "/pd/api/v2/ready", "").statusCode() == 200);
+    }
     assertThat(request("GET", follower, "/pd/api/v1/leader", "").body()).contains(leader.name());
     HttpResponse<String> health = request("GET", follower, "/pd/api/v1/health", "");
     assertThat(health.body().split("\"health\": true", -1)).hasSize(4);
