@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** The files that ship beside the code agree with it, and pass their own linters. */
 class DeploymentFilesTest {
-  private static final Path CHART = PROJECT.resolve("deploy/helm/rutile");
+  private static final Path CHART = Manifests.CHART;
   private static final Path COMPOSE = PROJECT.resolve("deploy/compose.yaml");
   private static final Path LICENSES = DISTRIBUTION.resolve("licenses");
 
@@ -59,6 +59,32 @@ class DeploymentFilesTest {
     Programs.run("helm", "lint", "--strict", CHART, "--set", others);
     assertThat(Programs.run("helm", "template", "db", CHART, "--set", others))
         .contains("https://db-pd.default.svc.cluster.local:2379", "api-version = 2", "ca-path");
+  }
+
+  @Test
+  @Tag("night")
+  void anUpgradeChangesNoImmutableField() throws Exception {
+    Programs.assumeInstalled("helm");
+    Manifests released = Manifests.render(Manifests.RELEASED_CHART, "");
+    Manifests current = Manifests.render(CHART, "");
+    for (String role : List.of("pd", "store")) {
+      for (String field :
+          List.of("serviceName", "selector", "podManagementPolicy", "volumeClaimTemplates")) {
+        assertThat(current.statefulSet(role).required(field))
+            .isEqualTo(released.statefulSet(role).get(field));
+      }
+    }
+  }
+
+  @Test
+  @Tag("night")
+  void theChartKeepsTheUsersLabelsAndWorksWithReusedValues() throws Exception {
+    Programs.assumeInstalled("helm");
+    Manifests chart =
+        Manifests.render(CHART, "upgradeCheck=null,store.config=server.labels.rack = 'r1'");
+    assertThat(chart.statefulSet("store").toString()).doesNotContain("NODE_NAME");
+    assertThat(chart.get("ConfigMap", "db-pd").at("/data/config.toml").asString()).isEmpty();
+    assertThat(chart.hook("pre-upgrade")).isPresent();
   }
 
   @Test

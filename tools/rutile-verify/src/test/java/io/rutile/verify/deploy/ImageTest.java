@@ -187,66 +187,15 @@ class ImageTest {
   }
 
   @Test
-  void theChartsScriptsFormOneClusterOverTls() throws Exception {
-    Programs.assumeInstalled("openssl");
-    createCertificate("DNS:db-pd.test.svc,DNS:*.db-pd-peer.test.svc,DNS:*.db-store-peer.test.svc");
-    String secure =
-        "--cacert /etc/rutile-tls/ca.crt --cert /etc/rutile-tls/tls.crt"
-            + " --key /etc/rutile-tls/tls.key https://127.0.0.1:";
-    Pod founder = chartPod("pd", 0, "");
-    chartPod("pd", 1, "");
-    Pod joiner = chartPod("pd", 2, "");
-    Pod store =
-        chartPod(
-            "store",
-            0,
-            """
-            storage.reserve-space = 0
-            security.ca-path = "/etc/rutile-tls/ca.crt"
-            security.cert-path = "/etc/rutile-tls/tls.crt"
-            security.key-path = "/etc/rutile-tls/tls.key"
-            """);
-    founder.curl(secure + "2379/pd/api/v2/ready");
-    pods.name("db-pd.test.svc", founder.address());
-    awaitHealthyMembers(joiner, secure + "2379/pd/api/", 3);
-    store.curl(secure + "20180/ready");
-    assertThat(store.log()).content().doesNotContain("UnknownHostException");
-
-    Programs.stop(founder.process());
-    pods.name("db-pd.test.svc", joiner.address());
-    awaitHealthyMembers(chartPod("pd", 0, ""), secure + "2379/pd/api/", 3);
-  }
-
-  /** A self-signed certificate, which is its own CA. */
-  private void createCertificate(String names) throws Exception {
-    String script =
-        """
-        cd "$0" && openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=db -keyout tls.key \
-          -out tls.crt -addext "subjectAltName=IP:127.0.0.1,$1" && cp tls.crt ca.crt && chmod a+r *
-        """;
-    Programs.run("sh", "-ec", script, pods.volume("tls"), names);
-  }
-
-  private Pod chartPod(String role, int ordinal, String config) throws IOException {
-    String name = "db-" + role + "-" + ordinal;
-    String domain = "db-" + role + "-peer.test.svc";
-    Path files = pods.volume(name + "-config");
-    Path script = PROJECT.resolve("deploy/helm/rutile/files/start-" + role + ".sh");
-    Files.writeString(files.resolve("start.sh"), Files.readString(script));
-    Files.writeString(files.resolve("config.toml"), config);
-    return pods.start(
-        name + "." + domain,
-        MEMORY_LIMIT,
-        List.of(
-            pods.writable(name, "/var/lib/rutile"),
-            pods.writable(name + "-tmp", "/tmp"),
-            pods.readOnly(name + "-config", "/etc/rutile"),
-            pods.readOnly("tls", "/etc/rutile-tls")),
-        List.of(
-            "PD_URL=https://db-pd.test.svc:2379",
-            "PEER_DOMAIN=" + domain,
-            "/bin/bash",
-            "/etc/rutile/start.sh"));
+  void theChartSurvivesAnUpgradeScalingAndLostVolumesUnderLoad() throws Exception {
+    Programs.assumeInstalled("helm");
+    String values = ChartLifecycle.SMALL + ",image.tag=previous";
+    var release = new ChartLifecycle(pods, Manifests.render(Manifests.RELEASED_CHART, values));
+    long slowestMillis = release.upgrade();
+    System.out.printf("RESULT chart-upgrade slowestTransactionMillis=%d%n", slowestMillis);
+    release.scaleOutAndIn();
+    release.replaceAStore();
+    release.replaceTheFirstPdMember();
   }
 
   @Test

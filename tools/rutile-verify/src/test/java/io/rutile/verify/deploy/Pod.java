@@ -18,6 +18,11 @@ import tools.jackson.databind.json.JsonMapper;
 record Pod(Process process, String address, Path log) {
   /** Runs a command of the image inside, as {@code kubectl exec} and probes do. */
   Programs.Result exec(List<String> command) throws IOException, InterruptedException {
+    Path root = Path.of("/proc/" + process.pid() + "/root");
+    if (!Files.isSymbolicLink(root.resolve("pd-server"))) {
+      // Until the process has entered the image, the command would run on the host.
+      return new Programs.Result(1, "the container is not running");
+    }
     String enter = "nsenter -t " + process.pid() + " -n -m -u -r -w -S 1000 -G 1000";
     return Programs.attempt(
         Stream.of(

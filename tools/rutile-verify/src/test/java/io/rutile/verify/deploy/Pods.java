@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -66,9 +67,11 @@ final class Pods implements AutoCloseable {
     return "ro:" + volume(volume) + ":" + target;
   }
 
-  /** Points a DNS name at an address, as a Service does. */
-  void name(String name, String address) throws IOException {
-    Files.writeString(volume("hosts").resolve(name), address + " " + name + "\n");
+  /** Points a DNS name at addresses, as a Service does. */
+  void name(String name, String... addresses) throws IOException {
+    Files.write(
+        volume("hosts").resolve(name),
+        Stream.of(addresses).map(address -> address + " " + name).toList());
   }
 
   /** Serves the files of a volume over HTTP under a DNS name. */

@@ -1,0 +1,9 @@
+{{- $config := .Values.store.config -}}
+{{- if .Values.tlsSecret -}}
+  {{- /* A store has no flags for its certificates, so they are merged into its configuration. */ -}}
+  {{- $files := dict "ca-path" "/etc/rutile-tls/ca.crt" "cert-path" "/etc/rutile-tls/tls.crt" "key-path" "/etc/rutile-tls/tls.key" -}}
+  {{- $given := fromToml $config -}}
+  {{- with $given.Error }}{{ fail (print "store.config: " .) }}{{ end -}}
+  {{- $config = merge $given (dict "security" $files) | toToml -}}
+{{- end -}}
+{{ include "rutile.server" (dict "root" . "role" "store" "config" $config "ports" (dict "grpc" 20160 "status" 20180) "httpPort" 20180 "readyPath" "/ready") }}
