@@ -199,6 +199,46 @@ class ImageTest {
   }
 
   @Test
+  void theChartCreatesOneClusterOverTlsAndNeverASecond() throws Exception {
+    Programs.assumeInstalled("helm", "openssl");
+    createCertificate(
+        "DNS:db-pd.@,DNS:*.db-pd-peer.@,DNS:*.db-store-peer.@"
+            .replace("@", "test.svc.cluster.local"));
+    String api =
+        "--cacert /etc/rutile-tls/ca.crt --cert /etc/rutile-tls/tls.crt"
+            + " --key /etc/rutile-tls/tls.key https://127.0.0.1:2379/pd/api/";
+    Manifests chart = Manifests.render(Manifests.CHART, ChartLifecycle.SMALL + ",tlsSecret=tls");
+    HelmRelease release = new HelmRelease(new Kubelet(pods, List.of()), chart);
+    Pod pd = release.pod("pd", 2);
+    awaitHealthyMembers(pd, api, 3);
+    JsonNode clusterId = pd.json(api + "v1/cluster").get("id");
+    assertThat(words(pd.json(api + "v1/config/rule/pd/default").get("location_labels")))
+        .containsExactly("zone", "host");
+    assertThat(release.pod("store", 0).log()).content().doesNotContain("UnknownHostException");
+    release.upgrade(chart);
+
+    release.loseVolumes("pd", 0, 1, 2);
+    release.awaitLog("pd", 0, "already belongs to one");
+    release.pod("pd", 0).awaitSuccess(List.of("touch", "/tmp/rebuild"));
+    release.awaitReady();
+    Pod rebuilt = release.pod("pd", 2);
+    assertThat(rebuilt.json(api + "v1/cluster").get("id")).isEqualTo(clusterId);
+    release.await(
+        "the region reports",
+        () -> rebuilt.json(api + "v1/regions").at("/regions/0/leader").has("store_id"));
+  }
+
+  /** A self-signed certificate, which is its own CA. */
+  private void createCertificate(String names) throws Exception {
+    String script =
+        """
+        cd "$0" && openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=db -keyout tls.key \
+          -out tls.crt -addext "subjectAltName=IP:127.0.0.1,$1" && cp tls.crt ca.crt && chmod a+r *
+        """;
+    Programs.run("sh", "-ec", script, pods.volume("tls"), names);
+  }
+
+  @Test
   void theComposeFilesServicesBecomeHealthy() throws Exception {
     Programs.assumeInstalled("docker-compose");
     Path file = PROJECT.resolve("deploy/compose.yaml");
