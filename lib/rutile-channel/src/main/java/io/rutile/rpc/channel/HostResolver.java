@@ -9,8 +9,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Resolves a channel's address. It replaces gRPC's DNS resolver, which throws for names with
  * underscores and adds a 30 s cache to the JVM's. A malformed address fails the channel's calls, as
  * an unknown host does.
+ *
+ * <p>A channel that reconnects on purpose starts a new resolver. If its first lookup fails, it uses
+ * the previous result, so that a DNS outage does not cut off a server that is still there.
  *
  * <p>Owned by: the channel's synchronization context. Lookups run on its offload executor.
  */
@@ -28,21 +33,25 @@ final class HostResolver extends NameResolver {
   private final String address;
   private final ChannelPool.Dns dns;
   private final Args args;
+  private final AtomicReference<InetAddress[]> lastIps;
   private @Nullable Listener2 listener;
   private boolean resolving;
 
-  private HostResolver(String address, ChannelPool.Dns dns, Args args) {
+  private HostResolver(
+      String address, ChannelPool.Dns dns, Args args, AtomicReference<InetAddress[]> lastIps) {
     this.address = address;
     this.dns = dns;
     this.args = args;
+    this.lastIps = lastIps;
   }
 
   /** Resolves {@code address}, whatever the channel's target is. */
   static Factory factory(String address, ChannelPool.Dns dns) {
+    AtomicReference<InetAddress[]> lastIps = new AtomicReference<>(new InetAddress[0]);
     return new Factory() {
       @Override
       public NameResolver newNameResolver(URI target, Args args) {
-        return new HostResolver(address, dns, args);
+        return new HostResolver(address, dns, args, lastIps);
       }
 
       @Override
@@ -60,11 +69,16 @@ final class HostResolver extends NameResolver {
   @Override
   public void start(Listener2 listener) {
     this.listener = listener;
-    refresh();
+    resolve();
   }
 
   @Override
   public void refresh() {
+    lastIps.set(new InetAddress[0]); // The connection to them has failed.
+    resolve();
+  }
+
+  private void resolve() {
     if (resolving || listener == null) {
       return;
     }
@@ -95,9 +109,8 @@ final class HostResolver extends NameResolver {
           return StatusOr.fromValue(List.of(new EquivalentAddressGroup(proxied)));
         }
       }
-      InetAddress[] ips = dns.lookUp(parsed.host());
       return StatusOr.fromValue(
-          Stream.of(ips)
+          Stream.of(ipsOf(parsed.host()))
               .map(ip -> new EquivalentAddressGroup(new InetSocketAddress(ip, port)))
               .toList());
     } catch (IOException | RuntimeException e) {
@@ -105,6 +118,20 @@ final class HostResolver extends NameResolver {
           Status.UNAVAILABLE
               .withDescription("failed to resolve " + address + ": " + e.getMessage())
               .withCause(e));
+    }
+  }
+
+  private InetAddress[] ipsOf(String host) throws UnknownHostException {
+    try {
+      InetAddress[] ips = dns.lookUp(host);
+      lastIps.set(ips);
+      return ips;
+    } catch (UnknownHostException e) {
+      InetAddress[] last = Objects.requireNonNull(lastIps.get());
+      if (last.length == 0) {
+        throw e;
+      }
+      return last;
     }
   }
 

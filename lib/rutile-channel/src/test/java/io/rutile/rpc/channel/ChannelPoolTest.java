@@ -18,6 +18,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -35,8 +36,8 @@ class ChannelPoolTest {
 
   private final List<Server> servers = new ArrayList<>();
   private volatile String ip = "127.0.0.1";
-  private final ChannelPool pool =
-      new ChannelPool(ChannelOptions.DEFAULT, null, host -> InetAddress.getAllByName(ip));
+  private volatile boolean dnsDown;
+  private final ChannelPool pool = new ChannelPool(ChannelOptions.DEFAULT, null, this::lookUp);
 
   @AfterEach
   void close() {
@@ -59,6 +60,18 @@ class ChannelPoolTest {
   }
 
   @Test
+  void reconnectDuringADnsOutageKeepsTheLastAddress() throws IOException {
+    ServerTarget target = new ServerTarget(1, 0, "pd:" + serve("127.0.0.1", 0));
+    Channel channel = pool.channel(target);
+    assertThat(who(channel)).isEqualTo("127.0.0.1");
+    dnsDown = true;
+
+    pool.reconnect(target);
+
+    assertThat(who(channel)).isEqualTo("127.0.0.1");
+  }
+
+  @Test
   void malformedAddressFailsTheCall() {
     for (String address : List.of("", "a b:1", "host:port", "host:65536")) {
       Channel channel = pool.channel(address);
@@ -72,6 +85,13 @@ class ChannelPoolTest {
     assertThat(HostPort.parse("http://db_pd:2379/pd?a=b")).isEqualTo(new HostPort("db_pd", 2379));
     assertThat(HostPort.parse("db_tikv.1.9xk")).isEqualTo(new HostPort("db_tikv.1.9xk", -1));
     assertThat(HostPort.parse("[::1]:0")).isEqualTo(new HostPort("[::1]", 0));
+  }
+
+  private InetAddress[] lookUp(String host) throws UnknownHostException {
+    if (dnsDown) {
+      throw new UnknownHostException(host);
+    }
+    return InetAddress.getAllByName(ip);
   }
 
   private int serve(String host, int port) throws IOException {
