@@ -16,10 +16,11 @@ import java.util.regex.Pattern;
 public record HostPort(String host, int port) {
   private static final Pattern ADDRESS =
       Pattern.compile(
-          "(?:[a-zA-Z]+://)?(?<host>[\\w.-]+|\\[[\\w:.%-]+])(?::(?<port>\\d{1,5}))?(?:[/?].*)?");
+          "(?:[a-zA-Z]+://)?(?:[^/?@]*@)?"
+              + "(?<host>[\\w.-]+|\\[[\\w:.%-]+])(?::(?<port>\\d{1,5}))?(?:[/?].*)?");
 
   /**
-   * Parses {@code [scheme://]host[:port][/path]}.
+   * Parses {@code [scheme://][user@]host[:port][/path]}.
    *
    * @throws IllegalArgumentException if the address is malformed
    */

@@ -84,6 +84,7 @@ class ChannelPoolTest {
   void parsesAddressesAndUrls() {
     assertThat(HostPort.parse("http://db_pd:2379/pd?a=b")).isEqualTo(new HostPort("db_pd", 2379));
     assertThat(HostPort.parse("db_tikv.1.9xk")).isEqualTo(new HostPort("db_tikv.1.9xk", -1));
+    assertThat(HostPort.parse("http://user:secret@pd:2379")).isEqualTo(new HostPort("pd", 2379));
     assertThat(HostPort.parse("[::1]:0")).isEqualTo(new HostPort("[::1]", 0));
   }
 

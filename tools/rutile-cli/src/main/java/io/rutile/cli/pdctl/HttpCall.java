@@ -54,7 +54,7 @@ record HttpCall(int status, String body) {
 
   private static Socket connected(URI url, @Nullable SSLContext tls) throws IOException {
     boolean secure = url.getScheme().equals("https");
-    HostPort server = HostPort.parse(url.getRawAuthority().replaceFirst(".*@", ""));
+    HostPort server = HostPort.parse(url.getRawAuthority());
     int port = server.port() >= 0 ? server.port() : secure ? 443 : 80;
     Socket plain = new Socket();
     try {

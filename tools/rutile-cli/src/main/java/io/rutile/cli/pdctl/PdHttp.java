@@ -120,7 +120,7 @@ public final class PdHttp implements AutoCloseable {
     try {
       URI url = new URI(address + path);
       if (address.matches("https?://.+")) {
-        HostPort.parse(address.replaceFirst("//.*@", "//"));
+        HostPort.parse(address);
         return url;
       }
     } catch (URISyntaxException | IllegalArgumentException e) {
