@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.RocksDB;
 
 @Tag("night")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
@@ -28,7 +30,7 @@ class HostExitTest {
   @TempDir Path directory;
 
   @Test
-  void hostRunsItsNativeExitHandlersWithAnEncryptedClusterLeftOpen() throws Exception {
+  void encryptedClustersLeaveTheHostItsRocksDbThreadsAndExitHandlers() throws Exception {
     Path key = Files.writeString(directory.resolve("key"), "ab".repeat(32) + "\n");
     Path output = directory.resolve("output");
     Process host =
@@ -39,7 +41,8 @@ class HostExitTest {
                 "-cp",
                 System.getProperty("java.class.path"),
                 Host.class.getName(),
-                key.toString())
+                key.toString(),
+                directory.resolve("own").toString())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
@@ -69,13 +72,19 @@ class HostExitTest {
               libc.findOrThrow("_exit"),
               MemorySegment.ofAddress(HANDLER_STATUS),
               MemorySegment.NULL);
-      RutileCluster cluster =
-          RutileCluster.start(
-              1,
-              Map.of(
-                  "security.encryption.data-encryption-method", "aes256-ctr",
-                  "security.encryption.master-key.type", "file",
-                  "security.encryption.master-key.path", arguments[0]));
+      Map<String, String> encrypted =
+          Map.of(
+              "security.encryption.data-encryption-method", "aes256-ctr",
+              "security.encryption.master-key.type", "file",
+              "security.encryption.master-key.path", arguments[0]);
+      RutileCluster first = RutileCluster.start(1, encrypted);
+      try (RocksDB own = RocksDB.open(arguments[1]);
+          FlushOptions waiting = new FlushOptions()) {
+        first.close();
+        own.put(new byte[1], new byte[1]);
+        own.flush(waiting);
+      }
+      RutileCluster cluster = RutileCluster.start(1, encrypted);
       try (Rutile db = Rutile.connect(cluster.pdEndpoint())) {
         db.raw().put(Bytes.of("k"), Bytes.of("v"));
       }

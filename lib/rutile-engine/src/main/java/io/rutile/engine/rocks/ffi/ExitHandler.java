@@ -8,7 +8,9 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.rocksdb.Env;
@@ -26,7 +28,7 @@ import org.rocksdb.ThreadType;
  * have run by then. Handlers of native libraries that were loaded earlier are skipped.
  *
  * <p>That is not acceptable in an application's process. There, engines must be closed before exit,
- * and the last one stops the threads if the cipher has left them attached to the JVM.
+ * and the last one replaces the threads if the cipher has left them attached to the JVM.
  */
 @SuppressWarnings("restricted") // Calls into C are what this class is for.
 public final class ExitHandler {
@@ -51,19 +53,22 @@ public final class ExitHandler {
     return ExitHandler::onEngineClosed;
   }
 
-  /** The next engine that opens starts the threads again. */
+  /** The host's own RocksDB databases share the pools, so they are refilled with new threads. */
   private static synchronized void onEngineClosed() {
     if (--engines > 0 || !embedded || !attached) {
       return;
     }
     attached = false;
+    Map<Priority, Integer> sizes = new EnumMap<>(Priority.class);
     for (Priority pool : List.of(Priority.BOTTOM, Priority.LOW, Priority.HIGH)) {
+      sizes.put(pool, Env.getDefault().getBackgroundThreads(pool));
       Env.getDefault().setBackgroundThreads(0, pool);
     }
     long start = Clock.system().monotonicNanos();
     while (hasPoolThreads() && Clock.system().monotonicNanos() - start < STOP_NANOS) {
       LockSupport.parkNanos(POLL_NANOS);
     }
+    sizes.forEach((pool, size) -> Env.getDefault().incBackgroundThreadsIfNeeded(size, pool));
   }
 
   private static boolean hasPoolThreads() {
