@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>Data lies in a temporary directory, which {@link #close} removes. A cluster that is still open
- * when the JVM shuts down is closed then. Safe for any thread.
+ * when the JVM shuts down is closed then, concurrently with the application's shutdown hooks, so
+ * they must not send it requests. Safe for any thread.
  */
 public final class RutileCluster implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RutileCluster.class);
