@@ -34,6 +34,7 @@ class CacheOnlyReadsTest {
   private static final int FILES = 40;
   private static final int SCAN_ROWS = 60;
   private static final int KINDS = 7;
+  private static final int FORWARD_SCAN = 5;
 
   @TempDir Path directory;
 
@@ -65,9 +66,14 @@ class CacheOnlyReadsTest {
       try (RocksKvEngine engine = RocksKvEngine.open(directory, config);
           EngineSnapshot snapshot = engine.snapshot()) {
         for (int step = 0; step < 100; step++) {
-          Supplier<List<String>> read = read(snapshot, kind, random.nextInt(ROWS));
+          int row = random.nextInt(ROWS);
+          Supplier<List<String>> read = read(snapshot, kind, row);
           List<String> cold = cacheOnly(engine, read);
           List<String> expected = read.get();
+          if (kind == FORWARD_SCAN) {
+            // The block reader does not cache every block that RocksDB's iterator touches.
+            assertThat(scan(snapshot, row, true, ReadOptions.DEFAULT)).isEqualTo(expected);
+          }
           List<String> warm = cacheOnly(engine, read);
           assertThat(cold).as("seed %d, kind %d", seed, kind).isIn(null, expected);
           assertThat(warm).as("seed %d, kind %d", seed, kind).isIn(null, expected);
@@ -157,7 +163,7 @@ class CacheOnlyReadsTest {
       case 4 ->
           () ->
               lookUp(snapshot.iterator(Cf.WRITE, key(0), key(ROWS), ReadOptions.DEFAULT), key(row));
-      default -> () -> scan(snapshot, row, kind == 5);
+      default -> () -> scan(snapshot, row, kind == FORWARD_SCAN);
     };
   }
 
@@ -172,10 +178,14 @@ class CacheOnlyReadsTest {
 
   /** Asks for enough entries that an ordinary forward scan uses the block reader. */
   private static List<String> scan(EngineSnapshot snapshot, int row, boolean forward) {
+    return scan(snapshot, row, forward, ReadOptions.DEFAULT.withEntries(SCAN_ROWS));
+  }
+
+  private static List<String> scan(
+      EngineSnapshot snapshot, int row, boolean forward, ReadOptions options) {
     List<String> values = new ArrayList<>();
     byte[] lower = forward ? key(row) : Bytes.EMPTY;
     byte[] upper = forward ? Bytes.EMPTY : key(row);
-    ReadOptions options = ReadOptions.DEFAULT.withEntries(SCAN_ROWS);
     try (InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, options)) {
       cursor.hold();
       boolean valid = forward ? cursor.seekToFirst() : cursor.seekToLast();
