@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Data lies in a temporary directory, which {@link #close} removes. A cluster that is still open
- * when the JVM shuts down is closed then, concurrently with the application's shutdown hooks, so
- * they must not send it requests. Safe for any thread.
+ * <p>Data lies in a temporary directory, which {@link #close} removes. Close the cluster before the
+ * JVM starts to shut down: an open one makes the process skip the exit handlers of native
+ * libraries, since RocksDB's could hang. Safe for any thread.
  */
 public final class RutileCluster implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RutileCluster.class);
@@ -37,8 +37,6 @@ public final class RutileCluster implements AutoCloseable {
   private final Map<String, String> settings;
   private final List<StoreNode> stores = new ArrayList<>();
   private final PdServer pd;
-  private final Thread shutdownHook = new Thread(this::close, "rutile-embedded-shutdown");
-  private boolean closed;
 
   /** Stores so far, those that stopped included. */
   private int started;
@@ -69,7 +67,6 @@ public final class RutileCluster implements AutoCloseable {
     LocalStore.leaveExitToHost();
     RutileCluster cluster = new RutileCluster(Map.copyOf(settings));
     try {
-      Runtime.getRuntime().addShutdownHook(cluster.shutdownHook);
       for (int i = 0; i < stores; i++) {
         cluster.addStore();
       }
@@ -125,18 +122,9 @@ public final class RutileCluster implements AutoCloseable {
   /** Stops all servers and deletes their data. */
   @Override
   public synchronized void close() {
-    if (closed) {
-      return;
-    }
-    closed = true;
     stores.forEach(StoreNode::close);
     stores.clear();
     pd.close();
     Directories.delete(directory);
-    try {
-      Runtime.getRuntime().removeShutdownHook(shutdownHook);
-    } catch (IllegalStateException shuttingDown) {
-      // The hook has already started.
-    }
   }
 }

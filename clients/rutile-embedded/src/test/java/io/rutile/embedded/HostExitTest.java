@@ -31,6 +31,15 @@ class HostExitTest {
 
   @Test
   void encryptedClustersLeaveTheHostItsRocksDbThreadsAndExitHandlers() throws Exception {
+    assertThat(runHost(true)).isEqualTo(HANDLER_STATUS);
+  }
+
+  @Test
+  void anOpenClusterServesShutdownHooksAndDoesNotHangTheExit() throws Exception {
+    assertThat(runHost(false)).isZero();
+  }
+
+  private int runHost(boolean closes) throws Exception {
     Path key = Files.writeString(directory.resolve("key"), "ab".repeat(32) + "\n");
     Path output = directory.resolve("output");
     Process host =
@@ -38,11 +47,13 @@ class HostExitTest {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "--enable-native-access=ALL-UNNAMED",
                 "-XX:TieredStopAtLevel=1",
+                "-Djava.io.tmpdir=" + directory,
                 "-cp",
                 System.getProperty("java.class.path"),
                 Host.class.getName(),
                 key.toString(),
-                directory.resolve("own").toString())
+                directory.resolve("own").toString(),
+                String.valueOf(closes))
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
@@ -51,7 +62,7 @@ class HostExitTest {
       assertThat(Files.readString(output))
           .contains("written")
           .doesNotContain("Exception in thread");
-      assertThat(host.exitValue()).isEqualTo(HANDLER_STATUS);
+      return host.exitValue();
     } finally {
       host.destroyForcibly();
     }
@@ -77,19 +88,26 @@ class HostExitTest {
               "security.encryption.data-encryption-method", "aes256-ctr",
               "security.encryption.master-key.type", "file",
               "security.encryption.master-key.path", arguments[0]);
-      RutileCluster first = RutileCluster.start(1, encrypted);
-      try (RocksDB own = RocksDB.open(arguments[1]);
-          FlushOptions waiting = new FlushOptions()) {
-        first.close();
-        own.put(new byte[1], new byte[1]);
-        own.flush(waiting);
-      }
       RutileCluster cluster = RutileCluster.start(1, encrypted);
+      if (Boolean.parseBoolean(arguments[2])) {
+        write(cluster);
+        try (RocksDB own = RocksDB.open(arguments[1]);
+            FlushOptions waiting = new FlushOptions()) {
+          cluster.close();
+          own.put(new byte[1], new byte[1]);
+          own.flush(waiting);
+        }
+      } else {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> write(cluster)));
+      }
+      System.exit(0);
+    }
+
+    private static void write(RutileCluster cluster) {
       try (Rutile db = Rutile.connect(cluster.pdEndpoint())) {
         db.raw().put(Bytes.of("k"), Bytes.of("v"));
       }
       System.out.println("written");
-      System.exit(0);
     }
   }
 }

@@ -27,8 +27,9 @@ import org.rocksdb.ThreadType;
  * after RocksDB's handler, and ends the process first, with the right status. Java's shutdown hooks
  * have run by then. Handlers of native libraries that were loaded earlier are skipped.
  *
- * <p>That is not acceptable in an application's process. There, engines must be closed before exit,
- * and the last one replaces the threads if the cipher has left them attached to the JVM.
+ * <p>In an application's process, that is done only if an engine is still open when the JVM starts
+ * to shut down. Otherwise the last engine to close replaces the threads if the cipher has left them
+ * attached to the JVM.
  */
 @SuppressWarnings("restricted") // Calls into C are what this class is for.
 public final class ExitHandler {
@@ -82,10 +83,25 @@ public final class ExitHandler {
 
   /** Call once, after the library is loaded. Does nothing without glibc. */
   static synchronized void install() {
+    if (embedded) {
+      Runtime.getRuntime().addShutdownHook(new Thread(ExitHandler::onShutdown, "rocksdb-exit"));
+    } else {
+      register();
+    }
+  }
+
+  /** The engines stay open, because the application's own hooks may be using them. */
+  private static synchronized void onShutdown() {
+    if (engines > 0) {
+      register();
+    }
+  }
+
+  private static void register() {
     Linker linker = Linker.nativeLinker();
     SymbolLookup libc = linker.defaultLookup();
     MemorySegment onExit = libc.find("on_exit").orElse(null);
-    if (embedded || onExit == null) {
+    if (onExit == null) {
       return;
     }
     Env.getDefault().getBackgroundThreads(Priority.LOW); // makes RocksDB register its handler
