@@ -20,6 +20,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -96,6 +98,31 @@ class CrashRecoveryTest {
       flush.join();
     }
     assertRecovers();
+  }
+
+  /** Otherwise a power cut could keep later writes and lose earlier ones. */
+  @Test
+  void aWalFileIsSyncedBeforeTheNextIsWritten() throws IOException {
+    SplittableRandom random = new SplittableRandom(1);
+    Path events = directory.resolve("syncs.jfr");
+    Path wal =
+        files().stream().filter(file -> file.toString().endsWith(".log")).findAny().orElseThrow();
+    engine.configure(config().with(Map.of("rocksdb.rate-bytes-per-sec", "1KB")));
+    write(Cf.RAFT, value(random, 5 << 20));
+    try (Recording syncs = new Recording()) {
+      syncs.enable("jdk.FileForce").withoutThreshold();
+      syncs.start();
+      write(Cf.RAFT, value(random, 8)); // finds the memtable full
+      syncs.dump(events);
+    } finally {
+      engine.configure(config());
+    }
+
+    assertThat(RecordingFile.readAllEvents(events))
+        .filteredOn(
+            event -> event.hasField("path") && wal.toString().equals(event.getString("path")))
+        .extracting(event -> event.getThread().getJavaThreadId())
+        .containsExactly(Thread.currentThread().threadId());
   }
 
   private static Cf anyCf(SplittableRandom random) {
