@@ -30,6 +30,7 @@ import io.rutile.engine.rocks.ffi.PerfContext;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import io.rutile.engine.rocks.scan.BlockReader;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +72,7 @@ import org.rocksdb.WriteOptions;
  */
 public final class RocksKvEngine implements KvEngine {
   private static final int GATE_STRIPES = 16;
+  private static final long NEW_WAL_FREE_BYTES = 1 << 20;
 
   private final String name;
   private final RocksOptions options;
@@ -282,7 +284,23 @@ public final class RocksKvEngine implements KvEngine {
     }
   }
 
+  /**
+   * A flush starts a new WAL file, which needs space at once if it is encrypted. If that fails,
+   * RocksDB refuses all writes until it is reopened.
+   */
+  private boolean canStartWal() {
+    return !(files instanceof EncryptedFiles)
+        || new File(name).getUsableSpace() >= NEW_WAL_FREE_BYTES;
+  }
+
+  private void requireSpaceToFlush() {
+    if (!canStartWal()) {
+      throw new EngineException(EngineException.Kind.NO_SPACE, name + ": no disk space to flush");
+    }
+  }
+
   void flush(Cf cf) {
+    requireSpaceToFlush();
     calls.run(
         "flush failed",
         () -> {
@@ -295,6 +313,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost) {
+    requireSpaceToFlush();
     calls.run(
         "compaction failed",
         () -> {
@@ -381,6 +400,7 @@ public final class RocksKvEngine implements KvEngine {
     if (files.isEmpty()) {
       return;
     }
+    requireSpaceToFlush();
     List<String> names = files.stream().map(Path::toString).toList();
     ingestions.writeLock().lock();
     try {
@@ -448,7 +468,9 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void maintain() {
-    calls.run("failed to read memtable properties", resting::look);
+    if (canStartWal()) {
+      calls.run("failed to read memtable properties", resting::look);
+    }
     level0Backlogged = calls.get("failed to count L0 files", live::isLevel0Backlogged);
     calls.run("failed to delete old WAL files", archive::empty);
   }

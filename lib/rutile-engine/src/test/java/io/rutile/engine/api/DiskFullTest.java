@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.Numbers;
+import io.rutile.engine.crypt.DataCipher;
+import io.rutile.engine.crypt.FileKeys;
+import io.rutile.engine.crypt.MasterKey;
 import io.rutile.engine.raftlog.RaftLogConfig;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.RocksConfig;
@@ -13,7 +17,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -94,6 +101,43 @@ class DiskFullTest {
       putUntilAccepted(engine, 0);
       engine.sync();
       assertThat(engine.get(Cf.DEFAULT, key(0))).isEqualTo(value(0));
+    }
+  }
+
+  /** RocksDB never recovers from a failure to write the prefix of a new WAL file. */
+  @Test
+  void anEncryptedEngineResumesAfterAFlushOnAFullDisk() throws Exception {
+    MasterKey master =
+        MasterKey.read(Files.writeString(temporary.resolve("master"), "ab".repeat(32) + "\n"));
+    FileKeys keys =
+        FileKeys.open(
+            temporary,
+            master,
+            Optional.empty(),
+            DataCipher.AES256_CTR,
+            Duration.ofDays(7),
+            Clock.system());
+    try (KvEngine engine =
+        RocksKvEngine.open(disk.resolve("db"), RocksConfig.defaults(8 << 20), Map.of(), keys)) {
+      for (int i = 0; i < (17 << 20) / VALUE_BYTES; i++) {
+        put(engine, i);
+      }
+      Path filler = disk.resolve("filler");
+      Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace()]);
+      for (int second = 0; second < 30; second++) {
+        engine.maintain(); // flushes idle memtables
+      }
+      List<Runnable> operations =
+          List.of(engine::flush, () -> engine.compactRange(Cf.DEFAULT, key(0), key(1), false));
+      for (Runnable operation : operations) {
+        assertThatThrownBy(operation::run)
+            .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
+      }
+
+      Files.delete(filler);
+      Files.delete(disk.resolve("ballast"));
+      putUntilAccepted(engine, 0);
+      engine.flush();
     }
   }
 
