@@ -165,8 +165,16 @@ final class RocksOpener {
           EngineException.Kind.CORRUPTION,
           path.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
     }
-    if (!found.equals(expected)) {
+    if (!found.equals(expected) && !isHalfCreated(path)) {
       throw refused(path, "found column families " + found + ", expected " + expected);
+    }
+  }
+
+  /** RocksDB creates the column families one by one, and writes its first OPTIONS file last. */
+  private static boolean isHalfCreated(Path path) throws IOException {
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(path, "{OPTIONS-*[0-9],*.sst,*.blob}")) {
+      return !files.iterator().hasNext();
     }
   }
 

@@ -268,6 +268,24 @@ class RocksKvEngineTest {
   }
 
   @Test
+  void anInterruptedCreationIsCompleted() throws RocksDBException, IOException {
+    Path path = temporary.resolve("db");
+    try (Options options = new Options().setCreateIfMissing(true)) {
+      RocksDB.open(options, path.toString()).close();
+    }
+    Files.writeString(path.resolve("RUTILE"), "rutile-engine 1\n");
+    try (var files = Files.newDirectoryStream(path, "OPTIONS-*")) {
+      for (Path file : files) {
+        Files.delete(file);
+      }
+    }
+
+    try (RocksKvEngine engine = open(path)) {
+      assertThat(engine.get(Cf.RAFT, key(1))).isNull();
+    }
+  }
+
+  @Test
   void directoryOfAnotherProgramOrVersionIsRefused() throws RocksDBException, IOException {
     Path other = temporary.resolve("other");
     try (Options options = new Options().setCreateIfMissing(true);
