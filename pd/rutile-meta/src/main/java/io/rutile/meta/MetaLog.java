@@ -62,10 +62,13 @@ final class MetaLog implements RaftStorage {
     truncatedIndex = state.getTruncatedIndex();
     truncatedTerm = state.getTruncatedTerm();
     load();
-    if (base.getAppliedIndex() > lastIndex()) {
-      restart(base.getAppliedIndex(), base.getAppliedTerm());
-    } else if (base.getAppliedIndex() < truncatedIndex) {
+    if (base.getAppliedIndex() < truncatedIndex) {
       throw corrupt("begins after index " + truncatedIndex + ", beyond the snapshot", null);
+    }
+    // A crash during an install leaves the old log, whose uncommitted tail may pass the snapshot.
+    if (base.getAppliedIndex() > lastIndex()
+        || term(base.getAppliedIndex()) != base.getAppliedTerm()) {
+      restart(base.getAppliedIndex(), base.getAppliedTerm());
     }
     if (hardState.getCommit() < base.getAppliedIndex()) {
       hardState = hardState.toBuilder().setCommit(base.getAppliedIndex()).build();
