@@ -7,8 +7,10 @@ import io.rutile.proto.etcdserverpb.LeaseGrantResponse;
 import io.rutile.proto.etcdserverpb.LeaseRevokeRequest;
 import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.proto.etcdserverpb.RangeResponse;
+import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
+import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaCommand;
 import java.util.List;
@@ -110,10 +112,28 @@ public final class RaftMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<TxnResponse> txn(TxnRequest request, long term) {
-    int bytes = request.getSerializedSize();
+    long bytes = request.getSerializedSize() + copiedBytes(request);
     pendingBytes.addAndGet(bytes);
     return propose(MetaCommand.newBuilder().setTxn(request), term, TxnResponse.class)
         .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes));
+  }
+
+  /** The size of the stored values that the request's {@code ignore_value} puts may write again. */
+  public long copiedBytes(TxnRequest request) {
+    return Math.max(copiedBytes(request.getSuccessList()), copiedBytes(request.getFailureList()));
+  }
+
+  private long copiedBytes(List<RequestOp> operations) {
+    long bytes = 0;
+    for (RequestOp op : operations) {
+      if (op.hasRequestTxn()) {
+        bytes += copiedBytes(op.getRequestTxn());
+      } else if (op.getRequestPut().getIgnoreValue()) {
+        KeyValue stored = loop.machine().state().get(op.getRequestPut().getKey(), Long.MAX_VALUE);
+        bytes += stored == null ? 0 : stored.getValue().size();
+      }
+    }
+    return bytes;
   }
 
   /** The size of the transactions that are waiting to be applied. */

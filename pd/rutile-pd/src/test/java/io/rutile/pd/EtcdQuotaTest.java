@@ -75,6 +75,13 @@ class EtcdQuotaTest {
               .getRevision();
       kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
       kv.txn(txn(RequestOp.newBuilder().setRequestPut(PUT)));
+
+      PutRequest touch = PutRequest.newBuilder().setKey(KEY).setIgnoreValue(true).build();
+      kv.put(touch);
+      kv.put(touch);
+      assertRefused(() -> kv.put(touch)); // the request is tiny, but a fourth version does not fit
+      TxnRequest nested = txn(RequestOp.newBuilder().setRequestPut(touch));
+      assertRefused(() -> kv.txn(txn(RequestOp.newBuilder().setRequestTxn(nested))));
     }
   }
 

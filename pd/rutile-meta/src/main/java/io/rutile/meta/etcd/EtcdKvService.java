@@ -15,6 +15,7 @@ import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.ResponseOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 
 /** The service {@code etcdserverpb.KV}. Calls wait, each on a virtual thread. */
@@ -62,7 +63,6 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
         out,
         () -> {
           TxnCheck.check(request);
-          node.requireRoom();
           ResponseOp done = single(RequestOp.newBuilder().setRequestPut(request).build());
           PutResponse put = done.getResponsePut();
           return put.toBuilder().setHeader(node.header(put.getHeader())).build();
@@ -91,8 +91,17 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
   }
 
   private TxnResponse commit(TxnRequest request) {
-    node.requireShortQueue();
-    return MetaKv.await(node.store().txn(request));
+    return MetaKv.await(admit(request));
+  }
+
+  /** Synchronized, so that each check counts all the writes admitted before it. */
+  private synchronized CompletionStage<TxnResponse> admit(TxnRequest request) {
+    if (TxnCheck.puts(request)) {
+      node.requireRoom(node.store().copiedBytes(request));
+    } else {
+      node.requireShortQueue();
+    }
+    return node.store().txn(request);
   }
 
   @Override
@@ -101,9 +110,6 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
         out,
         () -> {
           TxnCheck.check(request);
-          if (TxnCheck.puts(request)) {
-            node.requireRoom();
-          }
           TxnResponse done = commit(request);
           return done.toBuilder().setHeader(node.header(done.getHeader())).build();
         });

@@ -40,8 +40,12 @@ public final class EtcdNode {
 
   /** Refuses a write of a client that needs room when there is none; PD's own always have some. */
   public void requireRoom() {
+    requireRoom(0);
+  }
+
+  void requireRoom(long extraBytes) {
     requireShortQueue();
-    if (store.bytes() + store.pendingBytes() > quotaBytes) {
+    if (store.bytes() + store.pendingBytes() + extraBytes > quotaBytes) {
       throw Status.RESOURCE_EXHAUSTED
           .withDescription("etcdserver: mvcc: database space exceeded")
           .asRuntimeException();
