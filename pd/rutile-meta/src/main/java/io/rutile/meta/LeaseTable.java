@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class LeaseTable implements LeaseView {
   private static final long LEASE_BYTES = 256;
 
+  /** A new leader renews all leases together, so any number can expire at once. */
+  static final int EXPIRY_BATCH = 2_000;
+
   private static final class Lease {
     private final long ttlSeconds;
     private final ConcurrentSkipListSet<ByteString> keys =
@@ -96,13 +99,16 @@ final class LeaseTable implements LeaseView {
     }
   }
 
-  /** Leases whose time is over. */
+  /** Up to {@link #EXPIRY_BATCH} expired leases. */
   List<Long> expired() {
     long now = clock.monotonicNanos();
     List<Long> over = new ArrayList<>();
     for (Map.Entry<Long, Lease> entry : leases.entrySet()) {
       if (entry.getValue().deadlineNanos - now < 0) {
         over.add(entry.getKey());
+        if (over.size() == EXPIRY_BATCH) {
+          break;
+        }
       }
     }
     return over;

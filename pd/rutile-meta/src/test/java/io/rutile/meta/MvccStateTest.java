@@ -101,6 +101,19 @@ class MvccStateTest {
   }
 
   @Test
+  void leasesExpireInBatches() {
+    for (int id = 1; id <= LeaseTable.EXPIRY_BATCH + 1; id++) {
+      state.grant(LeaseGrantRequest.newBuilder().setID(id).setTTL(10).build());
+    }
+    clock.advanceMillis(11_000);
+
+    List<Long> first = state.leases().expired();
+    assertThat(first).hasSize(LeaseTable.EXPIRY_BATCH);
+    first.forEach(id -> state.revoke(id, changes::add));
+    assertThat(state.leases().expired()).hasSize(1);
+  }
+
+  @Test
   void aRevokedLeaseTakesItsKeysAlong() {
     state.grant(LeaseGrantRequest.newBuilder().setID(7).setTTL(10).build());
     run(
