@@ -120,6 +120,38 @@ class ReplicationLimitsTest {
   }
 
   @Test
+  void regionsWithAnApplyBacklogDoNotStarveOthers() {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults()
+            .with("raftstore.entry-cache-bytes", 4 << 20)
+            .with("raftstore.apply-pool-size", 1)
+            .with("raftstore.cmd-batch", false);
+    try (SimCluster cluster = new SimCluster(87, 1, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      List<String> busy = List.of("f", "e", "d", "c", "b");
+      for (String key : busy) {
+        MergeTest.split(cluster, "a", key);
+        client.put("a", "1");
+        client.put(key, "1");
+      }
+      cluster.latency(0).set(Io.DATA, SECOND / 50);
+      String fullBatch = "x".repeat(1 << 20);
+      List<CompletableFuture<Applied>> backlog = new ArrayList<>();
+      for (int round = 0; round < 6; round++) {
+        busy.forEach(key -> backlog.add(client.tryPut(key, fullBatch)));
+      }
+      cluster.runUntil(backlog.getFirst()::isDone, SECOND);
+
+      client.put("a", "2");
+      assertThat(backlog.stream().filter(CompletableFuture::isDone).count())
+          .isLessThanOrEqualTo(2L * busy.size());
+      cluster.runNanos(2 * SECOND);
+      assertThat(backlog).allSatisfy(write -> assertThat(write).isCompleted());
+    }
+  }
+
+  @Test
   void theSizeOfMessagesChangesWhileALeaderLeads() {
     RaftstoreConfig config = RaftstoreConfig.defaults();
     try (SimCluster cluster = new SimCluster(83, 3, config, directory)) {

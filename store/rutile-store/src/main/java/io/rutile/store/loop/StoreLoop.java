@@ -459,9 +459,9 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   @Override
-  public boolean isApplyBacklogged(long regionId) {
-    long share = store.config().log().entryCacheBytes() / 2 / links.applies().size();
-    return links.applyOf(regionId).bytes() > share;
+  public boolean isApplyBacklogged(long regionId, boolean hasWaited) {
+    long share = store.config().log().entryCacheBytes() / links.applies().size();
+    return links.applyOf(regionId).bytes() > (hasWaited ? share : share / 2);
   }
 
   @Override

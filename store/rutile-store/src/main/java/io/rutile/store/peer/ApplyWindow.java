@@ -22,6 +22,7 @@ final class ApplyWindow {
   private long inFlightBytes;
   private boolean full;
   private boolean awaitsWorker;
+  private boolean hasWaited;
 
   ApplyWindow(Replica replica) {
     this.replica = replica;
@@ -37,6 +38,7 @@ final class ApplyWindow {
 
   /** These entries were sent to the apply worker. */
   void add(List<Entry> entries) {
+    hasWaited = false;
     for (Entry entry : entries) {
       inFlightBytes += entry.getData().size();
     }
@@ -56,7 +58,7 @@ final class ApplyWindow {
     long regionId = replica.regionId();
     if (!isFull()
         && replica.node().commitIndex() > replica.applyingIndex()
-        && host.isApplyBacklogged(regionId)) {
+        && host.isApplyBacklogged(regionId, hasWaited)) {
       awaitsWorker = true;
       host.apply(
           new ApplyCommand.Probe(
@@ -67,6 +69,7 @@ final class ApplyWindow {
 
   void onWorkerDrained() {
     awaitsWorker = false;
+    hasWaited = true;
     replica.markDirty();
   }
 }

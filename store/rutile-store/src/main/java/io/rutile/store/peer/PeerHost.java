@@ -20,8 +20,11 @@ public interface PeerHost {
   /** Bytes of this loop's entries that wait for the log writer. */
   long unpersistedBytes();
 
-  /** Whether the region's apply worker has too many bytes queued to take more entries. */
-  boolean isApplyBacklogged(long regionId);
+  /**
+   * Whether the region's apply worker has too many bytes queued to take more entries. Half of its
+   * queue is reserved for regions that have waited, or those it has just served would keep it full.
+   */
+  boolean isApplyBacklogged(long regionId, boolean hasWaited);
 
   void apply(ApplyCommand command);
 
