@@ -100,6 +100,12 @@ class ReplicationLimitsTest {
           });
       int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
       int slow = (leader + 1) % cluster.size();
+      for (String key : keys) {
+        long region = ReplicationTest.where(cluster, key).getRegion().getId();
+        assertThat(
+                cluster.runUntil(() -> cluster.store(slow).region(region).isPresent(), 10 * SECOND))
+            .isTrue();
+      }
       cluster.latency(slow).set(disk, SimLatency.HUNG);
       keys.forEach(key -> client.put(key, "x".repeat(1000)));
       cluster.runNanos(5 * SECOND);
