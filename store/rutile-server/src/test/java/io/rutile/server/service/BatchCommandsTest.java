@@ -261,9 +261,9 @@ class BatchCommandsTest {
     assertThat(
             stream.answers.get(1L).getRawPut().getRegionError().getRegionNotFound().getRegionId())
         .isEqualTo(5);
-    assertThat(stream.answers.get(2L).getSerializedSize())
+    assertThat(stream.answers.get(2L).getRawDelete().getRegionError().hasUndeterminedResult())
         .as("a write that failed unexpectedly may have taken effect")
-        .isZero();
+        .isTrue();
     assertThat(stream.answers.get(3L).getRawScan().getRegionError().getMessage())
         .contains("broken");
     assertThat(stream.answers.get(4L).getGC().getError().getAbort()).contains("not supported");
