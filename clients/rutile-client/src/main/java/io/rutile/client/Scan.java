@@ -1,5 +1,6 @@
 package io.rutile.client;
 
+import io.rutile.base.error.Async;
 import io.rutile.client.internal.route.Cursor;
 import io.rutile.client.internal.route.Entry;
 import io.rutile.client.internal.route.Futures;
@@ -119,7 +120,8 @@ public final class Scan implements Iterable<KeyValue> {
   public CompletableFuture<Void> forEachAsync(Consumer<? super KeyValue> action) {
     Cursor cursor = source.apply(spec);
     CompletableFuture<Void> result = new CompletableFuture<>();
-    Futures.repeat(() ->
+    Async.whenComplete(
+        Futures.repeat(() ->
             calls.async(
                 cursor.nextPage(),
                 page -> {
@@ -128,8 +130,8 @@ public final class Scan implements Iterable<KeyValue> {
                     action.accept(toKeyValue(page.get(i)));
                   }
                   return page.isEmpty() || result.isDone();
-                }))
-        .whenComplete((done, failure) -> Calls.complete(result, done, failure));
+                })),
+        (done, failure) -> Calls.complete(result, done, failure));
     return result;
   }
 

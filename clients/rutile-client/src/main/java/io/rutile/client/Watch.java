@@ -3,6 +3,7 @@ package io.rutile.client;
 import static java.util.Objects.requireNonNull;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.client.internal.route.Keyspace;
 import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.route.Router;
@@ -151,7 +152,7 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
       throw new IllegalStateException("the watch already has a listener");
     }
     CompletableFuture<Void> ended = new CompletableFuture<>();
-    ended.whenComplete((done, failure) -> close());
+    Async.whenComplete(ended, (done, failure) -> close());
     awaitChanges(executor, listener, ended);
     return ended;
   }

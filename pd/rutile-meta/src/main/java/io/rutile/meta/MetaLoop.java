@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Ticker;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.eraftpb.ConfState;
@@ -547,7 +548,7 @@ final class MetaLoop implements AutoCloseable {
     for (long id : machine.state().leases().expired()) {
       if (revoking.add(id)) {
         var done = new CompletableFuture<Object>();
-        done.whenComplete((answer, failure) -> revoking.remove(id));
+        Async.whenComplete(done, (answer, failure) -> revoking.remove(id));
         propose(
             new MetaTask.Propose(
                 MetaCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id)),

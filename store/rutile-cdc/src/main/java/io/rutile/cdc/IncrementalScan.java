@@ -1,6 +1,7 @@
 package io.rutile.cdc;
 
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.base.rate.RateLimiter;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
@@ -67,9 +68,9 @@ final class IncrementalScan {
       close();
       return;
     }
-    env.store()
-        .snapshot(context, ReadGuard.LEADER)
-        .whenComplete((taken, failure) ->
+    Async.whenComplete(
+        env.store().snapshot(context, ReadGuard.LEADER),
+        (taken, failure) ->
             submit(() -> {
               if (taken == null) {
                 onSnapshotRefused(failure);

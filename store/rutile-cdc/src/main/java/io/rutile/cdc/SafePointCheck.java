@@ -3,6 +3,7 @@ package io.rutile.cdc;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.proto.cdcpb.Error;
 import io.rutile.txn.gc.SafePoints;
 import java.util.ArrayList;
@@ -81,8 +82,9 @@ final class SafePointCheck {
     if (covered.isEmpty()) {
       return;
     }
-    pd.newest()
-        .whenComplete((safePoints, failure) -> {
+    Async.whenComplete(
+        pd.newest(),
+        (safePoints, failure) -> {
           if (safePoints == null) {
             LOG.debug("cdc failed to get the GC safe point from PD", failure);
             synchronized (this) {

@@ -1,6 +1,7 @@
 package io.rutile.cdc;
 
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -80,12 +81,14 @@ final class WatchRounds {
   private void resolve(Map<Long, List<Subscription>> byRegion) {
     CompletableFuture<Void> over = new CompletableFuture<>();
     Timers.Timeout limit = timers.after(ROUND_NANOS_MAX, () -> over.complete(null));
-    over.thenRun(() -> {
-      limit.cancel();
-      timers.after(PAUSE_NANOS, this::run);
-    });
-    resolver
-        .resolve(
+    Async.thenRun(
+        over,
+        () -> {
+          limit.cancel();
+          timers.after(PAUSE_NANOS, this::run);
+        });
+    Async.whenComplete(
+        resolver.resolve(
             byRegion.keySet(),
             (region, resolvedTs) -> {
               for (Subscription watch : byRegion.getOrDefault(region.getId(), List.of())) {
@@ -93,7 +96,7 @@ final class WatchRounds {
                   watch.onResolved(resolvedTs.applyAsLong(watch.range()));
                 }
               }
-            })
-        .whenComplete((_, _) -> over.complete(null));
+            }),
+        (_, _) -> over.complete(null));
   }
 }

@@ -2,6 +2,7 @@ package io.rutile.region;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.base.rate.RateLimiter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -65,8 +66,9 @@ public final class WriteQuota implements RegionGate {
     timers.after(
         delay,
         () ->
-            gate.propose(context, data, onProposed)
-                .whenComplete((applied, failure) -> {
+            Async.whenComplete(
+                gate.propose(context, data, onProposed),
+                (applied, failure) -> {
                   if (failure == null) {
                     done.complete(applied);
                   } else {

@@ -2,6 +2,7 @@ package io.rutile.store;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ConfigRecords;
+import io.rutile.base.error.Async;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.proto.eraftpb.MessageType;
@@ -117,12 +118,14 @@ final class MultiRaftStore implements Store {
     if (refuseNow(loop, done)) {
       return done;
     }
-    done.whenComplete((snapshot, failure) -> {
-      store.metrics().confirmedRead(now() - began, failure);
-      if (follower && failure == null) {
-        store.metrics().reads().followerServed();
-      }
-    });
+    Async.whenComplete(
+        done,
+        (snapshot, failure) -> {
+          store.metrics().confirmedRead(now() - began, failure);
+          if (follower && failure == null) {
+            store.metrics().reads().followerServed();
+          }
+        });
     loop.offer(new PeerCommand.Read(context.regionId(), new ReadRequest(context, guard, done)));
     return done;
   }
@@ -286,7 +289,8 @@ final class MultiRaftStore implements Store {
       return CompletableFuture.failedFuture(
           RegionErrors.raftEntryTooLarge(context.regionId(), requests.length));
     }
-    done.whenComplete(
+    Async.whenComplete(
+        done,
         (applied, failure) -> store.metrics().written(now() - arrived, data.requests(), failure));
     loop.offer(
         new PeerCommand.Write(

@@ -1,5 +1,6 @@
 package io.rutile.cli;
 
+import io.rutile.base.error.Async;
 import io.rutile.base.thread.Fatal;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.node.StoreNode;
@@ -30,9 +31,9 @@ final class RestartingStore implements AutoCloseable {
   }
 
   private void watch(StoreNode running) {
-    running
-        .restartNeeded()
-        .thenRun(() -> Thread.ofPlatform().name("store-restart").start(this::restart));
+    Async.thenRun(
+        running.restartNeeded(),
+        () -> Thread.ofPlatform().name("store-restart").start(this::restart));
   }
 
   private void restart() {

@@ -1,5 +1,6 @@
 package io.rutile.cli;
 
+import io.rutile.base.error.Async;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.server.config.Machine;
 import io.rutile.server.config.MemoryPlan;
@@ -133,7 +134,7 @@ final class StoreProcess {
   }
 
   private void keepRunning(Process running, long storeId) {
-    running.onExit().thenAcceptAsync(ended -> restart(ended, storeId), AFTER_A_PAUSE);
+    Async.thenAcceptAsync(running.onExit(), ended -> restart(ended, storeId), AFTER_A_PAUSE);
   }
 
   private synchronized void restart(Process ended, long storeId) {

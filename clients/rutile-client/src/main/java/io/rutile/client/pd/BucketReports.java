@@ -3,6 +3,7 @@ package io.rutile.client.pd;
 import io.grpc.CallOptions;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.proto.metapb.Buckets;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.PDGrpc;
@@ -57,10 +58,11 @@ final class BucketReports {
       taken = waiting;
       waiting = new LinkedHashMap<>();
     }
-    leaders
-        .leader()
-        .thenAccept(members -> send(members.knownLeader(), members.clusterId(), taken))
-        .whenComplete((sent, failure) -> {
+    Async.whenComplete(
+        leaders
+            .leader()
+            .thenAccept(members -> send(members.knownLeader(), members.clusterId(), taken)),
+        (sent, failure) -> {
           if (failure != null) {
             LOG.debug("failed to report buckets to PD", failure);
             next();

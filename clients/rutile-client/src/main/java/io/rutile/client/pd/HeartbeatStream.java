@@ -5,6 +5,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.base.log.LogThrottle;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
@@ -48,10 +49,9 @@ final class HeartbeatStream implements RegionHeartbeats {
   }
 
   void open() {
-    leaders
-        .leader()
-        .thenAccept(members -> connect(members.clusterId(), members.knownLeader()))
-        .whenComplete((opened, failure) -> {
+    Async.whenComplete(
+        leaders.leader().thenAccept(members -> connect(members.clusterId(), members.knownLeader())),
+        (opened, failure) -> {
           if (failure != null) {
             LOG.debug("failed to open the region heartbeat stream", failure);
             retry();

@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import io.rutile.base.error.Async;
 import io.rutile.client.pd.PdException.Kind;
 import io.rutile.proto.pdpb.GetMembersRequest;
 import io.rutile.proto.pdpb.GetMembersResponse;
@@ -190,8 +191,9 @@ final class LeaderTracker {
     }
 
     void ask(String url) {
-      askForMembers(url)
-          .whenComplete((response, failure) -> {
+      Async.whenComplete(
+          askForMembers(url),
+          (response, failure) -> {
             if (failure == null) {
               onResponse(url, response);
             } else {

@@ -5,6 +5,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.error.Async;
 import io.rutile.client.pd.PdException.Kind;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RequestHeader;
@@ -76,9 +77,9 @@ final class TimestampBatcher {
       }
       late = stream;
     }
-    leaders
-        .discover()
-        .thenAccept(members -> {
+    Async.thenAccept(
+        leaders.discover(),
+        members -> {
           if (!late.leader.equals(members.leader())) {
             late.requests().cancel("the PD leader has changed", null);
           }
@@ -146,10 +147,9 @@ final class TimestampBatcher {
       return;
     }
     connecting = true;
-    leaders
-        .leader()
-        .thenAccept(members -> open(members.clusterId(), members.knownLeader()))
-        .whenComplete((opened, failure) -> {
+    Async.whenComplete(
+        leaders.leader().thenAccept(members -> open(members.clusterId(), members.knownLeader())),
+        (opened, failure) -> {
           if (failure != null) {
             broken(null, UnaryCalls.unwrap(failure));
           }

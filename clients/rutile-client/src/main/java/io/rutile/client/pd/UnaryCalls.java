@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.client.pd.PdException.Kind;
 import io.rutile.proto.pdpb.ResponseHeader;
 import java.util.concurrent.CompletableFuture;
@@ -74,10 +75,9 @@ final class UnaryCalls {
 
     @Override
     public void run() {
-      leaders
-          .leader()
-          .thenAccept(members -> send(members.clusterId(), members.knownLeader()))
-          .whenComplete((sent, failure) -> {
+      Async.whenComplete(
+          leaders.leader().thenAccept(members -> send(members.clusterId(), members.knownLeader())),
+          (sent, failure) -> {
             if (failure != null) {
               again(toPdException(unwrap(failure)));
             }
@@ -95,18 +95,20 @@ final class UnaryCalls {
                           CallOptions.DEFAULT.withDeadlineAfter(
                               ATTEMPT_MILLIS, TimeUnit.MILLISECONDS)),
                   request.apply(clusterId)));
-      answer.whenComplete((response, failure) -> {
-        if (failure != null) {
-          failed(leader, unwrap(failure));
-          return;
-        }
-        PdException refused = errorOf(header.apply(response));
-        if (refused == null) {
-          result.complete(response);
-        } else {
-          result.completeExceptionally(refused);
-        }
-      });
+      Async.whenComplete(
+          answer,
+          (response, failure) -> {
+            if (failure != null) {
+              failed(leader, unwrap(failure));
+              return;
+            }
+            PdException refused = errorOf(header.apply(response));
+            if (refused == null) {
+              result.complete(response);
+            } else {
+              result.completeExceptionally(refused);
+            }
+          });
     }
 
     private void failed(String leader, Throwable failure) {

@@ -11,6 +11,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.base.memory.MemoryQuota;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -136,11 +137,13 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
               .whenComplete((done, failure) -> memory.release(bytes))
               .thenRun(() -> onQueueChanged(-1, -bytes));
     }
-    work.whenComplete((done, failure) -> {
-      if (failure != null) {
-        fail(failure);
-      }
-    });
+    Async.whenComplete(
+        work,
+        (done, failure) -> {
+          if (failure != null) {
+            fail(failure);
+          }
+        });
   }
 
   /** Fails the stream after the chunks before this one. */
@@ -189,7 +192,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   @Override
   public void onError(Throwable cancelled) {
-    work.whenCompleteAsync(
+    Async.whenCompleteAsync(
+        work,
         (done, failure) -> {
           if (failure == null) {
             taker.close();
@@ -200,7 +204,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   @Override
   public void onCompleted() {
-    work.thenRunAsync(
+    Async.whenComplete(
+        work.thenRunAsync(
             () -> {
               R response;
               try (taker) {
@@ -209,8 +214,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
               call.onNext(response);
               call.onCompleted();
             },
-            executor)
-        .whenComplete((done, failure) -> {
+            executor),
+        (done, failure) -> {
           if (failure != null) {
             fail(failure);
           }

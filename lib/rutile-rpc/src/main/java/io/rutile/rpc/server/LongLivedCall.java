@@ -3,6 +3,7 @@ package io.rutile.rpc.server;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -49,7 +50,7 @@ public final class LongLivedCall<R> {
 
   /** Runs {@code cleanup} once the call has ended for any reason, at once if it already has. */
   public void whenEnded(Runnable cleanup) {
-    ended.thenRun(cleanup);
+    Async.thenRun(ended, cleanup);
   }
 
   public synchronized void send(R response) {

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.meta.KeyRanges;
 import io.rutile.meta.WatchHandle;
@@ -136,9 +137,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   /** Told by the store's thread, so that it comes after all events up to that revision. */
   private void progress(long id) {
-    node.store()
-        .deliveredRevision()
-        .thenAccept(revision -> {
+    Async.thenAccept(
+        node.store().deliveredRevision(),
+        revision -> {
           synchronized (this) {
             if (id == ALL || watches.containsKey(id)) {
               send(response(id, revision));

@@ -2,6 +2,7 @@ package io.rutile.meta.peer;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.text.Causes;
 import io.rutile.meta.IncomingSnapshot;
@@ -61,9 +62,9 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
         self.mismatch(request.getGroupId(), request.getClusterId(), self.memberId()), out)) {
       return;
     }
-    store
-        .updateMember(request.getMember())
-        .whenComplete((done, failure) -> {
+    Async.whenComplete(
+        store.updateMember(request.getMember()),
+        (done, failure) -> {
           if (failure == null) {
             acknowledge(out);
           } else {

@@ -3,6 +3,7 @@ package io.rutile.pd.service;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.proto.pdpb.Timestamp;
 import io.rutile.proto.pdpb.TsoRequest;
@@ -107,7 +108,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
 
   @Override
   public void onCompleted() {
-    waiting.thenRun(this::complete);
+    Async.thenRun(waiting, this::complete);
   }
 
   private void complete() {

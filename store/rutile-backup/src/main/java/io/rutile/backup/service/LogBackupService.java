@@ -3,6 +3,7 @@ package io.rutile.backup.service;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rutile.backup.log.LogBackup;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.logbackuppb.FlushEvent;
 import io.rutile.proto.logbackuppb.FlushNowRequest;
@@ -105,8 +106,9 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
       return;
     }
     String task = log.taskName();
-    log.flushNow()
-        .thenAccept(error -> {
+    Async.thenAccept(
+        log.flushNow(),
+        error -> {
           call.onNext(
               FlushNowResponse.newBuilder()
                   .addResults(

@@ -3,6 +3,7 @@ package io.rutile.backup.service;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.proto.backup.CheckAdminResponse;
 import io.rutile.proto.backup.Error;
 import io.rutile.proto.backup.PrepareSnapshotBackupEventType;
@@ -100,9 +101,9 @@ public final class VolumeSnapshots {
                 "the lease has expired: regions may have changed while waiting for apply"));
         return;
       }
-      store
-          .awaitApplied(region)
-          .whenComplete((done, failure) -> {
+      Async.whenComplete(
+          store.awaitApplied(region),
+          (done, failure) -> {
             PrepareSnapshotBackupResponse.Builder response =
                 PrepareSnapshotBackupResponse.newBuilder()
                     .setTy(PrepareSnapshotBackupEventType.WaitApplyDone)
@@ -173,8 +174,9 @@ public final class VolumeSnapshots {
                 .toCompletableFuture());
       }
     }
-    CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-        .thenRun(() -> {
+    Async.thenRun(
+        CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new)),
+        () -> {
           for (CompletableFuture<CheckAdminResponse> answer : answers) {
             if (call.isCancelled()) {
               return;

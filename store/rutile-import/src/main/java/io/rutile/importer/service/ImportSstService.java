@@ -4,6 +4,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.importer.DuplicateScan;
@@ -333,9 +334,9 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
 
   private void ingest(Context context, List<SSTMeta> files, StreamObserver<IngestResponse> call) {
     executor.execute(() ->
-        importer
-            .ingest(context, files)
-            .whenComplete((error, failure) -> {
+        Async.whenComplete(
+            importer.ingest(context, files),
+            (error, failure) -> {
               if (failure != null) {
                 call.onError(ChunkStream.status(failure));
               } else {
@@ -352,26 +353,25 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   public void duplicateDetect(
       DuplicateDetectRequest request, StreamObserver<DuplicateDetectResponse> observer) {
     ReadyStream<DuplicateDetectResponse> call = new ReadyStream<>(observer);
-    importer
-        .snapshot(request.getContext())
-        .whenCompleteAsync(
-            (snapshot, failure) -> {
-              if (snapshot == null) {
-                refuse(call, failure);
+    Async.whenCompleteAsync(
+        importer.snapshot(request.getContext()),
+        (snapshot, failure) -> {
+          if (snapshot == null) {
+            refuse(call, failure);
+            return;
+          }
+          try (DuplicateScan scan = importer.duplicates(snapshot, request)) {
+            for (List<KvPair> pairs = scan.next(); !pairs.isEmpty(); pairs = scan.next()) {
+              if (!call.send(DuplicateDetectResponse.newBuilder().addAllPairs(pairs).build())) {
                 return;
               }
-              try (DuplicateScan scan = importer.duplicates(snapshot, request)) {
-                for (List<KvPair> pairs = scan.next(); !pairs.isEmpty(); pairs = scan.next()) {
-                  if (!call.send(DuplicateDetectResponse.newBuilder().addAllPairs(pairs).build())) {
-                    return;
-                  }
-                }
-              } catch (RuntimeException e) {
-                call.send(DuplicateDetectResponse.newBuilder().setKeyError(error(e)).build());
-              }
-              call.complete();
-            },
-            executor);
+            }
+          } catch (RuntimeException e) {
+            call.send(DuplicateDetectResponse.newBuilder().setKeyError(error(e)).build());
+          }
+          call.complete();
+        },
+        executor);
   }
 
   private static void refuse(ReadyStream<DuplicateDetectResponse> call, Throwable failure) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.base.log.LogThrottle;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
@@ -72,9 +73,9 @@ public final class PolicyWatch implements AutoCloseable {
   }
 
   private void refresh() {
-    read()
-        .thenAccept(enforce)
-        .whenComplete((done, failure) -> {
+    Async.whenComplete(
+        read().thenAccept(enforce),
+        (done, failure) -> {
           if (failure != null && !closed && failures.record() > 0) {
             LOG.atWarn()
                 .addKeyValue("error", failure.getMessage())

@@ -1,6 +1,7 @@
 package io.rutile.server.access;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.error.Async;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.internal.route.Keyspace;
 import io.rutile.client.internal.route.Router;
@@ -56,9 +57,9 @@ public final class StoreTransactions implements Transactions {
     }
     // Stores check only the API version of these requests, and V2 stores accept V1.
     Router router = new Router(parts.cluster, Keyspace.TXN_V1);
-    new LockResolver(router)
-        .resolveRegion(lock, router.backoff(TIMEOUT))
-        .whenComplete((ended, failure) -> {
+    Async.whenComplete(
+        new LockResolver(router).resolveRegion(lock, router.backoff(TIMEOUT)),
+        (ended, failure) -> {
           inFlight.remove(lock);
           if (failure != null) {
             LOG.atDebug()

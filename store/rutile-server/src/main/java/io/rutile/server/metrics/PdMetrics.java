@@ -1,6 +1,7 @@
 package io.rutile.server.metrics;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
@@ -81,7 +82,8 @@ public final class PdMetrics {
   public <R> CompletionStage<R> call(String type, Supplier<CompletionStage<R>> call) {
     long began = clock.monotonicNanos();
     CompletionStage<R> answer = call.get();
-    answer.whenComplete(
+    Async.whenComplete(
+        answer,
         (response, failure) -> calls.labels(type).observeNanos(clock.monotonicNanos() - began));
     return answer;
   }

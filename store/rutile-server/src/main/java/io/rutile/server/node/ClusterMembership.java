@@ -2,6 +2,7 @@ package io.rutile.server.node;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ThreadTimers;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.thread.Fatal;
 import io.rutile.client.pd.PdClient;
@@ -135,9 +136,9 @@ final class ClusterMembership implements AutoCloseable {
   }
 
   private void registerAgain(io.rutile.proto.metapb.Store meta) {
-    gateway
-        .putStore(meta)
-        .whenComplete((_, failure) -> {
+    Async.whenComplete(
+        gateway.putStore(meta),
+        (_, failure) -> {
           if (failure != null) {
             LOG.atWarn()
                 .addKeyValue("error", failure.getMessage())

@@ -2,6 +2,7 @@ package io.rutile.server.node;
 
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.rutile.base.error.Async;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.deadlock.DeadlockGrpc;
@@ -47,11 +48,12 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
   @Override
   public Session open(Listener listener) {
     Stream stream = new Stream(listener);
-    pd.getRegion(SMALLEST_KEY)
-        .thenApply(GrpcDeadlockTransport::leaderStore)
-        .thenCompose(addresses::of)
-        .thenAccept(stream::connect)
-        .whenComplete((connected, failure) -> {
+    Async.whenComplete(
+        pd.getRegion(SMALLEST_KEY)
+            .thenApply(GrpcDeadlockTransport::leaderStore)
+            .thenCompose(addresses::of)
+            .thenAccept(stream::connect),
+        (connected, failure) -> {
           if (failure != null) {
             LOG.debug("failed to find the deadlock detector leader", failure);
             stream.end();

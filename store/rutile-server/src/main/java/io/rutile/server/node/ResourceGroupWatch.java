@@ -3,6 +3,7 @@ package io.rutile.server.node;
 import com.sun.management.OperatingSystemMXBean;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.proto.resourcemanager.ResourceGroup;
 import io.rutile.txn.groups.ResourceGroups;
 import java.lang.management.ManagementFactory;
@@ -44,9 +45,9 @@ final class ResourceGroupWatch implements AutoCloseable {
 
   void look() {
     groups.adjust(load());
-    source
-        .get()
-        .whenComplete((all, failure) -> {
+    Async.whenComplete(
+        source.get(),
+        (all, failure) -> {
           if (!closed) {
             next = timers.after(INTERVAL_NANOS, this::look);
           }

@@ -1,5 +1,6 @@
 package io.rutile.server.resolvedts;
 
+import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
 import io.rutile.proto.kvrpcpb.CheckLeaderResponse;
 import io.rutile.proto.kvrpcpb.LeaderInfo;
@@ -101,7 +102,7 @@ final class AdvanceRound {
     questions.forEach((store, question) -> {
       CompletionStage<CheckLeaderResponse> answer =
           checks.ask(store, question.setTs(timestamp).build());
-      answer.whenComplete((response, failure) -> onAnswer(store, response));
+      Async.whenComplete(answer, (response, failure) -> onAnswer(store, response));
     });
   }
 
@@ -170,11 +171,11 @@ final class AdvanceRound {
       done.run();
     }
     told.forEach((store, infos) ->
-        checks
-            .ask(
+        Async.whenComplete(
+            checks.ask(
                 store,
-                CheckLeaderRequest.newBuilder().addAllRegions(infos).setTs(timestamp).build())
-            .whenComplete((response, failure) -> onTold()));
+                CheckLeaderRequest.newBuilder().addAllRegions(infos).setTs(timestamp).build()),
+            (response, failure) -> onTold()));
   }
 
   private void onTold() {

@@ -4,6 +4,7 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.error.Async;
 import io.rutile.base.log.LogThrottle;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.Gauge;
@@ -191,9 +192,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   private void drawTimestamp(Parts with) {
-    with.oracle()
-        .get()
-        .whenComplete((timestamp, failure) -> {
+    Async.whenComplete(
+        with.oracle().get(),
+        (timestamp, failure) -> {
           if (timestamp == null) {
             LOG.debug("failed to get a timestamp from PD to advance the resolved ts", failure);
             later();
@@ -314,9 +315,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     if (state == null || number == 0) {
       return;
     }
-    with.store()
-        .snapshot(region.context(state.image().self()), ReadGuard.LEADER)
-        .whenComplete((taken, failure) -> {
+    Async.whenComplete(
+        with.store().snapshot(region.context(state.image().self()), ReadGuard.LEADER),
+        (taken, failure) -> {
           if (taken == null) {
             region.resolver().reset();
           } else {

@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetHealthFeedbackResponse;
@@ -398,9 +399,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
         return;
       }
       open.incrementAndGet();
-      command
-          .start(request)
-          .whenComplete((response, failure) -> {
+      Async.whenComplete(
+          command.start(request),
+          (response, failure) -> {
             command.metrics().served(beginNanos, of, failure);
             R answer = failure == null ? response : command.failed(failure);
             command.answer(writer, id, answer, javaClients.sent(of));

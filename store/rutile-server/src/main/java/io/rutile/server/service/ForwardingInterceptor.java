@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.rutile.base.error.Async;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.ServerTarget;
@@ -63,9 +64,9 @@ final class ForwardingInterceptor implements ServerInterceptor {
     headers.removeAll(FORWARDED_HOST);
     DeferredListener<Q> listener = new DeferredListener<>();
     Context context = Context.current(); // carries the deadline to the onward call
-    stores
-        .find(target)
-        .whenComplete((known, failure) -> {
+    Async.whenComplete(
+        stores.find(target),
+        (known, failure) -> {
           if (failure != null) {
             refuse(call, Status.UNAVAILABLE, target, "the store list is not available from PD");
           } else if (known.isEmpty()) {

@@ -2,6 +2,7 @@ package io.rutile.server.service;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.rpc.channel.ChannelPool;
@@ -82,10 +83,11 @@ public final class KnownStores {
     if (waiting == null) {
       return;
     }
-    CompletableFuture.completedStage(source)
-        .thenCompose(Supplier::get)
-        .thenApply(this::remember)
-        .whenComplete((found, failure) -> {
+    Async.whenComplete(
+        CompletableFuture.completedStage(source)
+            .thenCompose(Supplier::get)
+            .thenApply(this::remember),
+        (found, failure) -> {
           timers.after(LOOKUP_PAUSE_NANOS, this::lookUp);
           if (failure == null) {
             waiting.complete(found);

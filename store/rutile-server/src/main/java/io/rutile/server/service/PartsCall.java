@@ -1,6 +1,7 @@
 package io.rutile.server.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.coprocessor.request.QueryParts;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
@@ -51,13 +52,15 @@ final class PartsCall {
 
   private void ask(Request next) {
     CompletionStage<Response> served = query.start(next);
-    served.whenComplete((page, failure) -> {
-      Response part = parts.take(failure == null ? page : query.failed(failure));
-      partBytes = part.getSerializedSize();
-      unsent.charge(partBytes);
-      call.onNext(part);
-      idle.set(true);
-      goOn();
-    });
+    Async.whenComplete(
+        served,
+        (page, failure) -> {
+          Response part = parts.take(failure == null ? page : query.failed(failure));
+          partBytes = part.getSerializedSize();
+          unsent.charge(partBytes);
+          call.onNext(part);
+          idle.set(true);
+          goOn();
+        });
   }
 }

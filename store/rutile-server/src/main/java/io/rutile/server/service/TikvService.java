@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
 import io.rutile.proto.kvrpcpb.CheckLeaderResponse;
 import io.rutile.proto.kvrpcpb.Context;
@@ -165,12 +166,13 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     Context of = command.contextOf(request);
     CompletionStage<R> served = command.start(request);
     if (command.writes()) {
-      served.whenCompleteAsync(
+      Async.whenCompleteAsync(
+          served,
           (response, failure) -> answer(command, of, beginNanos, response, failure, call),
           context.eventLoop().get());
     } else {
-      served.whenComplete(
-          (response, failure) -> answer(command, of, beginNanos, response, failure, call));
+      Async.whenComplete(
+          served, (response, failure) -> answer(command, of, beginNanos, response, failure, call));
     }
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
@@ -274,11 +275,9 @@ public final class Scrubber implements Agent {
     lastAsked = next.end().length == 0;
     save(record.at(Phase.REGIONS, lastAsked ? next.start() : next.end()));
     comparing = true;
-    parts
-        .compare()
-        .apply(next.id())
-        .whenComplete(
-            (_, failure) -> mailbox.offer(failure == null ? Event.COMPARED : Event.NOT_COMPARED));
+    Async.whenComplete(
+        parts.compare().apply(next.id()),
+        (_, failure) -> mailbox.offer(failure == null ? Event.COMPARED : Event.NOT_COMPARED));
   }
 
   private void finish() {

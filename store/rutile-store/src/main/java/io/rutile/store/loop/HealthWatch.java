@@ -1,5 +1,6 @@
 package io.rutile.store.loop;
 
+import io.rutile.base.error.Async;
 import io.rutile.store.agent.Agent;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.disk.DiskActivity;
@@ -131,7 +132,7 @@ final class HealthWatch implements Agent {
     }
     if (now - pdProbedNanos >= PD_PROBE_NANOS) {
       pdProbedNanos = now;
-      store.pd().tso().thenRun(() -> pdAnsweredNanos = store.clock().monotonicNanos());
+      Async.thenRun(store.pd().tso(), () -> pdAnsweredNanos = store.clock().monotonicNanos());
     }
   }
 

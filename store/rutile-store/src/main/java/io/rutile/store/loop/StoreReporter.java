@@ -1,5 +1,6 @@
 package io.rutile.store.loop;
 
+import io.rutile.base.error.Async;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreReport;
@@ -154,10 +155,9 @@ public final class StoreReporter {
     if (reportedReplication != null) {
       request.setDrAutosyncStatus(reportedReplication);
     }
-    store
-        .pd()
-        .storeHeartbeat(request.build())
-        .thenAccept(response -> {
+    Async.thenAccept(
+        store.pd().storeHeartbeat(request.build()),
+        response -> {
           if (response.hasReplicationStatus()) {
             replicate.accept(response.getReplicationStatus());
           }

@@ -3,6 +3,7 @@ package io.rutile.store.peer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.release.StoreProgram;
 import io.rutile.proto.metapb.Store;
@@ -68,11 +69,9 @@ final class Consistency {
     }
     long regionId = replica.regionId();
     PeerHost host = replica.host();
-    replica
-        .store()
-        .pd()
-        .allStores()
-        .whenComplete((stores, failure) -> {
+    Async.whenComplete(
+        replica.store().pd().allStores(),
+        (stores, failure) -> {
           if (failure != null) {
             done.completeExceptionally(
                 RegionErrors.serverIsBusy("the store list is not available from PD"));

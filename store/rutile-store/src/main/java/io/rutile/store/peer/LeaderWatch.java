@@ -1,5 +1,6 @@
 package io.rutile.store.peer;
 
+import io.rutile.base.error.Async;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
@@ -126,12 +127,13 @@ final class LeaderWatch {
     RegionImage image = replica.image();
     PeerHost host = replica.host();
     PdGateway pd = replica.store().pd();
-    pd.regionById(regionId)
-        .thenCompose(found ->
-            found.isPresent()
-                ? CompletableFuture.completedStage(List.of(found.get()))
-                : owners(pd, image, image.start(), new ArrayList<>()))
-        .thenAccept(found -> host.post(regionId, new PeerCommand.Located(regionId, found)));
+    Async.thenAccept(
+        pd.regionById(regionId)
+            .thenCompose(found ->
+                found.isPresent()
+                    ? CompletableFuture.completedStage(List.of(found.get()))
+                    : owners(pd, image, image.start(), new ArrayList<>())),
+        found -> host.post(regionId, new PeerCommand.Located(regionId, found)));
   }
 
   /** Who has the keys of a region from {@code key} on; nobody when some have no region. */

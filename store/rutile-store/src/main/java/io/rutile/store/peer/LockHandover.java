@@ -1,5 +1,6 @@
 package io.rutile.store.peer;
 
+import io.rutile.base.error.Async;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -19,7 +20,7 @@ final class LockHandover {
       return false;
     }
     PeerHost host = replica.host();
-    replicated.whenComplete((done, failure) -> host.post(retry.regionId(), retry));
+    Async.whenComplete(replicated, (done, failure) -> host.post(retry.regionId(), retry));
     return true;
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.store.peer;
 
+import io.rutile.base.error.Async;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -36,10 +37,9 @@ final class MaxTsSync {
     long regionId = replica.regionId();
     long round = leadership.maxTsRound();
     asked.set(true);
-    store
-        .pd()
-        .tso()
-        .whenComplete((timestamp, failure) -> {
+    Async.whenComplete(
+        store.pd().tso(),
+        (timestamp, failure) -> {
           if (timestamp != null) {
             store.hooks().raiseMaxTs(timestamp);
             host.post(regionId, new PeerCommand.MaxTsSynced(regionId, round));

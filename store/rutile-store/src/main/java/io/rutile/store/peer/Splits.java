@@ -3,6 +3,7 @@ package io.rutile.store.peer;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.MemComparable;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.flight.FlightEvents;
 import io.rutile.engine.api.EngineException;
@@ -201,11 +202,9 @@ final class Splits {
       CompletableFuture<List<Region>> done) {
     long regionId = replica.regionId();
     PeerHost host = replica.host();
-    replica
-        .store()
-        .pd()
-        .askBatchSplit(replica.image().region(), keys.size(), reason)
-        .whenComplete((ids, failure) -> {
+    Async.whenComplete(
+        replica.store().pd().askBatchSplit(replica.image().region(), keys.size(), reason),
+        (ids, failure) -> {
           if (ids != null) {
             host.post(regionId, new PeerCommand.SplitIds(regionId, epoch, keys, ids, done));
           } else {

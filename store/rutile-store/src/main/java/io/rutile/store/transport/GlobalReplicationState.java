@@ -1,5 +1,6 @@
 package io.rutile.store.transport;
 
+import io.rutile.base.error.Async;
 import io.rutile.proto.replicationmodepb.ReplicationMode;
 import io.rutile.proto.replicationmodepb.ReplicationStatus;
 import io.rutile.proto.replicationmodepb.StoreDRAutoSyncStatus;
@@ -37,7 +38,7 @@ public final class GlobalReplicationState {
   public void onStatus(ReplicationStatus status, Runnable changed) {
     update(known -> known.with(status), changed);
     if (status.getMode() == ReplicationMode.DR_AUTO_SYNC) {
-      pd.allStores().thenAccept(stores -> update(known -> known.with(stores), changed));
+      Async.thenAccept(pd.allStores(), stores -> update(known -> known.with(stores), changed));
     }
   }
 

@@ -10,6 +10,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.DirectSender;
@@ -181,9 +182,9 @@ abstract class StoreStream<F extends MessageLite, R> {
 
   private void connect() {
     state = State.CONNECTING;
-    store()
-        .thenAccept(this::open)
-        .whenComplete((_, failure) -> {
+    Async.whenComplete(
+        store().thenAccept(this::open),
+        (_, failure) -> {
           if (failure != null) {
             fail(
                 Status.UNAVAILABLE.withDescription(

@@ -2,6 +2,7 @@ package io.rutile.txn.gc;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.EngineException;
@@ -148,10 +149,9 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
 
   private void poll() {
     int before = foreignData.get();
-    parts
-        .safePoints()
-        .newest()
-        .whenComplete((safePoints, failure) -> {
+    Async.whenComplete(
+        parts.safePoints().newest(),
+        (safePoints, failure) -> {
           if (safePoints == null) {
             LOG.debug("failed to get the GC safe point from PD", failure);
             pollLater();

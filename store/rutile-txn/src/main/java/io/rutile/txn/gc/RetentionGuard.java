@@ -3,6 +3,7 @@ package io.rutile.txn.gc;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.error.Async;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
@@ -136,7 +137,7 @@ public final class RetentionGuard {
   private void refresh() {
     SafePoints.Source pd = source;
     if (pd != null && refreshing.compareAndSet(false, true)) {
-      pd.newest().whenComplete((safePoints, failure) -> refreshing.set(false));
+      Async.whenComplete(pd.newest(), (safePoints, failure) -> refreshing.set(false));
     }
   }
 }

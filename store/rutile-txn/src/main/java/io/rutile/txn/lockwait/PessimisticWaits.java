@@ -1,6 +1,7 @@
 package io.rutile.txn.lockwait;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
@@ -117,7 +118,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
     public void resume(Runnable onNotLocked) {
       waited();
       notLocked = onNotLocked;
-      reply.whenComplete((response, failure) -> ended(response, failure));
+      Async.whenComplete(reply, (response, failure) -> ended(response, failure));
       again.run();
     }
 

@@ -1,6 +1,7 @@
 package io.rutile.txn.raw;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -90,7 +91,8 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
       count = Math.max(batch, waiting.size());
       askedIn = epoch;
     }
-    oracle.apply(count).whenComplete((last, failure) -> fetched(last, failure, count, askedIn));
+    Async.whenComplete(
+        oracle.apply(count), (last, failure) -> fetched(last, failure, count, askedIn));
   }
 
   private void fetched(@Nullable Long last, @Nullable Throwable failure, int count, long askedIn) {

@@ -1,6 +1,7 @@
 package io.rutile.txn.raw;
 
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
 import io.rutile.region.ReadGuard;
@@ -153,17 +154,19 @@ public final class RawCollector implements GcJob {
     private void takeSnapshot() {
       CompletableFuture<RegionSnapshot> taken =
           gate.snapshot(RegionContext.of(region.context()), ReadGuard.LEADER).toCompletableFuture();
-      taken.whenComplete((snapshot, failure) ->
-          gc.remover()
-              .after(
-                  0,
-                  () -> {
-                    if (snapshot == null) {
-                      fail(failure);
-                    } else {
-                      look(snapshot);
-                    }
-                  }));
+      Async.whenComplete(
+          taken,
+          (snapshot, failure) ->
+              gc.remover()
+                  .after(
+                      0,
+                      () -> {
+                        if (snapshot == null) {
+                          fail(failure);
+                        } else {
+                          look(snapshot);
+                        }
+                      }));
     }
 
     private void look(RegionSnapshot taken) {
@@ -207,18 +210,20 @@ public final class RawCollector implements GcJob {
                   RegionContext.of(region.context()).withTerm(term),
                   WriteBatchData.of(batch.modifies()).withDiskFull(DiskFull.ALMOST_FULL))
               .toCompletableFuture();
-      applied.whenComplete((where, failure) ->
-          gc.remover()
-              .after(
-                  0,
-                  () -> {
-                    if (failure == null) {
-                      metrics.removedRecords.add(batch.removed());
-                      advance(batch);
-                    } else {
-                      fail(failure);
-                    }
-                  }));
+      Async.whenComplete(
+          applied,
+          (where, failure) ->
+              gc.remover()
+                  .after(
+                      0,
+                      () -> {
+                        if (failure == null) {
+                          metrics.removedRecords.add(batch.removed());
+                          advance(batch);
+                        } else {
+                          fail(failure);
+                        }
+                      }));
     }
 
     private void advance(GarbageSweep.Batch batch) {

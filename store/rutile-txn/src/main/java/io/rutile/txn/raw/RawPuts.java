@@ -1,5 +1,6 @@
 package io.rutile.txn.raw;
 
+import io.rutile.base.error.Async;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
@@ -93,8 +94,8 @@ final class RawPuts {
   }
 
   private void write(Group group) {
-    service
-        .write(
+    Async.whenComplete(
+        service.write(
             new RawWriteRequest<>(
                 "raw_put",
                 group.route.context,
@@ -103,8 +104,8 @@ final class RawPuts {
                 group.changes.size(),
                 RawPutResponse.getDefaultInstance(),
                 error -> RawPutResponse.newBuilder().setRegionError(error).build(),
-                RawPuts::refused))
-        .whenComplete((response, failure) -> settle(group, response, failure));
+                RawPuts::refused)),
+        (response, failure) -> settle(group, response, failure));
   }
 
   private void settle(Group group, RawPutResponse response, @Nullable Throwable failure) {

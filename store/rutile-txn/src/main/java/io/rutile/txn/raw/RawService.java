@@ -3,6 +3,7 @@ package io.rutile.txn.raw;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.errorpb.Error;
@@ -302,10 +303,11 @@ public final class RawService {
   private <R> CompletionStage<R> propose(
       Context context, WriteBatchData data, R success, Function<Error, R> regionErrors) {
     CompletableFuture<R> reply = new CompletableFuture<>();
-    gate.propose(
+    Async.whenComplete(
+        gate.propose(
             ReadExecutor.withDeadline(context, settings.clock()),
-            data.withDiskFull(DiskFull.ALMOST_FULL))
-        .whenComplete((applied, failure) -> {
+            data.withDiskFull(DiskFull.ALMOST_FULL)),
+        (applied, failure) -> {
           if (failure == null) {
             reply.complete(success);
           } else if (ReadExecutor.cause(failure) instanceof RegionErrorException e) {

@@ -2,6 +2,7 @@ package io.rutile.txn.read;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.engine.api.CacheOnlyReads;
@@ -236,8 +237,10 @@ public final class ReadExecutor {
       return snapshot;
     }
     group.settled();
-    snapshot.whenComplete((taken, failure) ->
-        pool.resume(group.priority, () -> finish(group, context, snapshot, false)));
+    Async.whenComplete(
+        snapshot,
+        (taken, failure) ->
+            pool.resume(group.priority, () -> finish(group, context, snapshot, false)));
     return null;
   }
 

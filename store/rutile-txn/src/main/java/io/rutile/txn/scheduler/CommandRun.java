@@ -2,6 +2,7 @@ package io.rutile.txn.scheduler;
 
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.IncompleteReadException;
@@ -124,11 +125,9 @@ final class CommandRun<R extends Message> {
     if (begun.get()) {
       return;
     }
-    scheduler
-        .parts()
-        .gate()
-        .snapshot(context, ReadGuard.LEADER)
-        .whenComplete((snapshot, failure) -> {
+    Async.whenComplete(
+        scheduler.parts().gate().snapshot(context, ReadGuard.LEADER),
+        (snapshot, failure) -> {
           RegionErrorException error = null;
           if (snapshot != null) {
             error = flashback(snapshot);
@@ -244,7 +243,7 @@ final class CommandRun<R extends Message> {
     if (stage.isDone()) {
       step.run();
     } else {
-      stage.whenComplete((value, failure) -> pool.resume(priority, step));
+      Async.whenComplete(stage, (value, failure) -> pool.resume(priority, step));
     }
   }
 
@@ -325,15 +324,17 @@ final class CommandRun<R extends Message> {
             .gate()
             .propose(context.withTerm(term), data, onProposed)
             .toCompletableFuture();
-    proposal.whenComplete((where, failure) -> {
-      if (failure == null) {
-        locks.onReplicated(result.modifies());
-        applied(result, where.timeline());
-      } else {
-        lost(result, ReadExecutor.cause(failure));
-      }
-      settled.complete(null);
-    });
+    Async.whenComplete(
+        proposal,
+        (where, failure) -> {
+          if (failure == null) {
+            locks.onReplicated(result.modifies());
+            applied(result, where.timeline());
+          } else {
+            lost(result, ReadExecutor.cause(failure));
+          }
+          settled.complete(null);
+        });
   }
 
   private void answerEarly(WriteResult<R> result, CompletableFuture<Void> settled) {

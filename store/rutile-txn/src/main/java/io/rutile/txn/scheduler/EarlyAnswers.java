@@ -1,5 +1,6 @@
 package io.rutile.txn.scheduler;
 
+import io.rutile.base.error.Async;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +24,7 @@ final class EarlyAnswers {
           all.add(settled);
           return all;
         });
-    settled.whenComplete((done, failure) -> remove(regionId, settled));
+    Async.whenComplete(settled, (done, failure) -> remove(regionId, settled));
   }
 
   private void remove(long regionId, CompletableFuture<Void> settled) {

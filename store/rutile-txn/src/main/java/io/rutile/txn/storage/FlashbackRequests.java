@@ -2,6 +2,7 @@ package io.rutile.txn.storage;
 
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
@@ -57,8 +58,9 @@ final class FlashbackRequests {
       return CompletableFuture.completedFuture(command.failure(e));
     }
     CompletableFuture<PrepareFlashbackToVersionResponse> reply = new CompletableFuture<>();
-    change(command, request.getStartTs())
-        .whenComplete((changed, failure) -> {
+    Async.whenComplete(
+        change(command, request.getStartTs()),
+        (changed, failure) -> {
           if (failure == null) {
             forward(runner.run(command), reply);
           } else {
@@ -78,15 +80,16 @@ final class FlashbackRequests {
       return CompletableFuture.completedFuture(command.failure(refusal.exception()));
     }
     CompletableFuture<FlashbackToVersionResponse> reply = new CompletableFuture<>();
-    runner
-        .run(command)
-        .whenComplete((response, failure) -> {
+    Async.whenComplete(
+        runner.run(command),
+        (response, failure) -> {
           if (response == null || response.hasRegionError() || !response.getError().isEmpty()) {
             settle(response, failure, reply);
             return;
           }
-          change(command, 0)
-              .whenComplete((changed, refused) -> {
+          Async.whenComplete(
+              change(command, 0),
+              (changed, refused) -> {
                 if (refused == null) {
                   reply.complete(response);
                 } else {
@@ -110,7 +113,7 @@ final class FlashbackRequests {
   }
 
   private static <R> void forward(CompletionStage<R> stage, CompletableFuture<R> reply) {
-    stage.whenComplete((response, failure) -> settle(response, failure, reply));
+    Async.whenComplete(stage, (response, failure) -> settle(response, failure, reply));
   }
 
   private static <R> void settle(

@@ -2,6 +2,7 @@ package io.rutile.txn.storage;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
@@ -73,7 +74,7 @@ public final class FurtherRegions {
     CompletableFuture<RegionSnapshot> taken =
         gate.snapshot(RegionContext.of(asked), ReadGuard.LEADER).toCompletableFuture();
     if (!taken.isDone()) {
-      taken.thenAccept(RegionSnapshot::close);
+      Async.thenAccept(taken, RegionSnapshot::close);
       return null;
     }
     try {

@@ -3,6 +3,7 @@ package io.rutile.txn.storage;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.error.Async;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.proto.kvrpcpb.Context;
@@ -61,8 +62,9 @@ final class RangeRequests {
     }
     WriteBatchData data = WriteBatchData.of(modifies).withDiskFull(DiskFull.ALMOST_FULL);
     CompletableFuture<DeleteRangeResponse> reply = new CompletableFuture<>();
-    gate.propose(ReadExecutor.withDeadline(context, clock), data)
-        .whenComplete((applied, failure) -> completeDelete(reply, failure));
+    Async.whenComplete(
+        gate.propose(ReadExecutor.withDeadline(context, clock), data),
+        (applied, failure) -> completeDelete(reply, failure));
     return reply;
   }
 
@@ -88,7 +90,8 @@ final class RangeRequests {
       return CompletableFuture.completedFuture(UnsafeDestroyRangeResponse.getDefaultInstance());
     }
     CompletableFuture<UnsafeDestroyRangeResponse> reply = new CompletableFuture<>();
-    destroyer.destroy(start, end).whenComplete((done, failure) -> completeDestroy(reply, failure));
+    Async.whenComplete(
+        destroyer.destroy(start, end), (done, failure) -> completeDestroy(reply, failure));
     return reply;
   }
 

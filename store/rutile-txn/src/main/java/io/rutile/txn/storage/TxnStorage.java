@@ -2,6 +2,7 @@ package io.rutile.txn.storage;
 
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.MetricRegistry;
@@ -252,8 +253,9 @@ public final class TxnStorage implements AutoCloseable {
 
   /** Looks at the oracle again and again: what it has given out limits what clients may send. */
   private void syncMaxTsLimit() {
-    lookAtOracle()
-        .whenComplete((done, failure) -> {
+    Async.whenComplete(
+        lookAtOracle(),
+        (done, failure) -> {
           if (!closed) {
             long interval = options.settings().maxTs().syncInterval().toNanos();
             nextSync = options.timers().after(interval, this::syncMaxTsLimit);
@@ -330,8 +332,8 @@ public final class TxnStorage implements AutoCloseable {
     long arrived = read.tracker().arrivedNanos();
     kind.arrived();
     CompletionStage<R> answer = queries.execute(new QueryRead<>(read, room, queryMetrics, kind));
-    answer.whenComplete(
-        (response, failure) -> kind.answered(options.clock().monotonicNanos() - arrived));
+    Async.whenComplete(
+        answer, (response, failure) -> kind.answered(options.clock().monotonicNanos() - arrived));
     return answer;
   }
 

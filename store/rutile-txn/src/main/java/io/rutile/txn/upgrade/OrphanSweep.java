@@ -5,6 +5,7 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.error.Async;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.KvEngine;
@@ -148,9 +149,9 @@ public final class OrphanSweep {
     } else if (mayMeetRawData() || (stored != null && Checkpoint.decode(stored).isFinished())) {
       pollLater();
     } else {
-      safePoints
-          .newest()
-          .whenComplete((current, failure) -> {
+      Async.whenComplete(
+          safePoints.newest(),
+          (current, failure) -> {
             if (current == null) {
               pollLater();
             } else {

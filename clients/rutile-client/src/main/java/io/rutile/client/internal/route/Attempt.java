@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
+import io.rutile.base.error.Async;
 import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.rpc.Call;
 import io.rutile.client.internal.rpc.Rpc;
@@ -91,10 +92,9 @@ final class Attempt<Q extends MessageLite, A> {
     }
     if (stalled) {
       nextCheckNanos = now + RECHECK_NANOS;
-      router
-          .regions()
-          .refresh(route)
-          .thenAccept(found -> {
+      Async.thenAccept(
+          router.regions().refresh(route),
+          found -> {
             if (found.map(RegionInfo::leader).filter(this::isElsewhere).isPresent()
                 && (rpc.resend() != Rpc.Resend.NEVER || !call.sent())) {
               call.abandon("no response, and the leader has moved");

@@ -3,6 +3,7 @@ package io.rutile.client.internal.route;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.rpc.Transport;
@@ -122,7 +123,7 @@ public final class Cluster {
   public void runInBackground(CompletableFuture<?> work) {
     if (!work.isDone()) {
       background.add(work);
-      work.whenComplete((result, failure) -> background.remove(work));
+      Async.whenComplete(work, (result, failure) -> background.remove(work));
     }
   }
 

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.error.Async;
 import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Fanout;
 import io.rutile.client.internal.route.Router;
@@ -85,7 +86,7 @@ public final class LockResolver {
   /** Lets this client's next transactions pass the locks of one that it is still committing. */
   void rememberWhile(CompletableFuture<?> secondaries, long startTs, long commitTs) {
     committing.put(startTs, commitTs);
-    secondaries.whenComplete((done, failure) -> committing.remove(startTs));
+    Async.whenComplete(secondaries, (done, failure) -> committing.remove(startTs));
   }
 
   /** Resolves or pushes what it can, and yields the locks that are still in the way. */

@@ -1,6 +1,7 @@
 package io.rutile.client.internal.watch;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.error.Async;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.watch.Spans.Span;
@@ -229,8 +230,9 @@ final class RangeWatch implements Subscription.Owner {
    */
   private <T> void whenDone(
       Supplier<CompletableFuture<T>> call, BooleanSupplier wanted, Consumer<T> then) {
-    call.get()
-        .whenComplete((result, failure) ->
+    Async.whenComplete(
+        call.get(),
+        (result, failure) ->
             group
                 .thread()
                 .execute(() -> {
