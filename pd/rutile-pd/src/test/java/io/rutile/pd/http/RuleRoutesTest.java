@@ -104,7 +104,7 @@ class RuleRoutesTest {
     pd.post(CONFIG + "/rule", rule.formatted("zone", ""));
     JsonNode section = pd.get(CONFIG + "/replicate");
     assertThat(section.get("max-replicas").asInt()).isEqualTo(1);
-    assertThat(section.get("isolation-level").asString()).isEqualTo("zone");
+    assertThat(section.get("isolation-level").asString()).isEmpty();
     pd.restart();
     assertThat(pd.get(CONFIG + "/replicate")).isEqualTo(section);
 
@@ -121,19 +121,6 @@ class RuleRoutesTest {
     pd.post(CONFIG + "/rule", rule.formatted("", "7480000000000000ff5f00000000000000f8"));
     assertRefused("", "{\"max-replicas\": 3}", "does not cover all keys");
     assertThat(pd.get(CONFIG + "/replicate").get("max-replicas").asInt()).isEqualTo(4);
-  }
-
-  @Test
-  void aRuleWithOddLabelsLeavesTheStoredSettingsReadable() {
-    pd.post(
-        CONFIG + "/rule",
-        """
-        {"group_id":"pd","id":"default","role":"voter","count":3,
-         "location_labels":["a,b"," c"],"isolation_level":"a,b"}
-        """);
-    pd.post(CONFIG, "{\"leader-schedule-limit\": 9}");
-    pd.restart();
-    assertThat(pd.get(CONFIG + "/schedule").get("leader-schedule-limit").asInt()).isEqualTo(9);
   }
 
   @Test

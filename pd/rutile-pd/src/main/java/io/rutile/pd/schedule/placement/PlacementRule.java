@@ -57,8 +57,11 @@ public record PlacementRule(
         config.isolationLevel());
   }
 
-  /** This rule with the section's replica count and topology. */
-  PlacementRule with(ReplicationConfig config) {
+  /** This rule with the section's replica count and, if that has changed, its topology. */
+  PlacementRule following(ReplicationConfig old, ReplicationConfig config) {
+    boolean keeps =
+        old.locationLabels().equals(config.locationLabels())
+            && old.isolationLevel().equals(config.isolationLevel());
     return new PlacementRule(
         groupId,
         id,
@@ -69,8 +72,8 @@ public record PlacementRule(
         role,
         config.maxReplicas(),
         constraints,
-        config.locationLabels(),
-        config.isolationLevel());
+        keeps ? locationLabels : config.locationLabels(),
+        keeps ? isolationLevel : config.isolationLevel());
   }
 
   public Key key() {

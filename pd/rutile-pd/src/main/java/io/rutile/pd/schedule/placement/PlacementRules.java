@@ -32,9 +32,8 @@ import tools.jackson.databind.json.JsonMapper;
  * one at a time under a lock, from virtual threads; {@link #current()} is for any thread.
  *
  * <p>A cluster begins with the rule {@code pd/default}, which says what the section {@code
- * replication} says. While that rule covers all keys, it is the source of the replica count,
- * location labels and isolation level: a change of the section is written to it, and the section
- * shows its values.
+ * replication} says. While that rule covers all keys, a change of the section is written to it, and
+ * {@code max-replicas} shows its count. Its labels never replace the section's.
  */
 public final class PlacementRules {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -247,24 +246,20 @@ public final class PlacementRules {
     }
     // The section may have changed while the rules were off.
     if (rule != null && !(same && old.enablePlacementRules())) {
-      change(draft -> draft.put(rule.with(now)));
+      change(draft -> draft.put(rule.following(old, now)));
     }
   }
 
-  /** {@code config} with the default rule's values, if the section can express them. */
+  /** {@code config} with the default rule's replica count. */
   public PdConfig appliedTo(PdConfig config) {
     PlacementRule rule = defaultRule();
     if (rule == null || !config.replication().enablePlacementRules()) {
       return config;
     }
     try {
-      return config.with(
-          Map.of(
-              "replication.max-replicas", rule.count(),
-              "replication.location-labels", String.join(",", rule.locationLabels()),
-              "replication.isolation-level", rule.isolationLevel()));
+      return config.with(Map.of("replication.max-replicas", rule.count()));
     } catch (ConfigException e) {
-      return config; // over 100 replicas, or a label with a comma
+      return config; // over 100 replicas
     }
   }
 
