@@ -25,7 +25,7 @@ public final class ChaosProxy implements AutoCloseable {
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final String server;
-  private final int serverPort;
+  private volatile int serverPort;
   private final Links links;
   private final IntFunction<String> ownerOfPort;
   private final ServerSocket listener;
@@ -49,6 +49,15 @@ public final class ChaosProxy implements AutoCloseable {
     }
     Thread.ofPlatform().daemon().name("proxy-" + server).start(this::accept);
     Thread.ofPlatform().daemon().name("proxy-cut-" + server).start(this::cutConnections);
+  }
+
+  /** Sends new connections to another port, as a changed DNS record does. Open ones stay. */
+  public void redirect(int port) {
+    serverPort = port;
+  }
+
+  public void dropConnections() {
+    connections.forEach(Connection::close);
   }
 
   private void accept() {
@@ -118,7 +127,7 @@ public final class ChaosProxy implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    connections.forEach(Connection::close);
+    dropConnections();
   }
 
   private final class Connection {

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -177,12 +178,9 @@ public final class ClusterProcesses implements AutoCloseable {
   }
 
   private String ownerOfPort(int port) {
-    for (Server store : List.copyOf(stores)) {
-      if (SocketOwners.owns(store.process().pid(), port)) {
-        return store.name;
-      }
-    }
-    return "client";
+    Map<String, Long> pids = new HashMap<>();
+    List.copyOf(stores).forEach(store -> pids.put(store.name, store.process().pid()));
+    return SocketOwners.ownerOf(port, pids);
   }
 
   private RutileProcess launchPd(Server server, String... flags) {

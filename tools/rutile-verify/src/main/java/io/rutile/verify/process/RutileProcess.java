@@ -55,7 +55,7 @@ public final class RutileProcess implements AutoCloseable {
   }
 
   /** The same with the launcher of another distribution. */
-  static RutileProcess launch(
+  public static RutileProcess launch(
       Path launcher, Path log, List<String> arguments, Map<String, String> environment) {
     List<String> command = new ArrayList<>();
     command.add(launcher.toString());

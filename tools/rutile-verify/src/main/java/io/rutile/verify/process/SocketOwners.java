@@ -1,34 +1,38 @@
 package io.rutile.verify.process;
 
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * Finds out which process holds the local end of a TCP connection, from Linux's {@code /proc}.
  * Stateless.
  */
-final class SocketOwners {
+public final class SocketOwners {
   private static final int LOCAL_ADDRESS = 1;
   private static final int INODE = 9;
 
   private SocketOwners() {}
 
-  /** Whether the process has a connection whose local port is {@code port}. */
-  static boolean owns(long pid, int port) {
+  /** The name of the process that has a connection from {@code port}, or else "client". */
+  public static String ownerOf(int port, Map<String, Long> pids) {
     try {
       for (String inode : inodes(port)) {
-        if (holds(pid, "socket:[" + inode + "]")) {
-          return true;
+        for (Map.Entry<String, Long> process : pids.entrySet()) {
+          if (holds(process.getValue(), "socket:[" + inode + "]")) {
+            return process.getKey();
+          }
         }
       }
-      return false;
     } catch (IOException e) {
-      return false; // the process has ended
+      // Without /proc, every connection counts as a client's.
     }
+    return "client";
   }
 
   private static List<String> inodes(int port) throws IOException {
@@ -36,6 +40,9 @@ final class SocketOwners {
     List<String> found = new java.util.ArrayList<>();
     for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
       for (String line : Files.readAllLines(Path.of(table))) {
+        if (!line.contains(suffix)) {
+          continue;
+        }
         String[] fields = line.trim().split("\\s+");
         if (fields.length > INODE && fields[LOCAL_ADDRESS].endsWith(suffix)) {
           found.add(fields[INODE]);
@@ -45,7 +52,7 @@ final class SocketOwners {
     return found;
   }
 
-  private static boolean holds(long pid, String socket) throws IOException {
+  private static boolean holds(long pid, String socket) {
     try (DirectoryStream<Path> descriptors =
         Files.newDirectoryStream(Path.of("/proc/" + pid + "/fd"))) {
       for (Path descriptor : descriptors) {
@@ -54,6 +61,8 @@ final class SocketOwners {
         }
       }
       return false;
+    } catch (IOException | DirectoryIteratorException e) {
+      return false; // the process has ended
     }
   }
 

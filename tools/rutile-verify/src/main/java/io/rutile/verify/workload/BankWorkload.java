@@ -3,6 +3,7 @@ package io.rutile.verify.workload;
 import io.rutile.client.Bytes;
 import io.rutile.client.RutileClientException;
 import io.rutile.client.Snapshot;
+import io.rutile.client.SnapshotTooOldException;
 import io.rutile.client.Transaction;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,7 @@ public final class BankWorkload {
 
   private final Connections connections;
   private final String name;
-  private final Clients clients = new Clients();
+  private final Clients clients;
   private final AtomicInteger moves = new AtomicInteger();
   private final AtomicInteger failed = new AtomicInteger();
   private final AtomicInteger sums = new AtomicInteger();
@@ -46,17 +47,25 @@ public final class BankWorkload {
    * @param name of its keys: they must be fresh
    */
   public BankWorkload(Connections connections, String name) {
+    this(connections, name, new Clients());
+  }
+
+  public BankWorkload(Connections connections, String name, Clients clients) {
+    this.clients = clients;
     this.connections = connections;
     this.name = name;
   }
 
   /** Opens the accounts and starts the clients. The cluster must be well. */
   public void start(long seed) {
-    Transaction opening = connections.db().begin();
-    for (int i = 0; i < ACCOUNTS; i++) {
-      opening.put(account(i), Bytes.of(Long.toString(START_BALANCE)));
-    }
-    opening.commit();
+    long unused =
+        Connections.patiently(() -> {
+          Transaction opening = connections.db().begin();
+          for (int i = 0; i < ACCOUNTS; i++) {
+            opening.put(account(i), Bytes.of(Long.toString(START_BALANCE)));
+          }
+          return opening.commit();
+        });
     SplittableRandom seeds = new SplittableRandom(seed);
     for (int i = 0; i < MOVERS; i++) {
       SplittableRandom random = seeds.split();
@@ -95,7 +104,7 @@ public final class BankWorkload {
     try {
       action.run();
     } catch (RutileClientException e) {
-      if (!Clients.bearable(e)) {
+      if (!Clients.bearable(e) && !(e instanceof SnapshotTooOldException)) {
         throw e;
       }
       failed.incrementAndGet();

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** The threads of a workload: each repeats one step until the end. Used by the test thread. */
-final class Clients {
+public final class Clients {
   /** One step of a client. It may fail as clients' calls fail under faults. */
-  interface Step {
+  public interface Step {
     void run() throws InterruptedException;
   }
 
@@ -20,7 +20,18 @@ final class Clients {
   private final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
   private volatile boolean ending;
 
-  void start(String name, Step step) {
+  private final Step pause;
+
+  Clients() {
+    this(() -> {});
+  }
+
+  /** Clients that run {@code pause} after each step. */
+  public Clients(Step pause) {
+    this.pause = pause;
+  }
+
+  public void start(String name, Step step) {
     threads.add(
         Thread.ofPlatform()
             .daemon()
@@ -29,6 +40,7 @@ final class Clients {
               try {
                 while (!ending) {
                   step.run();
+                  pause.run();
                 }
               } catch (InterruptedException | RuntimeException | AssertionError e) {
                 broken.compareAndSet(null, e);
@@ -37,7 +49,7 @@ final class Clients {
   }
 
   /** Lets every client finish its step. Throws what a step broke with. */
-  void end() {
+  public void end() {
     ending = true;
     for (Thread thread : threads) {
       try {
@@ -50,8 +62,14 @@ final class Clients {
     check();
   }
 
+  /** Tells the clients to stop, without waiting for them. */
+  public void abandon() {
+    ending = true;
+    threads.forEach(Thread::interrupt);
+  }
+
   /** Throws what a step broke with, if any did. */
-  void check() {
+  public void check() {
     Throwable failure = broken.get();
     if (failure != null) {
       throw new IllegalStateException("a client broke", failure);
@@ -59,7 +77,7 @@ final class Clients {
   }
 
   /** Whether a failed call is one that clients of a cluster under faults must live with. */
-  static boolean bearable(RuntimeException failure) {
+  public static boolean bearable(RuntimeException failure) {
     return failure instanceof ConflictException
         || failure instanceof UnavailableException
         || failure instanceof UndeterminedException

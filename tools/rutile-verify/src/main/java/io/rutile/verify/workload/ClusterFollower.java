@@ -1,6 +1,7 @@
 package io.rutile.verify.workload;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.client.pd.PdClient;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,7 +90,7 @@ public final class ClusterFollower implements AutoCloseable {
   }
 
   private final PdClient pd;
-  private final ChannelPool channels;
+  private final Function<String, Channel> channels;
   private final Map<Long, Feed> feeds = new HashMap<>();
   private final List<Span> lost = new ArrayList<>();
   private final TreeMap<Long, Map<ByteString, Row>> commits = new TreeMap<>();
@@ -99,6 +101,11 @@ public final class ClusterFollower implements AutoCloseable {
 
   /** Begins to follow, from the first change on. */
   public ClusterFollower(PdClient pd, ChannelPool channels) {
+    this(pd, channels::channel);
+  }
+
+  /** As above, with the channel for each advertised address. */
+  public ClusterFollower(PdClient pd, Function<String, Channel> channels) {
     this.pd = pd;
     this.channels = channels;
     lost.add(new Span(Bytes.EMPTY, Bytes.EMPTY, 0));
@@ -165,8 +172,7 @@ public final class ClusterFollower implements AutoCloseable {
             storeId,
             store -> {
               Feed opened = new Feed();
-              opened.requests =
-                  ChangeDataGrpc.newStub(channels.channel(address)).eventFeedV2(opened);
+              opened.requests = ChangeDataGrpc.newStub(channels.apply(address)).eventFeedV2(opened);
               return opened;
             });
     if (feed.isOver) {

@@ -68,7 +68,7 @@ public final class ListAppendWorkload {
 
   private final Rutile db;
   private final String name;
-  private final Clients clients = new Clients();
+  private final Clients clients;
   private final Queue<Trial> history = new ConcurrentLinkedQueue<>();
   private final Map<CommitMode, AtomicInteger> commits = new HashMap<>();
 
@@ -76,6 +76,11 @@ public final class ListAppendWorkload {
    * @param name of its keys, which must be unused
    */
   public ListAppendWorkload(Rutile db, String name) {
+    this(db, name, new Clients());
+  }
+
+  public ListAppendWorkload(Rutile db, String name, Clients clients) {
+    this.clients = clients;
     this.db = db;
     this.name = name;
     CommitMode.ALL.forEach(mode -> commits.put(mode, new AtomicInteger()));

@@ -12,8 +12,10 @@ import io.rutile.verify.check.RegisterModel;
 import io.rutile.verify.check.RegisterModel.Answer;
 import io.rutile.verify.check.RegisterModel.Call;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
@@ -30,6 +32,12 @@ public final class RegisterWorkload {
 
   private static final long MAX_STEPS = 20_000_000;
 
+  /** A key is replaced by a fresh one after this many calls, which bounds the checker's search. */
+  private static final int CALLS_PER_KEY = 2_000;
+
+  /** An undetermined call counts as this many, because it doubles the search. */
+  private static final int UNDETERMINED_WEIGHT = 700;
+
   /**
    * What came out.
    *
@@ -41,7 +49,8 @@ public final class RegisterWorkload {
 
   private final Connections connections;
   private final String name;
-  private final Clients clients = new Clients();
+  private final Clients clients;
+  private final Map<String, Integer> callsByKey = new ConcurrentHashMap<>();
   private final ConcurrentLinkedQueue<Operation<Call, Answer>> history =
       new ConcurrentLinkedQueue<>();
 
@@ -49,6 +58,11 @@ public final class RegisterWorkload {
    * @param name of its keys: they must be fresh
    */
   public RegisterWorkload(Connections connections, String name) {
+    this(connections, name, new Clients());
+  }
+
+  public RegisterWorkload(Connections connections, String name, Clients clients) {
+    this.clients = clients;
     this.connections = connections;
     this.name = name;
   }
@@ -70,9 +84,12 @@ public final class RegisterWorkload {
   /** Ends the clients, reads every key once more, and judges. */
   public Result end() {
     clients.end();
-    for (int i = 0; i < KEYS; i++) {
-      Client last = new Client(CLIENTS, new SplittableRandom(i));
-      last.call(new Call.Get(Keys.text(Keys.key(name, i))));
+    Client last = new Client(CLIENTS, new SplittableRandom(0));
+    for (String key : callsByKey.keySet()) {
+      Call read = new Call.Get(key);
+      long from = System.nanoTime();
+      Answer answer = Connections.patiently(() -> last.ask(read));
+      history.add(new Operation<>(CLIENTS, read, from, answer, System.nanoTime()));
     }
     List<Operation<Call, Answer>> calls = List.copyOf(history);
     LinearizabilityChecker.Result<Call, Answer> result =
@@ -92,7 +109,7 @@ public final class RegisterWorkload {
     }
 
     void step() throws InterruptedException {
-      String key = Keys.text(Keys.key(name, random.nextInt(KEYS)));
+      String key = nextKey();
       int dice = random.nextInt(100);
       if (dice < 45) {
         call(new Call.Get(key));
@@ -105,6 +122,15 @@ public final class RegisterWorkload {
         call(new Call.CompareAndSwap(key, seen, nextValue()));
       }
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+    }
+
+    private String nextKey() {
+      for (int number = random.nextInt(KEYS); ; number += KEYS) {
+        String key = Keys.text(Keys.key(name, number));
+        if (callsByKey.merge(key, 1, Integer::sum) <= CALLS_PER_KEY) {
+          return key;
+        }
+      }
     }
 
     private String nextValue() {
@@ -122,6 +148,7 @@ public final class RegisterWorkload {
         boolean changes = !(call instanceof Call.Get);
         if (e instanceof UndeterminedException && changes) {
           history.add(new Operation<>(id, call, from, Answer.DONE, Operation.OPEN));
+          callsByKey.merge(call.key(), UNDETERMINED_WEIGHT, Integer::sum);
         } else if (!Clients.bearable(e)) {
           throw e;
         }

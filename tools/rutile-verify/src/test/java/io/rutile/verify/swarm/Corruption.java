@@ -1,0 +1,130 @@
+package io.rutile.verify.swarm;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Corrupts any file of one server, or one block each on several stores, in different regions. A
+ * server must repair itself, or say why it exits and recover by the documented remedy.
+ */
+final class Corruption implements Fault {
+  private final Testbed bed;
+  private final List<Server> victims;
+  private final boolean blocks;
+  private final SplittableRandom random;
+
+  /** The damage that an operator can undo, because the server was not running. */
+  private Optional<FileDamage.Hit> reversible = Optional.empty();
+
+  private boolean needsRestart;
+
+  Corruption(Testbed bed, List<Server> victims, boolean blocks, SplittableRandom random) {
+    this.bed = bed;
+    this.victims = victims;
+    this.blocks = blocks;
+    this.random = random;
+  }
+
+  @Override
+  public void inject() throws IOException {
+    int range = random.nextInt(Testbed.RANGES);
+    Set<Integer> damagedRanges = new HashSet<>();
+    for (Server victim : victims) {
+      Optional<FileDamage.Hit> hit =
+          blocks ? damageBlock(victim, range, damagedRanges) : damageFile(victim);
+      bed.supervisor().note(hit.map(String::valueOf).orElse(victim + " has nothing to corrupt"));
+    }
+    victims.stream()
+        .filter(victim -> !victim.isPd)
+        .forEach(store -> bed.admin().status(store, "POST", "/scrub"));
+    if (random.nextBoolean()) {
+      // The next step then meets a repair that is far advanced.
+      bed.supervisor()
+          .allow(
+              Duration.ofSeconds(20),
+              () ->
+                  victims.stream()
+                      .allMatch(victim -> !victim.isStarted() || bed.admin().isReady(victim)));
+    }
+  }
+
+  /** The middle of a range's cold rows is several blocks away from any other range. */
+  private Optional<FileDamage.Hit> damageBlock(
+      Server store, int firstRange, Set<Integer> damagedRanges) throws IOException {
+    Batches.Shape cold = Workloads.coldRows(bed.plan());
+    for (int i = 0; i < Testbed.RANGES; i++) {
+      int range = (firstRange + i) % Testbed.RANGES;
+      Optional<FileDamage.Hit> hit =
+          damagedRanges.contains(range)
+              ? Optional.empty()
+              : FileDamage.inValue(store.data(), cold.value(range, cold.rows() / 2));
+      if (hit.isPresent()) {
+        damagedRanges.add(range);
+        return hit;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<FileDamage.Hit> damageFile(Server server) throws IOException {
+    FileDamage.Target target = FileDamage.Target.draw(server.data(), random);
+    needsRestart = target.holdsRows() && random.nextBoolean();
+    if (!needsRestart) {
+      server.kill();
+    }
+    Optional<FileDamage.Hit> hit = FileDamage.anywhere(server.data(), target, random);
+    reversible = hit.filter(_ -> !target.holdsRows());
+    AtomicInteger exits = new AtomicInteger();
+    server.exitPolicy =
+        log -> {
+          // As a service manager would: a store that meets corruption while running rebuilds at its
+          // next start.
+          if (exits.getAndIncrement() == 0) {
+            server.start();
+          }
+          return Server.exitReason(log).isPresent();
+        };
+    server.start();
+    return hit;
+  }
+
+  @Override
+  public boolean finish() throws IOException {
+    Server server = victims.getFirst();
+    if (!server.isStarted()) {
+      remedy(server);
+      return false;
+    }
+    if (needsRestart && bed.admin().isReady(server)) {
+      // An open file can hide its corruption until the next start.
+      needsRestart = false;
+      server.kill();
+      server.start();
+    }
+    return !needsRestart;
+  }
+
+  private void remedy(Server server) throws IOException {
+    if (reversible.isPresent()) {
+      bed.supervisor().note("restoring " + reversible.get().file());
+      Files.write(reversible.get().file(), reversible.get().original().toByteArray());
+    } else {
+      long id = bed.admin().idOf(server).orElseThrow();
+      if (bed.admin().pd("DELETE", "store/" + id + "?force", Map.of()).isEmpty()) {
+        return;
+      }
+      bed.supervisor().note("replacing " + server);
+      Files.move(server.data(), server.home.resolve("replaced"));
+    }
+    server.exitPolicy = Server.ExitPolicy.NEVER;
+    server.start();
+  }
+}

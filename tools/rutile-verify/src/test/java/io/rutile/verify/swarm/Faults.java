@@ -1,0 +1,202 @@
+package io.rutile.verify.swarm;
+
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.metapb.Region;
+import io.rutile.verify.process.ChaosProxy;
+import io.rutile.verify.process.Links;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/** Builds the {@link Fault} for one event of a plan. */
+final class Faults {
+  private enum Cut {
+    ISOLATED,
+    DEAF,
+    MUTE,
+    ONE_LINK,
+    ONE_WAY,
+    FROM_PD,
+    SLOW
+  }
+
+  private final Testbed bed;
+  private final List<Server> victims;
+  private final Server victim;
+  private final SplittableRandom random;
+
+  Faults(Testbed bed, List<Server> victims, long choices) {
+    this.bed = bed;
+    this.victims = victims;
+    this.victim = victims.getFirst();
+    this.random = new SplittableRandom(choices);
+  }
+
+  Fault create(Plan.Kind kind, Environment environment) {
+    return switch (kind) {
+      case KILL -> Fault.of(this::kill, this::start);
+      case STOP -> Fault.of(() -> bed.supervisor().stop(victim), this::start);
+      case PAUSE ->
+          Fault.of(
+              () -> victims.forEach(server -> server.setPaused(true)),
+              () -> victims.forEach(server -> server.setPaused(false)));
+      case POWER_CUT -> Fault.of(this::cutPower, this::start);
+      case SLOW_DISK -> slowDisk();
+      case HUNG_DISK -> Fault.of(() -> disk().setFrozen(true), () -> disk().setFrozen(false));
+      case FULL_DISK -> Fault.of(disk()::fill, disk()::makeRoom);
+      case PARTITION -> Fault.of(this::partition, bed.cluster().links::heal);
+      case ADDRESS_SWAP ->
+          Fault.of(this::swapAddresses, () -> victims.forEach(server -> server.resolveTo(server)));
+      case STALLED_CLIENT -> new StalledClient(bed, victim);
+      case SCALE_OUT -> Fault.of(this::scaleOut, () -> {});
+      case SCALE_IN -> scaleIn();
+      case OLD_MEMBER -> Fault.of(this::replaceWhileDown, this::start);
+      case MISSING_MOUNT -> new MissingMount(bed, victim, random);
+      case BAD_BLOCK, CORRUPT_FILE ->
+          new Corruption(bed, victims, kind == Plan.Kind.BAD_BLOCK, random);
+      case UPGRADE -> new RollingUpgrade(bed, victims, environment.launcher(), random);
+    };
+  }
+
+  private LoopDisk disk() {
+    return victim.disk.orElseThrow();
+  }
+
+  private void kill() {
+    victims.forEach(server -> server.signal(true));
+    victims.forEach(Server::kill);
+  }
+
+  private void start() {
+    victims.forEach(Server::start);
+  }
+
+  private void cutPower() throws IOException {
+    kill();
+    for (Server server : victims) {
+      server.disk.orElseThrow().cutPower();
+    }
+  }
+
+  /** The disk hangs again and again, mostly for less than the stall timeout. */
+  private Fault slowDisk() {
+    return new Fault() {
+      @Override
+      public void inject() throws IOException {
+        disk().setFrozen(true);
+      }
+
+      @Override
+      public void tick() throws IOException {
+        disk().setFrozen(random.nextInt(3) > 0);
+      }
+
+      @Override
+      public void heal() throws IOException {
+        disk().setFrozen(false);
+      }
+    };
+  }
+
+  /** Clients still reach every server, so a deposed leader gets requests. */
+  private void partition() throws IOException {
+    Cluster cluster = bed.cluster();
+    Cut cut = Cut.values()[random.nextInt(Cut.values().length)];
+    Links.State state = random.nextBoolean() ? Links.State.CUT : Links.State.STALL;
+    List<Server> others =
+        new ArrayList<>(victim.isPd || cut == Cut.FROM_PD ? cluster.pds : cluster.memberStores());
+    others.remove(victim);
+    Collections.shuffle(others, random);
+    if (cut == Cut.ONE_LINK || cut == Cut.ONE_WAY) {
+      others = others.subList(0, 1);
+    }
+    bed.supervisor()
+        .note(victim + " and " + others + ": " + cut + (cut == Cut.SLOW ? "" : ", " + state));
+    for (Server other : others) {
+      if (cut == Cut.SLOW) {
+        cluster.links.delay(victim.name, other.name, 200);
+        cluster.links.delay(other.name, victim.name, 200);
+        continue;
+      }
+      if (cut != Cut.DEAF) {
+        cluster.links.set(victim.name, other.name, state);
+      }
+      if (cut != Cut.MUTE && cut != Cut.ONE_WAY) {
+        cluster.links.set(other.name, victim.name, state);
+      }
+    }
+  }
+
+  /**
+   * Two pods get each other's IP address. When DNS catches up, connections to the wrong one stay
+   * open.
+   */
+  private void swapAddresses() {
+    victim.resolveTo(victims.getLast());
+    victims.getLast().resolveTo(victim);
+    victims.forEach(server -> server.proxies.forEach(ChaosProxy::dropConnections));
+  }
+
+  private void scaleOut() {
+    victim.member = true;
+    victim.start();
+  }
+
+  private Fault scaleIn() {
+    String path = "store/" + bed.admin().idOf(victim).orElseThrow();
+    return new Fault() {
+      @Override
+      public void inject() {
+        victim.exitPolicy =
+            log ->
+                Server.exitReason(log)
+                    .filter(reason -> reason.matches("(?i).*(tombstone|removed).*"))
+                    .isPresent();
+        bed.admin().pd("DELETE", path, Map.of());
+      }
+
+      @Override
+      public boolean finish() {
+        if (!bed.admin().pd(path).at("/store/state_name").asString("").equals("Tombstone")) {
+          // PD may have been down, or short of stores.
+          bed.admin().pd("DELETE", path, Map.of());
+          return false;
+        }
+        victim.member = false;
+        victim.kill();
+        return true;
+      }
+    };
+  }
+
+  /**
+   * Moves a dead store's replicas away, as PD does after half an hour. It returns with all of them.
+   */
+  private void replaceWhileDown() throws IOException {
+    long id = bed.admin().idOf(victim).orElseThrow();
+    victim.kill();
+    boolean moved =
+        bed.supervisor()
+            .allow(
+                Duration.ofSeconds(10),
+                () -> {
+                  List<RegionInfo> regions = bed.regions();
+                  List<Region> left =
+                      regions.stream()
+                          .map(RegionInfo::region)
+                          .filter(region -> Admin.hasPeer(region, id))
+                          .toList();
+                  for (Region region : left) {
+                    bed.admin().sparesFor(region).stream()
+                        .findFirst()
+                        .ifPresent(spare -> bed.admin().movePeer(region, id, spare));
+                  }
+                  return !regions.isEmpty() && left.isEmpty();
+                });
+    bed.supervisor().note(victim + (moved ? " has lost all its replicas" : " keeps some replicas"));
+  }
+}

@@ -1,0 +1,211 @@
+package io.rutile.verify.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.client.Bytes;
+import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.verify.workload.CommitMode;
+import io.rutile.verify.workload.Keys;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+
+/** The checks of availability and of recovery. Owned by: the test thread. */
+final class Health {
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(20);
+
+  private final Testbed bed;
+  private final Admin admin;
+  private final Supervisor supervisor;
+  private int probes;
+
+  Health(Testbed bed) {
+    this.bed = bed;
+    admin = bed.admin();
+    supervisor = bed.supervisor();
+  }
+
+  /**
+   * Every range must take a write, unless the impaired servers may cost its region or PD the
+   * majority.
+   */
+  void awaitService(Set<Server> impaired) throws IOException {
+    List<Server> pds = bed.cluster().pds;
+    if (2 * pds.stream().filter(impaired::contains).count() > pds.size()) {
+      return;
+    }
+    for (int range = 0; range < Testbed.RANGES; range++) {
+      byte[] key = Keys.key("probe", probes++);
+      byte[] stored = bed.plan().isRaw() ? key : KeyCodec.encode(key);
+      AtomicReference<CompletableFuture<?>> write = new AtomicReference<>(write(key));
+      supervisor.await(
+          "the region of " + Bytes.of(key) + " serves without " + impaired,
+          () -> {
+            if (write.get().isCompletedExceptionally()) {
+              write.set(write(key));
+            }
+            return succeedsSoon(write.get())
+                || bed.regionOf(stored)
+                    .filter(info -> !hasSoundMajority(info.region(), impaired))
+                    .isPresent();
+          });
+    }
+  }
+
+  private static boolean succeedsSoon(CompletableFuture<?> write) {
+    return write
+        .handle((_, failure) -> failure == null)
+        .completeOnTimeout(false, 100, TimeUnit.MILLISECONDS)
+        .join();
+  }
+
+  private CompletableFuture<?> write(byte[] key) {
+    Bytes row = Bytes.of(key);
+    if (bed.plan().isRaw()) {
+      return bed.connections().raw().withTimeout(PROBE_TIMEOUT).putAsync(row, row);
+    }
+    return bed.connections()
+        .db()
+        .beginAsync(new CommitMode(false, true, true).options().withTimeout(PROBE_TIMEOUT))
+        .thenCompose(txn -> {
+          txn.put(row, row);
+          return txn.commitAsync();
+        });
+  }
+
+  /** Learners count against it, because PD may not have heard of a promotion. */
+  private boolean hasSoundMajority(Region region, Set<Server> impaired) {
+    long unsound =
+        region.getPeersList().stream()
+            .filter(peer -> admin.storeOf(peer).map(impaired::contains).orElse(true))
+            .count();
+    long before = count(region, PeerRole.Voter) + count(region, PeerRole.DemotingVoter);
+    long after = count(region, PeerRole.Voter) + count(region, PeerRole.IncomingVoter);
+    return 2 * unsound < Math.min(before, after);
+  }
+
+  private static long count(Region region, PeerRole role) {
+    return region.getPeersList().stream().filter(peer -> peer.getRole() == role).count();
+  }
+
+  /** No region may have been shrunk so that it depends on a store that was already dead. */
+  void checkNoRegionDependsOn(Set<Server> dead) {
+    for (RegionInfo info : bed.regions()) {
+      List<Peer> voters =
+          info.region().getPeersList().stream()
+              .filter(peer -> peer.getRole() != PeerRole.Learner)
+              .toList();
+      List<Server> stores = voters.stream().flatMap(peer -> admin.storeOf(peer).stream()).toList();
+      if (voters.size() < Admin.REPLICAS && !Collections.disjoint(stores, dead)) {
+        throw new AssertionError(
+            "region "
+                + info.region().getId()
+                + " was reduced to "
+                + stores
+                + " while "
+                + dead
+                + " was down");
+      }
+    }
+  }
+
+  /**
+   * Waits until all servers serve, no corruption is known, and every region has all its replicas.
+   */
+  void awaitRecovery(Supervisor.Condition faultsFinished) throws IOException {
+    AtomicReference<Optional<String>> problem = new AtomicReference<>(Optional.empty());
+    boolean recovered =
+        supervisor.allow(
+            Supervisor.PATIENCE,
+            () -> {
+              boolean finished = faultsFinished.holds();
+              problem.set(problem());
+              return finished && problem.get().isEmpty();
+            });
+    if (!recovered) {
+      throw new AssertionError(
+          "the cluster did not recover: " + problem.get().orElse("a fault is not over"));
+    }
+  }
+
+  private Optional<String> problem() {
+    for (Server server : bed.cluster().all()) {
+      if (server.member && !admin.isReady(server)) {
+        return Optional.of(server + " is not ready");
+      }
+    }
+    List<Long> ids =
+        bed.cluster().memberStores().stream().flatMap(store -> admin.idOf(store).stream()).toList();
+    List<RegionInfo> regions = bed.regions();
+    if (regions.isEmpty() || ids.size() < bed.cluster().memberStores().size()) {
+      return Optional.of("PD does not list the regions and stores");
+    }
+    for (RegionInfo info : regions) {
+      Region region = info.region();
+      if (info.leader() == null
+          || !info.pendingPeers().isEmpty()
+          || count(region, PeerRole.Voter) != Admin.REPLICAS
+          || region.getPeersCount() != Admin.REPLICAS
+          || !region.getPeersList().stream().allMatch(peer -> ids.contains(peer.getStoreId()))) {
+        return Optional.of("not fully replicated: " + info.toString().replaceAll("\\s+", " "));
+      }
+    }
+    return bed.cluster().memberStores().stream()
+        .filter(store ->
+            !admin.status(store, "GET", "/metrics").orElse("").contains("\nrutile_corruptions 0"))
+        .findFirst()
+        .map(store -> store + " reports corruption");
+  }
+
+  /**
+   * Returns whether all stores verified their files and compared their regions, and the cluster is
+   * still whole.
+   */
+  boolean scrub() throws IOException {
+    long startMillis = System.currentTimeMillis();
+    List<Server> stores = bed.cluster().memberStores();
+    stores.forEach(store -> admin.status(store, "POST", "/scrub"));
+    long compared = 0;
+    for (Server store : stores) {
+      supervisor.await(
+          store + " has finished its scrub",
+          () -> !scrubStatus(store).path("running").asBoolean(false));
+      JsonNode status = scrubStatus(store);
+      if (status.path("finished_millis").asLong(0) < startMillis) {
+        return false;
+      }
+      compared += status.path("regions").asLong(0);
+    }
+    return compared >= bed.regions().size() && problem().isEmpty();
+  }
+
+  private JsonNode scrubStatus(Server store) {
+    return Admin.json(admin.status(store, "GET", "/scrub"));
+  }
+
+  /** A repair would otherwise hide that a server has corrupted its own data. */
+  void checkLogs(Set<Server> corrupted) throws IOException {
+    for (Server server : bed.cluster().all()) {
+      Pattern alarm =
+          Pattern.compile(
+              corrupted.contains(server)
+                  ? "replicas differ"
+                  : "replicas differ|corruption confirmed|starting the store empty|rebuilding the PD member");
+      assertThat(server.logFrom(0).lines().filter(alarm.asPredicate()).limit(3))
+          .as("the log of %s", server)
+          .isEmpty();
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package io.rutile.verify.swarm;
+
+import static io.rutile.verify.workload.Connections.patiently;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.cli.Main;
+import io.rutile.client.Bytes;
+import io.rutile.client.Range;
+import io.rutile.verify.server.OneNode;
+import io.rutile.verify.workload.Connections;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+
+/**
+ * Takes a backup before the faults and logs all changes during them. A restore of both must equal
+ * the cluster.
+ */
+final class LogBackup implements Workload {
+  private static final Pattern TIMESTAMP = Pattern.compile("\\((\\d{17,})\\)");
+
+  private final Testbed bed;
+  private final String pd;
+  private final String full;
+  private final String log;
+
+  LogBackup(Testbed bed) {
+    this.bed = bed;
+    pd = "--pd=" + String.join(",", bed.cluster().pdEndpoints());
+    full = bed.directory().resolve("backup").toString();
+    log = bed.directory().resolve("log-backup").toString();
+    rutile("log-backup", "start", log, pd);
+    rutile("backup", full, pd);
+  }
+
+  /** The checkpoint. */
+  @Override
+  public long progress() {
+    Matcher checkpoint = TIMESTAMP.matcher(rutile("log-backup", "status", pd));
+    return checkpoint.find() ? Long.parseLong(checkpoint.group(1)) : 0;
+  }
+
+  @Override
+  public void verify() throws IOException {
+    long now = patiently(bed.connections().db()::timestamp);
+    Awaitility.await()
+        .dontCatchUncaughtExceptions()
+        .forever()
+        .pollInterval(Duration.ofSeconds(1))
+        .until(() -> progress() >= now);
+    try (OneNode target = OneNode.start(bed.directory().resolve("restored"), Map.of());
+        Connections restored = new Connections(target.pd.clientUrl())) {
+      rutile(
+          "restore", full, "--log=" + log, "--pd=" + target.pd.clientUrl().replace("http://", ""));
+      Testbed.assertSameRows(
+          "the restored cluster", contents(restored, now), contents(bed.connections(), now));
+    }
+  }
+
+  private static Map<Bytes, Bytes> contents(Connections cluster, long timestamp) {
+    return Testbed.toMap(
+        patiently(() -> cluster.db().snapshot(timestamp).scan(Range.all()).toList()));
+  }
+
+  /** Returns a command's output. Repeating a command resumes it, if PD was too slow for it. */
+  private static String rutile(String... words) {
+    for (int attempt = 1; ; attempt++) {
+      StringWriter output = new StringWriter();
+      PrintWriter writer = new PrintWriter(output);
+      if (Main.commandLine().setOut(writer).setErr(writer).execute(words) == 0) {
+        return output.toString();
+      }
+      assertThat(output.toString())
+          .as("rutile %s", List.of(words))
+          .containsAnyOf("no leader among PD members", "DEADLINE_EXCEEDED");
+      assertThat(attempt).as("attempts that ended with %s", output).isLessThan(10);
+    }
+  }
+}

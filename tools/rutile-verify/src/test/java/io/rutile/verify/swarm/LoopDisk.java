@@ -1,0 +1,166 @@
+package io.rutile.verify.swarm;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.SymbolLookup;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * An ext4 file system on a loop device, which can lose power, hang and fill up. Needs root.
+ * Thread-safe.
+ */
+final class LoopDisk implements AutoCloseable {
+  private static final long EXT4_IOC_SHUTDOWN = 0x8004587dL;
+  private static final int EXT4_GOING_FLAGS_NOLOGFLUSH = 2;
+
+  private final Path mountPoint;
+  private final Path image;
+  private boolean mounted;
+  private boolean frozen;
+
+  LoopDisk(Path mountPoint) throws IOException {
+    this.mountPoint = Files.createDirectories(mountPoint);
+    this.image = Path.of(mountPoint + ".img");
+    run("truncate", "-s", "8G", image);
+    run(
+        "mkfs.ext4",
+        "-q",
+        "-m",
+        "0",
+        "-N",
+        "20000",
+        "-J",
+        "size=16",
+        "-E",
+        "lazy_itable_init=1,lazy_journal_init=1",
+        image);
+    mount();
+  }
+
+  /** Why this machine has no loop disks, if so. */
+  static Optional<String> unavailable(Path scratch) {
+    try (LoopDisk _ = new LoopDisk(scratch)) {
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(e.getMessage());
+    }
+  }
+
+  private void mount() throws IOException {
+    run("mount", "-o", "loop,noinit_itable", image, mountPoint);
+    mounted = true;
+  }
+
+  /** Guards the operations that would otherwise hit the machine's own disk. */
+  private Path ownFileSystem() throws IOException {
+    if (!mounted
+        || Files.getAttribute(mountPoint, "unix:dev")
+            .equals(Files.getAttribute(mountPoint.getParent(), "unix:dev"))) {
+      throw new IOException(mountPoint + " is not mounted");
+    }
+    return mountPoint;
+  }
+
+  /**
+   * Drops all that was not synced. The server must be dead; its writes are still in the page cache.
+   */
+  synchronized void cutPower() throws IOException {
+    shutDown(ownFileSystem());
+    unmount();
+    mount();
+  }
+
+  @SuppressWarnings("restricted")
+  private static void shutDown(Path directory) throws IOException {
+    Linker linker = Linker.nativeLinker();
+    SymbolLookup libc = linker.defaultLookup();
+    ValueLayout integer = ValueLayout.JAVA_INT;
+    Linker.Option variadic = Linker.Option.firstVariadicArg(2);
+    MethodHandle open =
+        linker.downcallHandle(
+            libc.findOrThrow("open"),
+            FunctionDescriptor.of(integer, ValueLayout.ADDRESS, integer),
+            variadic);
+    MethodHandle ioctl =
+        linker.downcallHandle(
+            libc.findOrThrow("ioctl"),
+            FunctionDescriptor.of(integer, integer, ValueLayout.JAVA_LONG, ValueLayout.ADDRESS),
+            variadic);
+    MethodHandle close =
+        linker.downcallHandle(libc.findOrThrow("close"), FunctionDescriptor.ofVoid(integer));
+    int result;
+    try (Arena arena = Arena.ofConfined()) {
+      int descriptor = (int) open.invokeExact(arena.allocateFrom(directory.toString()), 0);
+      result =
+          (int)
+              ioctl.invokeExact(
+                  descriptor,
+                  EXT4_IOC_SHUTDOWN,
+                  arena.allocateFrom(ValueLayout.JAVA_INT, EXT4_GOING_FLAGS_NOLOGFLUSH));
+      close.invokeExact(descriptor);
+    } catch (Throwable e) {
+      throw new IOException(e);
+    }
+    if (result != 0) {
+      throw new IOException("failed to shut down the file system at " + directory);
+    }
+  }
+
+  /** Writes to a frozen disk block, and not even SIGKILL ends the writer. */
+  synchronized void setFrozen(boolean freeze) throws IOException {
+    if (frozen != freeze) {
+      run("fsfreeze", freeze ? "-f" : "-u", ownFileSystem());
+      frozen = freeze;
+    }
+  }
+
+  synchronized void fill() throws IOException {
+    try {
+      run("fallocate", "-l", "8G", ownFileSystem().resolve("ballast"));
+    } catch (IOException e) {
+      // ext4 keeps the blocks that it allocated before it ran out.
+      if (!e.getMessage().contains("No space left")) {
+        throw e;
+      }
+    }
+  }
+
+  synchronized void makeRoom() throws IOException {
+    Files.delete(mountPoint.resolve("ballast"));
+  }
+
+  private void unmount() throws IOException {
+    run("umount", mountPoint);
+    mounted = false;
+  }
+
+  /** Releases the loop device, and keeps the image. */
+  @Override
+  public synchronized void close() throws IOException {
+    if (mounted) {
+      setFrozen(false);
+      unmount();
+    }
+  }
+
+  private static void run(Object... words) throws IOException {
+    ProcessBuilder command =
+        new ProcessBuilder(Stream.of(words).map(String::valueOf).toList())
+            .redirectErrorStream(true);
+    command.environment().put("LC_ALL", "C");
+    Process process = command.start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    if (process.onExit().join().exitValue() != 0) {
+      throw new IOException(command.command() + " failed: " + output.strip());
+    }
+  }
+}

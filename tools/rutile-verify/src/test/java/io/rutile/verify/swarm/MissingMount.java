@@ -1,0 +1,91 @@
+package io.rutile.verify.swarm;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.file.Directories;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/**
+ * A store starts while one of its directories is not mounted. The mount point is empty, or holds
+ * the Raft log as it was before it moved to its own disk. The store must refuse to start, and run
+ * again once the directory is back.
+ */
+final class MissingMount implements Fault {
+  private final Testbed bed;
+  private final Server store;
+  private final boolean oldCopy;
+  private final Path mountPoint;
+  private final Path underneath;
+  private final Path unmounted;
+  private boolean mounted = true;
+
+  MissingMount(Testbed bed, Server store, SplittableRandom random) {
+    this.bed = bed;
+    this.store = store;
+    oldCopy = random.nextBoolean();
+    mountPoint = store.data().resolve(oldCopy || random.nextBoolean() ? "raft-engine" : "db");
+    underneath = store.home.resolve("underneath");
+    unmounted = store.home.resolve("unmounted");
+  }
+
+  @Override
+  public void prepare() throws IOException {
+    Files.createDirectory(underneath);
+    if (!oldCopy) {
+      return;
+    }
+    bed.supervisor().stop(store);
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(mountPoint)) {
+      for (Path file : files) {
+        Files.copy(file, underneath.resolve(file.getFileName()));
+      }
+    }
+    store.start();
+    bed.supervisor().await(store + " serves", () -> bed.admin().isReady(store));
+    // The fault model excludes a copy from a store's last generation.
+    Set<String> generations = new HashSet<>();
+    bed.supervisor()
+        .await(
+            "the copy is out of date",
+            () -> {
+              generations.add(Files.readString(store.data().resolve("generation"), ISO_8859_1));
+              return generations.size() > 2;
+            });
+  }
+
+  @Override
+  public void inject() throws IOException {
+    store.kill();
+    Files.move(mountPoint, unmounted);
+    Files.move(underneath, mountPoint);
+    mounted = false;
+    bed.supervisor().note(mountPoint + (oldCopy ? " is an old copy" : " is empty"));
+    store.exitPolicy = log -> Server.exitReason(log).isPresent();
+    store.start();
+  }
+
+  /** The store may need PD to decide, so the directory returns only after the other faults. */
+  @Override
+  public boolean finish() throws IOException {
+    if (!mounted) {
+      assertThat(bed.admin().isReady(store))
+          .as("%s serves without %s", store, mountPoint)
+          .isFalse();
+      if (!store.isStarted()) {
+        Directories.delete(mountPoint);
+        Files.move(unmounted, mountPoint);
+        mounted = true;
+        store.exitPolicy = Server.ExitPolicy.NEVER;
+        store.start();
+      }
+    }
+    return mounted;
+  }
+}

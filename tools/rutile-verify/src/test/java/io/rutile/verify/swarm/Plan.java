@@ -1,0 +1,120 @@
+package io.rutile.verify.swarm;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Everything that a seed decides. It does not depend on the machine, but the timing of a run does.
+ *
+ * @param rounds the cluster recovers completely after each
+ */
+record Plan(
+    long seed,
+    int stores,
+    int pds,
+    Set<Setting> settings,
+    Set<Load> loads,
+    List<List<Step>> rounds) {
+  enum Load {
+    REGISTERS,
+    RAW_BATCHES,
+    RANGE_DELETION,
+    STALE_ROUTES,
+    BANK,
+    LIST_APPEND,
+    ONE_PHASE,
+    LONG_VALUES,
+    LARGE_TRANSACTIONS,
+    INGEST,
+    GC,
+    CDC,
+    LOG_BACKUP,
+    REGION_CHURN;
+
+    boolean isRaw() {
+      return EnumSet.range(REGISTERS, STALE_ROUTES).contains(this);
+    }
+
+    boolean isTransactional() {
+      return EnumSet.range(BANK, INGEST).contains(this);
+    }
+  }
+
+  enum Kind {
+    KILL,
+    STOP,
+    PAUSE,
+    POWER_CUT,
+    SLOW_DISK,
+    HUNG_DISK,
+    FULL_DISK,
+    PARTITION,
+    ADDRESS_SWAP,
+    STALLED_CLIENT,
+    SCALE_OUT,
+    SCALE_IN,
+    OLD_MEMBER,
+    MISSING_MOUNT,
+    BAD_BLOCK,
+    CORRUPT_FILE,
+    UPGRADE;
+
+    boolean needsLoopDisk() {
+      return EnumSet.range(POWER_CUT, FULL_DISK).contains(this);
+    }
+
+    boolean corrupts() {
+      return this == BAD_BLOCK || this == CORRUPT_FILE;
+    }
+  }
+
+  /**
+   * @param stores the stores that it hits
+   * @param pds the PD members that it hits, counted from the leader at the start of the round
+   * @param choices seeds its details
+   */
+  record Event(Kind kind, List<Integer> stores, List<Integer> pds, long choices) {
+    @Override
+    public String toString() {
+      return kind
+          + (stores.isEmpty() ? "" : " stores" + stores)
+          + (pds.isEmpty() ? "" : " pd" + pds);
+    }
+  }
+
+  /**
+   * Injects or heals a fault.
+   *
+   * @param loadMillis how long the clients then run at full speed; with 0, the next step follows at
+   *     once
+   */
+  record Step(Event event, boolean injects, int loadMillis) {
+    @Override
+    public String toString() {
+      return (injects ? "+" : "-") + event;
+    }
+  }
+
+  Stream<Event> events() {
+    return rounds.stream().flatMap(List::stream).filter(Step::injects).map(Step::event);
+  }
+
+  boolean has(Kind kind) {
+    return events().anyMatch(event -> event.kind() == kind);
+  }
+
+  /** Whether the harness's own keys are raw, so that a raw run writes to one CF only. */
+  boolean isRaw() {
+    return loads.stream().anyMatch(Load::isRaw);
+  }
+
+  @Override
+  public String toString() {
+    return "seed %d: %d stores, %d PD\n  settings %s\n  workloads %s"
+            .formatted(seed, stores, pds, settings, loads)
+        + rounds.stream().map(round -> "\n  round " + round).collect(Collectors.joining());
+  }
+}

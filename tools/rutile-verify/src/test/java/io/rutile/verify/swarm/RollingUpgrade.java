@@ -1,0 +1,79 @@
+package io.rutile.verify.swarm;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
+/**
+ * Upgrades PD and some stores, leaves the versions mixed during the round, and then upgrades the
+ * rest. Half of the servers are killed, so that the new release replays the old one's Raft log and
+ * WAL.
+ */
+final class RollingUpgrade implements Fault {
+  /** An ingest during a flush can end a store of 0.3.1, whatever the other servers run. */
+  private static final String KNOWN_CRASH = "Inconsistent memtable state";
+
+  private final Testbed bed;
+  private final Deque<Server> stores;
+  private final Optional<Path> launcher;
+  private final SplittableRandom random;
+  private Server latest;
+
+  RollingUpgrade(
+      Testbed bed, List<Server> stores, Optional<Path> launcher, SplittableRandom random) {
+    this.bed = bed;
+    this.stores = new ArrayDeque<>(stores);
+    this.launcher = launcher;
+    this.random = random;
+    this.latest = stores.getFirst();
+  }
+
+  static void excuseKnownCrash(Server old) {
+    old.exitPolicy =
+        log -> {
+          old.start();
+          return log.contains(KNOWN_CRASH);
+        };
+  }
+
+  @Override
+  public void inject() throws IOException {
+    for (Server pd : bed.cluster().pds) {
+      upgrade(pd);
+      bed.supervisor().await(pd + " serves", () -> bed.admin().isReady(pd));
+    }
+    for (int left = random.nextInt(1, stores.size()); left > 0; left--) {
+      upgrade(stores.remove());
+      // A store that is cut off from PD cannot start yet.
+      if (!bed.supervisor().allow(Duration.ofSeconds(15), () -> bed.admin().isReady(latest))) {
+        break;
+      }
+    }
+  }
+
+  @Override
+  public boolean finish() throws IOException {
+    if (!stores.isEmpty() && bed.admin().isReady(latest)) {
+      upgrade(stores.remove());
+    }
+    return stores.isEmpty();
+  }
+
+  private void upgrade(Server server) throws IOException {
+    bed.supervisor().note("upgrading " + server);
+    if (random.nextBoolean()) {
+      server.kill();
+    } else {
+      bed.supervisor().stop(server);
+    }
+    server.launcher = launcher;
+    server.exitPolicy = Server.ExitPolicy.NEVER;
+    server.start();
+    latest = server;
+  }
+}

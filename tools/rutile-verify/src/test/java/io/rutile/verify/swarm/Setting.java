@@ -1,0 +1,117 @@
+package io.rutile.verify.swarm;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** A departure from the stores' defaults. Each seed draws a subset. */
+enum Setting {
+  TINY_MEMTABLES(
+      60,
+      """
+      rocksdb.defaultcf.write-buffer-size = "512KB"
+      rocksdb.defaultcf.target-file-size-base = "256KB"
+      rocksdb.writecf.write-buffer-size = "256KB"
+      rocksdb.writecf.target-file-size-base = "256KB"
+      rocksdb.lockcf.write-buffer-size = "512KB"
+      """),
+  TINY_REGIONS(
+      40,
+      """
+      coprocessor.region-split-size = "512KB"
+      raftstore.split-region-check-tick-interval = "1s"
+      """),
+  TINY_LOGS(
+      50,
+      """
+      raft-engine.target-file-size = "256KB"
+      raft-engine.purge-threshold = "4MB"
+      raftstore.raft-log-gc-tick-interval = "500ms"
+      raftstore.raft-log-gc-threshold = 10
+      raftstore.raft-log-gc-count-limit = 100
+      """),
+  THROTTLED_FLUSHES(40, "rocksdb.rate-bytes-per-sec = \"512KB\""),
+  SMALL_HEAP(30, ""),
+  MANY_CORES(25, ""),
+  ENCRYPTION(
+      30,
+      """
+      security.encryption.data-encryption-method = "aes256-ctr"
+      security.encryption.master-key.type = "file"
+      security.encryption.master-key.path = "MASTER_KEY"
+      """),
+  BLOB_FILES(
+      30,
+      """
+      rocksdb.titan.enabled = true
+      rocksdb.defaultcf.titan.min-blob-size = "1KB"
+      """),
+  /** On in production, but the short Raft ticks would turn it off. */
+  STORE_LIVENESS(70, "raftstore.store-liveness-timeout = \"1s\""),
+  NO_BLOCK_READER("rocksdb.enable-block-reader = false"),
+  NO_ROW_CACHE("rocksdb.enable-row-cache = false"),
+  NO_DEAD_RANGE_INDEX("rocksdb.enable-dead-range-index = false"),
+  NO_LOCK_INDEX("rocksdb.enable-lock-index = false"),
+  NO_WRITE_STAGING("rocksdb.enable-write-staging = false"),
+  NO_COMPACTION_FILTER("gc.enable-compaction-filter = false"),
+  NO_PIPELINED_LOCKS("pessimistic-txn.pipelined = false"),
+  NO_IN_MEMORY_LOCKS("pessimistic-txn.in-memory = false"),
+  NO_LOG_RECYCLING("raft-engine.enable-log-recycle = false"),
+  NO_LOG_COMPRESSION("raft-engine.batch-compression-threshold = \"0KB\""),
+  NO_LOG_WRITER("raftstore.store-io-pool-size = 0"),
+  NO_EARLY_APPLY("raftstore.max-apply-unpersisted-log-limit = 0"),
+  NO_COMMAND_BATCHING("raftstore.cmd-batch = false"),
+  NO_HIBERNATION("raftstore.hibernate-regions = false"),
+  NO_PACING("storage.background-min-bytes-per-sec = \"0KB\"");
+
+  /** Short timers, so that a minute sees what takes an hour in production. */
+  private static final String ALWAYS =
+      """
+      storage.reserve-space = "0MB"
+      storage.block-cache.capacity = "8MB"
+      raftstore.capacity = "100GB"
+      raftstore.raft-base-tick-interval = "100ms"
+      raftstore.raft-store-max-leader-lease = "900ms"
+      raftstore.pd-heartbeat-tick-interval = "2s"
+      raftstore.pd-store-heartbeat-tick-interval = "1s"
+      raftstore.warm-up-duration = "1s"
+      raftstore.peer-stale-state-check-interval = "10s"
+      raftstore.max-leader-missing-duration = "30s"
+      server.graceful-shutdown-timeout = "3s"
+      resolved-ts.advance-ts-interval = "1s"
+      log-backup.max-flush-interval = "2s"
+      log-backup.min-ts-interval = "500ms"
+      """;
+
+  /** The share of seeds that draw it. */
+  final int percent;
+
+  private final String toml;
+
+  Setting(String toml) {
+    this(25, toml);
+  }
+
+  Setting(int percent, String toml) {
+    this.percent = percent;
+    this.toml = toml;
+  }
+
+  static String storeConfig(Set<Setting> drawn, Path masterKey) {
+    return ALWAYS
+        + drawn.stream()
+            .map(setting -> setting.toml + "\n")
+            .collect(Collectors.joining())
+            .replace("MASTER_KEY", masterKey.toString());
+  }
+
+  static Map<String, String> environment(Set<Setting> drawn) {
+    return Map.of(
+        "RUTILE_HEAP",
+        drawn.contains(SMALL_HEAP) ? "160m" : "384m",
+        "RUTILE_JAVA_OPTS",
+        "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount="
+            + (drawn.contains(MANY_CORES) ? 32 : 2));
+  }
+}

@@ -1,0 +1,2 @@
+/** Swarm testing: random settings, workloads and overlapping faults on real processes. */
+package io.rutile.verify.swarm;
