@@ -3,7 +3,6 @@ package io.rutile.verify.process;
 import io.rutile.base.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -287,10 +286,6 @@ public final class ClusterProcesses implements AutoCloseable {
     links.set(stores.get(from).name, stores.get(to).name, state);
   }
 
-  public void delay(int from, int to, long millis) {
-    links.delay(stores.get(from).name, stores.get(to).name, millis);
-  }
-
   /** The link from a store to PD's first member. */
   public void linkToPd(int from, Links.State state) {
     links.set(stores.get(from).name, PD, state);
@@ -298,19 +293,6 @@ public final class ClusterProcesses implements AutoCloseable {
 
   public void healLinks() {
     links.heal();
-  }
-
-  /** Tells PD that the store leaves for good, or comes back when it has not left yet. */
-  public void deleteStore(long storeId) {
-    try {
-      HttpResponse<String> answer =
-          http.fetch("DELETE", pdEndpoint(), "/pd/api/v1/store/" + storeId);
-      if (answer.statusCode() != 200) {
-        throw new IllegalStateException("PD does not let go of the store: " + answer.body());
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   // What a test sees of it.

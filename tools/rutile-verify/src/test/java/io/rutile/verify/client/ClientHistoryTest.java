@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -95,9 +96,7 @@ class ClientHistoryTest {
         history.awaitProgress();
         for (ClusterFault fault : faults) {
           String key = RecordedTxn.KEYS.get(random.nextInt(RecordedTxn.KEYS.size()));
-          int victim =
-              Connections.patiently(
-                  () -> ClientFaultTest.leader(cluster, connections, encoded(key)));
+          int victim = Connections.patiently(() -> leader(cluster, connections, encoded(key)));
           System.out.println(
               "RESULT client history fault " + fault + ", leader on store " + victim);
           fault.inject(cluster, victim, history::awaitProgress);
@@ -108,6 +107,15 @@ class ClientHistoryTest {
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError("replay with -Drutile.seed=" + seed + "; logs in " + directory, e);
     }
+  }
+
+  private static int leader(ClusterProcesses cluster, Connections connections, byte[] key) {
+    cluster.await("a leader", () -> connections.leaderStoreOf(key).isPresent());
+    long storeId = connections.leaderStoreOf(key).orElseThrow();
+    return IntStream.range(0, STORES)
+        .filter(store -> connections.storeAt(cluster.address(store)) == storeId)
+        .findFirst()
+        .orElseThrow();
   }
 
   private static byte[] encoded(String key) {

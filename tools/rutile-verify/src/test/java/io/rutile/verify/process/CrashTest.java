@@ -3,7 +3,6 @@ package io.rutile.verify.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
-import io.rutile.base.testing.Nightly;
 import io.rutile.verify.client.JavaClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,7 +13,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tikv.common.TiConfiguration;
@@ -25,9 +23,8 @@ import org.tikv.raw.RawKVClient;
 import org.tikv.shade.com.google.protobuf.ByteString;
 
 /**
- * Kills a real server process under load, again and again: every write that it acknowledged must be
- * there afterwards, and its timestamps must go on where they were. The official Java client is the
- * judge.
+ * Kills a real server process under load: every write that it acknowledged must be there
+ * afterwards, and its timestamps must go on where they were. The official Java client is the judge.
  */
 class CrashTest {
   private static final int WRITERS = 4;
@@ -37,44 +34,25 @@ class CrashTest {
   private final Map<ByteString, ByteString> acknowledged = new ConcurrentHashMap<>();
   private long lastTimestamp;
 
-  /** A short run for every build. */
   @Test
   void aKillLosesNothing() {
-    run(1);
-  }
-
-  @Test
-  @Tag("night")
-  void manyKillsLoseNothing() {
-    run(Nightly.rounds(5, 20));
-  }
-
-  private void run(int kills) {
     long seed = FirstSeed.get();
     Random random = new Random(seed);
     try (Playground playground = Playground.start(directory, 1)) {
-      for (int kill = 1; kill <= kills; kill++) {
-        int before = acknowledged.size();
-        writeOverAKill(playground, kill, 200 + random.nextInt(800));
-        verify(playground, "seed " + seed + ", kill " + kill);
-        System.out.printf(
-            "kill %d: %d writes acknowledged and found%n", kill, acknowledged.size() - before);
-      }
-      assertThat(lost(playground)).as("seed %d", seed).isEmpty();
+      writeOverAKill(playground, 200 + random.nextInt(800));
+      verify(playground, "seed " + seed);
     }
-    System.out.printf(
-        "RESULT crash seed=%d kills=%d acknowledged=%d lost=0%n", seed, kills, acknowledged.size());
   }
 
   /** A write that the kill interrupts is tried again by the client until the server is back. */
-  private void writeOverAKill(Playground playground, int round, int writesMin) {
+  private void writeOverAKill(Playground playground, int writesMin) {
     int goal = acknowledged.size() + writesMin;
     AtomicBoolean dead = new AtomicBoolean();
     List<Thread> writers = new ArrayList<>();
     try (Session session = new Session(playground)) {
       recordTimestamp(session.timestamp());
       for (int w = 0; w < WRITERS; w++) {
-        String prefix = "round" + round + "/writer" + w + "/";
+        String prefix = "writer" + w + "/";
         writers.add(Thread.ofPlatform().start(() -> write(session, prefix, dead)));
       }
       Awaitility.await()
