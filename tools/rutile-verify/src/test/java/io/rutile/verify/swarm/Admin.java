@@ -41,6 +41,13 @@ final class Admin implements AutoCloseable {
 
   /** The body of a successful response. */
   private Optional<String> send(int port, String method, String path, String body) {
+    return exchange(port, method, path, body)
+        .filter(response -> response.statusCode() / 100 == 2)
+        .map(HttpResponse::body);
+  }
+
+  private Optional<HttpResponse<String>> exchange(
+      int port, String method, String path, String body) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
             .method(method, HttpRequest.BodyPublishers.ofString(body))
@@ -49,9 +56,7 @@ final class Admin implements AutoCloseable {
     return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
         .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .handle((response, _) -> Optional.ofNullable(response))
-        .join()
-        .filter(response -> response.statusCode() / 100 == 2)
-        .map(HttpResponse::body);
+        .join();
   }
 
   Optional<String> status(Server store, String method, String path) {
@@ -109,8 +114,22 @@ final class Admin implements AutoCloseable {
   }
 
   boolean isReady(Server server) {
-    return server.isAlive()
-        && (server.isPd ? isVotingMember(server) : status(server, "GET", "/ready").isPresent());
+    return server.isAlive() && (server.isPd ? isVotingMember(server) : isServing(server));
+  }
+
+  /** Full readiness can take minutes on a store that has returned with removed replicas. */
+  private boolean isServing(Server store) {
+    JsonNode checks =
+        json(
+            exchange(store.secondPort, "GET", "/ready?verbose", "")
+                .map(HttpResponse::body)
+                .filter(body -> body.startsWith("{")));
+    return checks.path("store_serving").asBoolean(false)
+        && checks.path("store_healthy").asBoolean(true);
+  }
+
+  boolean isIntact(Server store) {
+    return status(store, "GET", "/metrics").orElse("").contains("\nrutile_corruptions 0");
   }
 
   /** A linearizable read shows that the member has caught up. */

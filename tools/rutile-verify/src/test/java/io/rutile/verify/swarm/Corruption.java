@@ -16,6 +16,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * server must repair itself, or say why it exits and recover by the documented remedy.
  */
 final class Corruption implements Fault {
+  /** The automatic repair gets at least five seconds before the operator steps in. */
+  private static final int POLLS_BEFORE_COMMAND = 25;
+
   private final Testbed bed;
   private final List<Server> victims;
   private final boolean blocks;
@@ -25,6 +28,7 @@ final class Corruption implements Fault {
   private Optional<FileDamage.Hit> reversible = Optional.empty();
 
   private boolean needsRestart;
+  private int pollsWithTwoCorrupt;
 
   Corruption(Testbed bed, List<Server> victims, boolean blocks, SplittableRandom random) {
     this.bed = bed;
@@ -98,6 +102,19 @@ final class Corruption implements Fault {
 
   @Override
   public boolean finish() throws IOException {
+    if (victims.size() > 1
+        && victims.stream().noneMatch(bed.admin()::isIntact)
+        && ++pollsWithTwoCorrupt % POLLS_BEFORE_COMMAND == 0) {
+      Server chosen = victims.get(random.nextInt(victims.size()));
+      bed.supervisor().note("giving up the corrupt replicas of " + chosen);
+      bed.admin()
+          .addOperator(
+              Map.of(
+                  "name",
+                  "remove-damaged-peers",
+                  "store_id",
+                  bed.admin().idOf(chosen).orElseThrow()));
+    }
     Server server = victims.getFirst();
     if (!server.isStarted()) {
       remedy(server);

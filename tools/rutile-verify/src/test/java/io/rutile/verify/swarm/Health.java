@@ -163,8 +163,7 @@ final class Health {
       }
     }
     return bed.cluster().memberStores().stream()
-        .filter(store ->
-            !admin.status(store, "GET", "/metrics").orElse("").contains("\nrutile_corruptions 0"))
+        .filter(store -> !admin.isIntact(store))
         .findFirst()
         .map(store -> store + " reports corruption");
   }

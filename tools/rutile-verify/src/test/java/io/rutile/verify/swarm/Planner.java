@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * files, and only with one fault.
  */
 final class Planner {
-  private static final int ROUNDS = 3;
+
   private static final int MIN_STORES = 3;
   private static final int MAX_STORES = 5;
 
@@ -83,14 +83,14 @@ final class Planner {
 
   private List<List<Plan.Step>> rounds() {
     List<List<Plan.Step>> rounds = new ArrayList<>();
-    for (int round = 0; round < ROUNDS; round++) {
+    int count = pick(List.of(1, 2, 2, 3));
+    for (int round = 0; round < count; round++) {
       free.clear();
       free.addAll(members);
       Collections.shuffle(free, random);
       pdFree = true;
       rounds.add(
-          overlap(
-              round == 0 && chance(20) ? upgrade() : faults(round == ROUNDS - 1 && chance(65))));
+          overlap(round == 0 && chance(20) ? upgrade() : faults(round == count - 1 && chance(65))));
     }
     return rounds;
   }
