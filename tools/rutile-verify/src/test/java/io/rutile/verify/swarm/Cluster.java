@@ -147,9 +147,9 @@ final class Cluster implements AutoCloseable {
     for (Server server : all()) {
       try (LoopDisk disk = server.disk.orElse(null)) {
         if (disk != null) {
-          disk.setFrozen(false);
+          disk.release();
         }
-        server.kill();
+        server.close();
       } catch (IOException e) {
         failures.add(e);
       }

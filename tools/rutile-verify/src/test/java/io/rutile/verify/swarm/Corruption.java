@@ -46,18 +46,20 @@ final class Corruption implements Fault {
           blocks ? damageBlock(victim, range, damagedRanges) : damageFile(victim);
       bed.supervisor().note(hit.map(String::valueOf).orElse(victim + " has nothing to corrupt"));
     }
-    victims.stream()
-        .filter(victim -> !victim.isPd)
-        .forEach(store -> bed.admin().status(store, "POST", "/scrub"));
+    List<Server> stores = victims.stream().filter(victim -> !victim.isPd).toList();
+    stores.forEach(store -> bed.admin().status(store, "POST", "/scrub"));
+    bed.supervisor()
+        .allow(Duration.ofSeconds(3), () -> stores.stream().noneMatch(bed.admin()::isIntact));
     if (random.nextBoolean()) {
       // The next step then meets a repair that is far advanced.
       bed.supervisor()
-          .allow(
-              Duration.ofSeconds(20),
-              () ->
-                  victims.stream()
-                      .allMatch(victim -> !victim.isStarted() || bed.admin().isReady(victim)));
+          .allow(Duration.ofSeconds(20), () -> victims.stream().allMatch(this::hasSettled));
     }
+  }
+
+  private boolean hasSettled(Server server) {
+    return !server.isStarted()
+        || (bed.admin().isReady(server) && (server.isPd || bed.admin().isIntact(server)));
   }
 
   /** The middle of a range's cold rows is several blocks away from any other range. */

@@ -11,6 +11,7 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -26,6 +27,7 @@ final class LoopDisk implements AutoCloseable {
   private final Path image;
   private boolean mounted;
   private boolean frozen;
+  private boolean released;
 
   LoopDisk(Path mountPoint) throws IOException {
     this.mountPoint = Files.createDirectories(mountPoint);
@@ -48,8 +50,12 @@ final class LoopDisk implements AutoCloseable {
 
   /** Why this machine has no loop disks, if so. */
   static Optional<String> unavailable(Path scratch) {
-    try (LoopDisk _ = new LoopDisk(scratch)) {
-      return Optional.empty();
+    try (LoopDisk disk = new LoopDisk(scratch)) {
+      Path unsynced = Files.writeString(scratch.resolve("unsynced"), "lost");
+      disk.cutPower();
+      return unsynced.toFile().length() == 0
+          ? Optional.empty()
+          : Optional.of("an unsynced write survives a power cut");
     } catch (IOException e) {
       return Optional.of(e.getMessage());
     }
@@ -76,6 +82,11 @@ final class LoopDisk implements AutoCloseable {
   synchronized void cutPower() throws IOException {
     shutDown(ownFileSystem());
     unmount();
+    // Another mount namespace may keep the dead file system alive, and the same file would get it
+    // back.
+    Path copy = Path.of(image + ".new");
+    run("cp", "--sparse=always", image, copy);
+    Files.move(copy, image, StandardCopyOption.REPLACE_EXISTING);
     mount();
   }
 
@@ -117,10 +128,16 @@ final class LoopDisk implements AutoCloseable {
 
   /** Writes to a frozen disk block, and not even SIGKILL ends the writer. */
   synchronized void setFrozen(boolean freeze) throws IOException {
-    if (frozen != freeze) {
+    if (frozen != freeze && !released) {
       run("fsfreeze", freeze ? "-f" : "-u", ownFileSystem());
       frozen = freeze;
     }
+  }
+
+  /** Thaws it for good, so that its server can be killed. */
+  synchronized void release() throws IOException {
+    setFrozen(false);
+    released = true;
   }
 
   synchronized void fill() throws IOException {

@@ -87,9 +87,15 @@ final class Round {
         .note((step.injects() ? "inject " : "heal ") + event.kind() + " " + victims.get(event));
     if (step.injects()) {
       if (event.kind().corrupts()) {
-        bed.cluster().memberStores().stream()
-            .filter(store -> store.downtime().compareTo(CERTAINLY_DEAD) > 0)
-            .forEach(deadBeforeCorruption::add);
+        List<Server> dead =
+            bed.cluster().memberStores().stream().filter(store -> !store.isStarted()).toList();
+        bed.supervisor()
+            .allow(
+                CERTAINLY_DEAD,
+                () ->
+                    dead.stream()
+                        .allMatch(store -> store.downtime().compareTo(CERTAINLY_DEAD) > 0));
+        deadBeforeCorruption.addAll(dead);
       }
       faults.get(event).inject();
       active.add(event);

@@ -55,6 +55,7 @@ final class Server {
   private volatile Optional<RutileProcess> process = Optional.empty();
   private long logStart;
   private long endedNanos;
+  private boolean closed;
 
   Server(
       Path home,
@@ -81,8 +82,8 @@ final class Server {
   }
 
   /** Starts a process unless there is one, and does not wait for it. */
-  void start() {
-    if (process.isEmpty()) {
+  synchronized void start() {
+    if (process.isEmpty() && !closed) {
       logStart = logFile().toFile().length();
       List<String> words = arguments.apply(this);
       process =
@@ -121,6 +122,12 @@ final class Server {
     process.ifPresent(RutileProcess::close);
     process = Optional.empty();
     endedNanos = System.nanoTime();
+  }
+
+  /** Kills it for good. The shutdown hook calls this while the test thread still runs. */
+  synchronized void close() {
+    closed = true;
+    kill();
   }
 
   void setPaused(boolean paused) {
