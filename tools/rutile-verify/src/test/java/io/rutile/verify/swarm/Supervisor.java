@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Supervisor {
   /** Recovery takes seconds. The rest is for slow machines. */
-  static final Duration PATIENCE = Duration.ofMinutes(3);
+  static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final Duration POLL = Duration.ofMillis(200);
 
