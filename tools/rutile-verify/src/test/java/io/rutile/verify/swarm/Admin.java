@@ -29,6 +29,9 @@ final class Admin implements AutoCloseable {
   static final int REPLICAS = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  /** Longer, since there is no other member to try, and the metrics page is large. */
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(30);
+
   private final Cluster cluster;
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -48,13 +51,14 @@ final class Admin implements AutoCloseable {
 
   private Optional<HttpResponse<String>> exchange(
       int port, String method, String path, String body) {
+    Duration timeout = path.startsWith("/pd/") ? TIMEOUT : STATUS_TIMEOUT;
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
             .method(method, HttpRequest.BodyPublishers.ofString(body))
-            .timeout(TIMEOUT)
+            .timeout(timeout)
             .build();
     return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
-        .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        .orTimeout(timeout.toSeconds(), TimeUnit.SECONDS)
         .handle((response, _) -> Optional.ofNullable(response))
         .join();
   }
