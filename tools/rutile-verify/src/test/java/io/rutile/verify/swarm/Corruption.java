@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * server must repair itself, or say why it exits and recover by the documented remedy.
  */
 final class Corruption implements Fault {
-  /** The automatic repair gets at least five seconds before the operator steps in. */
-  private static final int POLLS_BEFORE_COMMAND = 25;
+  /** The time that the automatic repair gets before the operator steps in. */
+  private static final Duration OPERATOR_DELAY = Duration.ofSeconds(10);
 
   private final Testbed bed;
   private final List<Server> victims;
@@ -28,7 +28,7 @@ final class Corruption implements Fault {
   private Optional<FileDamage.Hit> reversible = Optional.empty();
 
   private boolean needsRestart;
-  private int pollsWithTwoCorrupt;
+  private long operatorDueNanos;
 
   Corruption(Testbed bed, List<Server> victims, boolean blocks, SplittableRandom random) {
     this.bed = bed;
@@ -103,10 +103,16 @@ final class Corruption implements Fault {
   }
 
   @Override
+  public void heal() {
+    operatorDueNanos = System.nanoTime() + OPERATOR_DELAY.toNanos();
+  }
+
+  @Override
   public boolean finish() throws IOException {
     if (victims.size() > 1
-        && victims.stream().noneMatch(bed.admin()::isIntact)
-        && ++pollsWithTwoCorrupt % POLLS_BEFORE_COMMAND == 0) {
+        && System.nanoTime() - operatorDueNanos > 0
+        && victims.stream().noneMatch(bed.admin()::isIntact)) {
+      operatorDueNanos = System.nanoTime() + OPERATOR_DELAY.toNanos();
       Server chosen = victims.get(random.nextInt(victims.size()));
       bed.supervisor().note("giving up the corrupt replicas of " + chosen);
       bed.admin()
