@@ -72,8 +72,14 @@ public final class RutileProcess implements AutoCloseable {
     }
   }
 
-  /** A server under test compiles its code as the JVM of the test does. */
+  /**
+   * A server compiles its code as the test's JVM does. In CI's brief nightly run it lives for
+   * seconds, in which C2 would take much of its CPU.
+   */
   private static String compiler() {
+    if (Long.getLong("rutile.night.seconds", 1) == 0) {
+      return " -XX:TieredStopAtLevel=1";
+    }
     return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .filter(option -> option.startsWith("-XX:TieredStopAtLevel="))
         .map(option -> " " + option)
