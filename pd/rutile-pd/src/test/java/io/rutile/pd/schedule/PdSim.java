@@ -488,10 +488,9 @@ final class PdSim {
   }
 
   private void finishMerges() {
-    for (Map.Entry<Long, Merging> entry : List.copyOf(merging.entrySet())) {
-      if (entry.getValue().doneNanos <= clock.monotonicNanos()) {
-        merging.remove(entry.getKey());
-        finishMerge(regions.get(entry.getKey()), regions.get(entry.getValue().into));
+    for (long source : List.copyOf(merging.keySet())) {
+      if (merging.get(source).doneNanos <= clock.monotonicNanos()) {
+        finishMerge(regions.get(source), regions.get(merging.remove(source).into));
       }
     }
   }
