@@ -69,7 +69,9 @@ class MetaSimTest {
   private void run(String name, SeedRange seeds) {
     MetaSim.Tally total = new MetaSim.Tally();
     total.seeds = 0;
-    seeds.forEach(seed -> total.add(MetaSim.run(seed, TROUBLE_STEPS, directory)));
+    seeds.forEach(
+        seed -> total.add(MetaSim.run(seed, TROUBLE_STEPS, directory)),
+        () -> total.kills > 0 && total.snapshots > 0);
     System.out.printf("RESULT %s %s violations=0%n", name, total);
     if (SeedRange.isReplay()) {
       return;

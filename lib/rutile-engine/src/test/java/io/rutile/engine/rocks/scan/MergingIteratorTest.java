@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What is read past RocksDB's iterator must be what the iterator shows, or stop in time. */
 class MergingIteratorTest {
   private static final int STEPS = 150;
+  private static final int HISTORIES_MAX = 20;
 
   @TempDir Path directory;
 
@@ -45,10 +46,24 @@ class MergingIteratorTest {
   void agreesWithTheIterator(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     boolean deletes = random.nextBoolean();
-    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
+    // Some histories fall back to the iterator almost throughout, and so prove little.
+    int history = 0;
+    while (wholeScans <= 5 || skippedEntries <= 100 || shortScansPastIterators <= 100) {
+      assertThat(history)
+          .as(
+              "histories for %d whole scans, %d skipped entries and %d short-scan steps",
+              wholeScans, skippedEntries, shortScansPastIterators)
+          .isLessThan(HISTORIES_MAX);
+      runHistory(history++, random, deletes);
+    }
+  }
+
+  private void runHistory(int history, SplittableRandom random, boolean deletes) {
+    Path path = directory.resolve("db" + history);
+    try (RocksKvEngine engine = RocksKvEngine.open(path, RocksConfig.small())) {
       List<EngineSnapshot> snapshots = new ArrayList<>();
       for (int step = 0; step < STEPS; step++) {
-        String at = "seed " + seed + " step " + step;
+        String at = "history " + history + " step " + step;
         switch (random.nextInt(24)) {
           case 0 -> engine.flush();
           case 1 -> engine.compactRange(Cf.WRITE, key(random), key(random), random.nextBoolean());
@@ -59,7 +74,7 @@ class MergingIteratorTest {
               snapshots.remove(random.nextInt(snapshots.size())).close();
             }
           }
-          case 5 -> ingest(engine, random, step);
+          case 5 -> ingest(engine, random, history * STEPS + step);
           case 6, 7, 8, 9, 10, 11 -> write(engine, random, deletes);
           case 12 -> {
             if (!snapshots.isEmpty()) {
@@ -74,9 +89,6 @@ class MergingIteratorTest {
         }
       }
     }
-    assertThat(wholeScans).as("scans to the end, with deletions: " + deletes).isGreaterThan(5);
-    assertThat(skippedEntries).as("entries read many at once").isGreaterThan(100);
-    assertThat(shortScansPastIterators).as("steps of short scans").isGreaterThan(100);
   }
 
   @Test
