@@ -273,13 +273,23 @@ public final class FileKeys {
 
   private synchronized long currentKey() {
     long now = clock.wallMillis();
-    if (!entries.isEmpty()) {
-      KeyFile.Entry newest = entries.getLast();
-      if (newest.secret().length == method.keyBytes()
-          && now - newest.createdMillis() < rotation.toMillis()) {
-        return newest.id();
+    if (entries.isEmpty() || entries.getLast().secret().length != method.keyBytes()) {
+      return addKey(now);
+    }
+    if (now - entries.getLast().createdMillis() >= rotation.toMillis()) {
+      try {
+        return addKey(now);
+      } catch (EngineException e) {
+        // On a full disk, failing here would be fatal to RocksDB and to the Raft log.
+        LOG.atWarn()
+            .addKeyValue("err", e.getMessage())
+            .log("failed to rotate the data key, will retry with the next file");
       }
     }
+    return entries.getLast().id();
+  }
+
+  private long addKey(long now) {
     byte[] secret = new byte[method.keyBytes()];
     random.nextBytes(secret);
     KeyFile.Entry made =

@@ -107,16 +107,7 @@ class DiskFullTest {
   /** RocksDB never recovers from a failure to write the prefix of a new WAL file. */
   @Test
   void anEncryptedEngineResumesAfterAFlushOnAFullDisk() throws Exception {
-    MasterKey master =
-        MasterKey.read(Files.writeString(temporary.resolve("master"), "ab".repeat(32) + "\n"));
-    FileKeys keys =
-        FileKeys.open(
-            temporary,
-            master,
-            Optional.empty(),
-            DataCipher.AES256_CTR,
-            Duration.ofDays(7),
-            Clock.system());
+    FileKeys keys = keys(Duration.ofDays(7));
     try (KvEngine engine =
         RocksKvEngine.open(disk.resolve("db"), RocksConfig.defaults(8 << 20), Map.of(), keys)) {
       for (int i = 0; i < (17 << 20) / VALUE_BYTES; i++) {
@@ -139,6 +130,21 @@ class DiskFullTest {
       putUntilAccepted(engine, 0);
       engine.flush();
     }
+  }
+
+  @Test
+  void aDataKeyThatExpiresOnAFullDiskStaysInUse() throws IOException {
+    FileKeys keys = keys(Duration.ZERO);
+    keys.newPrefix();
+    Path filler = disk.resolve("filler");
+    Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace()]);
+    byte[] prefix = keys.newPrefix();
+
+    assertThat(keys(Duration.ZERO).cipher(prefix)).as("after a restart").isNotNull();
+    Files.delete(filler);
+    long before = Files.size(disk.resolve("encryption.keys"));
+    keys.newPrefix();
+    assertThat(Files.size(disk.resolve("encryption.keys"))).isGreaterThan(before);
   }
 
   @Test
@@ -232,6 +238,13 @@ class DiskFullTest {
         assertThat(log.entry(1, index)).isEqualTo(value((int) index));
       }
     }
+  }
+
+  private FileKeys keys(Duration rotation) throws IOException {
+    MasterKey master =
+        MasterKey.read(Files.writeString(temporary.resolve("master"), "ab".repeat(32) + "\n"));
+    return FileKeys.open(
+        disk, master, Optional.empty(), DataCipher.AES256_CTR, rotation, Clock.system());
   }
 
   private static int putUntilAccepted(KvEngine engine, int acknowledged)
