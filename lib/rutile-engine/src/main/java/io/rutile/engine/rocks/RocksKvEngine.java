@@ -244,6 +244,7 @@ public final class RocksKvEngine implements KvEngine {
       }
       return;
     }
+    requireSpaceToFlush(); // any write may find a memtable full
     try {
       calls.run(
           "write failed",

@@ -133,6 +133,26 @@ class DiskFullTest {
   }
 
   @Test
+  void anEncryptedEngineResumesAfterAMemtableFillsOnAFullDisk() throws Exception {
+    RocksConfig config = RocksConfig.small();
+    try (KvEngine engine =
+        RocksKvEngine.open(disk.resolve("db"), config, Map.of(), keys(Duration.ofDays(7)))) {
+      WriteBatch batch = engine.newWriteBatch();
+      batch.put(Cf.RAFT, key(0), new byte[6 << 20]);
+      engine.write(batch, true); // the next write switches the WAL
+      Path filler = disk.resolve("filler");
+      Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace()]);
+      assertThatThrownBy(() -> put(engine, 1))
+          .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
+
+      Files.delete(filler);
+      Files.delete(disk.resolve("ballast"));
+      putUntilAccepted(engine, 1);
+      assertThat(engine.get(Cf.DEFAULT, key(1))).isEqualTo(value(1));
+    }
+  }
+
+  @Test
   void aDataKeyThatExpiresOnAFullDiskStaysInUse() throws IOException {
     FileKeys keys = keys(Duration.ZERO);
     keys.newPrefix();
