@@ -60,7 +60,10 @@ public final class LockTable {
 
   /** The snapshot with the locks that this table has now. */
   public RegionSnapshot over(RegionSnapshot snapshot) {
-    SortedTree<byte[]> now = locks;
+    return overlay(locks, snapshot);
+  }
+
+  static RegionSnapshot overlay(SortedTree<byte[]> now, RegionSnapshot snapshot) {
     if (now.size() == 0) {
       return snapshot;
     }

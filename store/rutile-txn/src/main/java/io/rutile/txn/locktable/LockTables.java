@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** The {@link LockTable} of each region that this store leads. Safe for use by any thread. */
 public final class LockTables {
@@ -53,6 +54,19 @@ public final class LockTables {
       table = replace(request, snapshot);
     }
     return table.compareWith(term, version) == 0 ? table : none;
+  }
+
+  /**
+   * Returns what adds the region's current locks to a snapshot that is taken afterwards. A reader
+   * without latches needs that order, or it would miss a lock that moves to the lock CF in between.
+   */
+  public UnaryOperator<RegionSnapshot> capture(Context request) {
+    LockTable before = tables.getOrDefault(request.getRegionId(), none);
+    SortedTree<byte[]> locks = before.locks();
+    return snapshot -> {
+      LockTable table = of(request, snapshot);
+      return table == before ? LockTable.overlay(locks, snapshot) : table.over(snapshot);
+    };
   }
 
   private LockTable replace(Context request, RegionSnapshot snapshot) {

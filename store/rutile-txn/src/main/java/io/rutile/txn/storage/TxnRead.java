@@ -19,6 +19,7 @@ import io.rutile.txn.read.Read;
 import io.rutile.txn.read.RequestMemory;
 import io.rutile.txn.usage.Tracker;
 import io.rutile.txn.usage.Trackers;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A transactional read as the read pool runs it. Owned by one thread at a time. */
@@ -34,6 +35,7 @@ final class TxnRead<R> implements Read<R> {
   private final Services services;
   private final Tracker tracker;
   private final @Nullable TxnError refusal;
+  private UnaryOperator<RegionSnapshot> inMemoryLocks = UnaryOperator.identity();
 
   /**
    * @param refusal why the request is to be refused, null when it is not
@@ -71,6 +73,9 @@ final class TxnRead<R> implements Read<R> {
     }
     tracker.onReadStarted();
     command.beforeSnapshot(services.concurrency());
+    if (command.listsLocks()) {
+      inMemoryLocks = services.lockTables().capture(context());
+    }
   }
 
   @Override
@@ -81,10 +86,7 @@ final class TxnRead<R> implements Read<R> {
     }
     tracker.startProcessing();
     try {
-      RegionSnapshot shown =
-          command.listsLocks()
-              ? services.lockTables().of(context(), snapshot).over(snapshot)
-              : snapshot;
+      RegionSnapshot shown = inMemoryLocks.apply(snapshot);
       R response = command.read(new TrackedEnv(shown, memory, tracker));
       checkRetention(snapshot);
       return response;

@@ -10,6 +10,7 @@ import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockCodec;
@@ -71,6 +72,18 @@ class InMemoryLockTest extends PessimisticLockFixture {
             .build();
     await(store.storage().txn().pessimisticRollback(all));
     assertThat(listed()).isEmpty();
+  }
+
+  @Test
+  void aReaderSeesALockThatIsReplicatedRightAfterItsSnapshot() {
+    lock(10, "k");
+    var inMemoryLocks =
+        store.storage().lockTables().capture(CONTEXT.toBuilder().setRegionId(REGION).build());
+    try (var snapshot = await(store.gate().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER))) {
+      await(store.storage().handOverLocks(REGION));
+      assertThat(inMemory()).isZero();
+      assertThat(inMemoryLocks.apply(snapshot).unreplicatedLocks().size()).isEqualTo(1);
+    }
   }
 
   @Test
