@@ -20,9 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Upgrades a loaded cluster of an earlier release one server at a time. Servers are killed rather
  * than stopped, so this build has to replay the earlier release's Raft log and WAL.
  *
- * <pre>./mvnw -Pinterop verify -Dtest=RollingUpgradeTest -Drutile.previous=DIST/bin/rutile</pre>
+ * <pre>./mvnw -Pnight verify -Dtest=RollingUpgradeTest -Drutile.previous=DIST/bin/rutile</pre>
  */
-@Tag("interop")
+@Tag("night")
 @EnabledIfSystemProperty(named = "rutile.previous", matches = ".+")
 class RollingUpgradeTest {
   private static final long SEED = 3;
