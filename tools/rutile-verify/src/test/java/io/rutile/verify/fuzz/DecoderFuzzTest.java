@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Every decoder against mutations of good inputs: half a second of those that the build's seed draws, or
- * {@code -Drutile.fuzz.seconds} of new ones.
+ * Every decoder against mutations of good inputs: half a second of those that the build's seed
+ * draws, or {@code -Drutile.fuzz.seconds} of new ones.
  */
 class DecoderFuzzTest {
   private static final long MILLIS = 500;
