@@ -183,13 +183,19 @@ public final class LivenessSim {
 
   /** The only follower that the lease rests on restarts, while the other one asks for votes. */
   private void restartVoter(int leader, int restarting, int asking) {
+    if (random.nextBoolean()) {
+      restart(restarting, "0s"); // The lease then lasts for seconds after the restart below.
+    }
     cutRaft(leader, asking);
     runFor(LONG_NANOS / 2);
     pass(LONG_NANOS / 2);
+    script.write(leader, cluster.pd().locate(KEY), KEY);
+    runFor(100 * MILLI);
     cutRaft(leader, restarting);
     cluster.crash(restarting);
     cluster.start(restarting);
     pass(LONG_NANOS / 2);
+    restart(restarting, "1s");
   }
 
   private void restart(int store, String timeout) {
