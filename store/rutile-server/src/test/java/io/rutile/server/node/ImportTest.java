@@ -483,6 +483,11 @@ class ImportTest {
     WriteRequest chunk = WriteRequest.newBuilder().setBatch(pairs).build();
     assertThatThrownBy(() -> write(stores.leaderStore(encoded("x")), first(meta("x", "x")), chunk))
         .hasMessageContaining("INVALID_ARGUMENT: request is too large");
+    // The stores share this JVM, and such a chunk can hold them up for an election timeout.
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> !stores.get(stores.leader(encoded("x")), new byte[] {'x'}, 1).hasRegionError());
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Map;
 
 /**
@@ -70,7 +71,7 @@ final class ClassArchive {
             RutileProcess.JAVA_OPTIONS,
             "-XX:ArchiveClassesAtExit=" + relative(written) + " -Xlog:cds*=off");
     try (Playground playground = Playground.start(Files.createTempDirectory("classes"), options)) {
-      playground.process().stop();
+      playground.process().stop(Duration.ofMinutes(3)); // writing the archive takes a while
     }
     Files.move(written, archive, StandardCopyOption.REPLACE_EXISTING);
   }

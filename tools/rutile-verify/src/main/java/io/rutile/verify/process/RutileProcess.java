@@ -5,11 +5,11 @@ import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 public final class RutileProcess implements AutoCloseable {
   static final String JAVA_OPTIONS = "RUTILE_JAVA_OPTS";
 
-  private static final long STOP_SECONDS_MAX = 30;
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
   private final Process process;
   private final Path log;
@@ -137,8 +137,12 @@ public final class RutileProcess implements AutoCloseable {
 
   /** Asks the process to stop, as Ctrl-C does, and waits for it. */
   public void stop() {
+    stop(STOP_TIMEOUT);
+  }
+
+  void stop(Duration timeout) {
     process.destroy();
-    await();
+    await(timeout);
   }
 
   /** Stops the process in its tracks (SIGSTOP); {@link #resume()} lets it go on. */
@@ -159,8 +163,12 @@ public final class RutileProcess implements AutoCloseable {
 
   /** Waits for the end of the process. */
   public void await() {
+    await(STOP_TIMEOUT);
+  }
+
+  private void await(Duration timeout) {
     try {
-      if (!process.waitFor(STOP_SECONDS_MAX, TimeUnit.SECONDS)) {
+      if (!process.waitFor(timeout)) {
         throw new IllegalStateException("process " + pid() + " does not end; see " + log);
       }
     } catch (InterruptedException e) {

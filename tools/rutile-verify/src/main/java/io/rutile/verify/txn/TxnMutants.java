@@ -215,7 +215,7 @@ public final class TxnMutants {
             "io.rutile.txn.scheduler.CommandRun",
             "propose",
             insteadOfCall(
-                "CompletableFuture",
+                "Async",
                 "whenComplete",
                 code ->
                     code.pop2()
@@ -228,8 +228,7 @@ public final class TxnMutants {
                             MethodTypeDesc.of(
                                 CD_void,
                                 ClassDesc.of(COMMAND + "WriteResult"),
-                                ClassDesc.of("io.rutile.region.WriteTimeline")))
-                        .aconst_null())),
+                                ClassDesc.of("io.rutile.region.WriteTimeline"))))),
         mutant(
             "replicated lock stays in memory too",
             "io.rutile.txn.locktable.LockTable",
