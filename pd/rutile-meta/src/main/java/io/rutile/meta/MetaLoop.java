@@ -115,8 +115,9 @@ final class MetaLoop implements AutoCloseable {
     this.lease = newLease(0);
     this.node = new RaftNode(config(base, fresh), log);
     this.progress = new RaftProgress(node.term(), node.commitIndex(), base.getAppliedIndex());
-    this.barriers = new ReadBarriers(node);
-    this.pending = new PendingWrites(options.random().nextLong());
+    long firstId = options.random().nextLong();
+    this.barriers = new ReadBarriers(node, firstId);
+    this.pending = new PendingWrites(firstId);
     this.changes = new GroupChanges(options.memberId(), node, machine, pending);
     this.elections = new ElectionRetry(node, options.electionTicks(), options.random());
     this.voters = Set.copyOf(base.getConfState().getVotersList());

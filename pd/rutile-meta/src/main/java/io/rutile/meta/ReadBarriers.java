@@ -34,9 +34,14 @@ final class ReadBarriers {
   private final RaftNode node;
   private final Map<Long, Question> questions = new HashMap<>();
   private List<CompletableFuture<Void>> fresh = new ArrayList<>();
-  private long nextId = 1;
+  private long nextId;
 
-  ReadBarriers(RaftNode node) {
+  /**
+   * @param firstId random, or a late reply to an earlier process would pass for the reply to a new
+   *     read
+   */
+  ReadBarriers(RaftNode node, long firstId) {
+    this.nextId = firstId;
     this.node = node;
   }
 

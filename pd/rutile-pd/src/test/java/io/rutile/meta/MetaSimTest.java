@@ -22,6 +22,12 @@ class MetaSimTest {
 
   @TempDir Path directory;
 
+  /** In this run, reused read IDs gave a stale read. */
+  @Test
+  void aReadIsNotReleasedByTheReplyToAnother() {
+    assertThat(MetaSim.run(1_734_905_537, 3_000, directory).kills).isPositive();
+  }
+
   @Test
   void promisesHoldForTheFirstSeeds() {
     run("MetaSim", SeedRange.of(SEEDS));
