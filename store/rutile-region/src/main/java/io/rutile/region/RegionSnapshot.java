@@ -1,9 +1,9 @@
 package io.rutile.region;
 
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.HotRow;
-import io.rutile.engine.tree.SortedTree;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,9 +1,9 @@
 package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.staging.StagedChanges.Change;
-import io.rutile.engine.tree.SortedTree;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

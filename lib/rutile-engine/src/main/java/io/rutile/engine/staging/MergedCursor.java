@@ -1,12 +1,12 @@
 package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.staging.StagedChanges.Change;
-import io.rutile.engine.tree.SortedTree;
 import org.jspecify.annotations.Nullable;
 
 /** An engine's in-place cursor with staged changes on top. Owned by one thread. */

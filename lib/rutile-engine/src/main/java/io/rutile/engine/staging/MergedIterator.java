@@ -1,9 +1,9 @@
 package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.staging.StagedChanges.Change;
-import io.rutile.engine.tree.SortedTree;
 import org.jspecify.annotations.Nullable;
 
 /** An engine's iterator with staged changes on top. Owned by one thread. */

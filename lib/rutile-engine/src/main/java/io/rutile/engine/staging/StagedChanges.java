@@ -1,9 +1,9 @@
 package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.batch.EncodedBatch;
-import io.rutile.engine.tree.SortedTree;
 import java.util.Arrays;
 import java.util.function.Predicate;
 import java.util.function.ToIntBiFunction;

@@ -1,12 +1,12 @@
 package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.NeighborLookup;
-import io.rutile.engine.tree.SortedTree;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,9 +2,9 @@ package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.batch.EncodedBatch;
-import io.rutile.engine.tree.SortedTree;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.rutile.engine.memory;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
-import io.rutile.engine.tree.SortedTree;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

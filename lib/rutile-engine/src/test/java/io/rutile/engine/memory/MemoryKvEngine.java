@@ -2,6 +2,7 @@ package io.rutile.engine.memory;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CorruptFile;
 import io.rutile.engine.api.EngineException;
@@ -18,7 +19,6 @@ import io.rutile.engine.api.SstReader;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.batch.EncodedBatch;
-import io.rutile.engine.tree.SortedTree;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.rutile.engine.memory;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.EngineException;
-import io.rutile.engine.tree.SortedTree;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

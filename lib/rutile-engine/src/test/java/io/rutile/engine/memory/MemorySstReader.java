@@ -1,10 +1,10 @@
 package io.rutile.engine.memory;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.SstReader;
-import io.rutile.engine.tree.SortedTree;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 

@@ -1,8 +1,8 @@
 package io.rutile.engine.memory;
 
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.batch.EncodedBatch;
-import io.rutile.engine.tree.SortedTree;
 import java.util.EnumMap;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package io.rutile.txn.locktable;
 
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.tree.SortedTree;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Modify;
 import io.rutile.region.RegionSnapshot;

@@ -1,8 +1,8 @@
 package io.rutile.txn.locktable;
 
 import io.rutile.base.clock.Timers;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.base.metric.MetricRegistry;
-import io.rutile.engine.tree.SortedTree;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionSnapshot;
 import java.util.Map;

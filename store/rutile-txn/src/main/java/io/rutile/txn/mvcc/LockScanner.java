@@ -1,10 +1,10 @@
 package io.rutile.txn.mvcc;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
-import io.rutile.engine.tree.SortedTree;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.LockRecord;

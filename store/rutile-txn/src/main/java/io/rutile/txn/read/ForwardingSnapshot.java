@@ -1,9 +1,9 @@
 package io.rutile.txn.read;
 
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.ForwardingReader;
 import io.rutile.engine.api.HotRow;
-import io.rutile.engine.tree.SortedTree;
 import io.rutile.region.Buckets;
 import io.rutile.region.RegionSnapshot;
 import org.jspecify.annotations.Nullable;

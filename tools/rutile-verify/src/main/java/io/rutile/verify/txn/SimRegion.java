@@ -1,8 +1,8 @@
 package io.rutile.verify.txn;
 
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
-import io.rutile.engine.tree.SortedTree;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
 import io.rutile.region.HotRows;

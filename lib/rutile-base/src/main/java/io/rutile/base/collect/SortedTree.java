@@ -1,15 +1,16 @@
-package io.rutile.engine.tree;
+package io.rutile.base.collect;
 
 import io.rutile.base.bytes.Bytes;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable map sorted by byte arrays: an AVL tree whose changes share all but the path to the
  * change, so a snapshot is a reference. Keys are ordered by unsigned bytes. Any thread may read it.
  *
- * @param <V> what stands at a key
+ * @param <V> the type of the values
  */
 public final class SortedTree<V> {
   private static final SortedTree<?> EMPTY = new SortedTree<>(null);
@@ -49,11 +50,16 @@ public final class SortedTree<V> {
   }
 
   public @Nullable V get(byte[] key) {
+    Node<V> node = node(key);
+    return node == null ? null : node.value;
+  }
+
+  private @Nullable Node<V> node(byte[] key) {
     Node<V> node = root;
     while (node != null) {
       int order = Arrays.compareUnsigned(key, node.key);
       if (order == 0) {
-        return node.value;
+        return node;
       }
       node = order < 0 ? node.left : node.right;
     }
@@ -91,6 +97,82 @@ public final class SortedTree<V> {
       visitor.accept(node.key, node.value);
       forEach(node.right, visitor);
     }
+  }
+
+  /** Visits the values at or after {@code start} in key order, until the visitor returns false. */
+  public void forEachFrom(byte[] start, Predicate<V> visitor) {
+    forEachFrom(root, start, visitor);
+  }
+
+  private static <V> boolean forEachFrom(
+      @Nullable Node<V> node, byte[] start, Predicate<V> visitor) {
+    if (node == null) {
+      return true;
+    }
+    if (Arrays.compareUnsigned(node.key, start) < 0) {
+      return forEachFrom(node.right, start, visitor);
+    }
+    return forEachFrom(node.left, start, visitor)
+        && visitor.test(node.value)
+        && forEachFrom(node.right, start, visitor);
+  }
+
+  /**
+   * Visits, in key order, every entry that {@code other} lacks or maps to another instance. Shared
+   * subtrees are skipped, so comparing two versions of a tree costs only as much as their changes.
+   */
+  public void forEachNotIn(SortedTree<V> other, BiConsumer<byte[], V> visitor) {
+    forEachNotIn(root, other, visitor);
+  }
+
+  private static <V> void forEachNotIn(
+      @Nullable Node<V> node, SortedTree<V> other, BiConsumer<byte[], V> visitor) {
+    if (node == null) {
+      return;
+    }
+    Node<V> counterpart = other.node(node.key);
+    if (counterpart == node) {
+      return;
+    }
+    forEachNotIn(node.left, other, visitor);
+    if (counterpart == null || counterpart.value != node.value) {
+      visitor.accept(node.key, node.value);
+    }
+    forEachNotIn(node.right, other, visitor);
+  }
+
+  /** The number of keys that are smaller than {@code key}. */
+  public int rank(byte[] key) {
+    int rank = 0;
+    Node<V> node = root;
+    while (node != null) {
+      if (Arrays.compareUnsigned(node.key, key) < 0) {
+        rank += 1 + size(node.left);
+        node = node.right;
+      } else {
+        node = node.left;
+      }
+    }
+    return rank;
+  }
+
+  /** The entry that has {@code rank} smaller keys. */
+  public Node<V> at(int rank) {
+    int remaining = rank;
+    Node<V> node = root;
+    while (node != null) {
+      int before = size(node.left);
+      if (remaining == before) {
+        return node;
+      }
+      if (remaining < before) {
+        node = node.left;
+      } else {
+        remaining -= before + 1;
+        node = node.right;
+      }
+    }
+    throw new IndexOutOfBoundsException("rank " + rank + " of " + size());
   }
 
   /** Whether there is a key in [start, end); an empty end means no bound. */
