@@ -1,16 +1,14 @@
 package io.rutile.coprocessor.request;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.tipb.DAGRequest;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
  * Decoded plans by their encoding. Key ranges and timestamps travel outside the plan, so all
- * executions of a statement that differ only in those share one entry. A full cache is emptied,
- * which costs each plan in use one decoding. Thread-safe.
+ * executions of a statement that differ only in those share one entry. Thread-safe.
  */
 final class PlanCache {
   /** Both limits count encoded bytes; a decoded plan is about ten times larger. */
@@ -20,8 +18,11 @@ final class PlanCache {
 
   private static final int ENTRY_BYTES = 32;
 
-  private final Map<ByteString, Plan> plans = new ConcurrentHashMap<>();
-  private final AtomicInteger bytes = new AtomicInteger();
+  private final Cache<ByteString, Plan> plans =
+      CacheBuilder.newBuilder()
+          .maximumWeight(CAPACITY_BYTES)
+          .<ByteString, Plan>weigher((encoded, _) -> encoded.size() + ENTRY_BYTES)
+          .build();
   private final Function<ByteString, DAGRequest> decoder;
 
   PlanCache(Function<ByteString, DAGRequest> decoder) {
@@ -32,16 +33,11 @@ final class PlanCache {
     if (encoded.size() > PLAN_BYTES_MAX) {
       return new Plan(decoder.apply(encoded));
     }
-    Plan plan = plans.get(encoded);
+    Plan plan = plans.getIfPresent(encoded);
     if (plan == null) {
       // A copy, because the request's bytes may be a view of a whole frame.
       ByteString key = ByteString.copyFrom(encoded.asReadOnlyByteBuffer());
       plan = new Plan(decoder.apply(key));
-      int size = key.size() + ENTRY_BYTES;
-      if (bytes.addAndGet(size) > CAPACITY_BYTES) {
-        bytes.set(size);
-        plans.clear();
-      }
       plans.put(key, plan);
     }
     return plan;

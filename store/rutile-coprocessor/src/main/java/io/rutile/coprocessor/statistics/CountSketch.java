@@ -1,10 +1,13 @@
 package io.rutile.coprocessor.statistics;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.CMSketch;
 import io.rutile.proto.tipb.CMSketchRow;
 import io.rutile.proto.tipb.CMSketchTopN;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 
 /**
  * Estimates how often each value occurs: a count-min sketch, beside which the most frequent ones
@@ -26,12 +29,17 @@ final class CountSketch {
   }
 
   void add(byte[] bytes, int from, int to) {
-    change(Murmur3.hash(bytes, from, to), 1);
+    change(bytes, from, to, 1);
   }
 
-  private void change(Murmur3.Hash hash, long difference) {
+  private void change(byte[] bytes, int from, int to, long difference) {
+    ByteBuffer hash =
+        ByteBuffer.wrap(Hashing.murmur3_128().hashBytes(bytes, from, to - from).asBytes())
+            .order(ByteOrder.LITTLE_ENDIAN);
+    long first = hash.getLong();
+    long second = hash.getLong();
     for (int i = 0; i < rows.length; i++) {
-      int at = (int) Long.remainderUnsigned(hash.first() + hash.second() * i, rows[i].length);
+      int at = (int) Long.remainderUnsigned(first + second * i, rows[i].length);
       long count = Integer.toUnsignedLong(rows[i][at]) + difference;
       rows[i][at] = (int) Math.clamp(count, 0, 0xffff_ffffL);
     }
@@ -39,7 +47,7 @@ final class CountSketch {
 
   /** Takes a frequent value out of the sketch and lists it. */
   void list(byte[] value, int count) {
-    change(Murmur3.hash(value, 0, value.length), -Integer.toUnsignedLong(count));
+    change(value, 0, value.length, -Integer.toUnsignedLong(count));
     proto.addTopN(
         CMSketchTopN.newBuilder()
             .setData(ByteString.copyFrom(value))

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.statistics;
 
+import com.google.common.hash.Hashing;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.proto.tipb.FMSketch;
@@ -25,7 +26,7 @@ final class DistinctSketch {
   }
 
   void add(byte[] bytes, int from, int to) {
-    lastHash = Murmur3.hash(bytes, from, to).first();
+    lastHash = Hashing.murmur3_128().hashBytes(bytes, from, to - from).asLong();
     add(lastHash);
   }
 

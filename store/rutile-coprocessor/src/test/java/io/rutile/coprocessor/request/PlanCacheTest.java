@@ -20,7 +20,7 @@ class PlanCacheTest {
   void equalBytesShareAPlanUntilTheCacheIsFull() {
     Plan first = cache.get(encoded(0, 1000));
     assertThat(cache.get(encoded(0, 1000))).isSameAs(first);
-    for (int i = 1; i <= PlanCache.CAPACITY_BYTES / 1000; i++) {
+    for (int i = 1; i <= 2 * PlanCache.CAPACITY_BYTES / 1000; i++) {
       assertThat(cache.get(encoded(i, 1000)).query().getTimeZoneNameBytes())
           .isEqualTo(encoded(i, 1000));
     }
