@@ -56,12 +56,16 @@ final class Health {
             if (write.get().isCompletedExceptionally()) {
               write.set(write(key));
             }
-            return succeedsSoon(write.get())
-                || bed.regionOf(stored)
-                    .filter(info -> !hasSoundMajority(info.region(), impaired))
-                    .isPresent();
+            return succeedsSoon(write.get()) || mayLackMajority(stored, impaired);
           });
     }
+  }
+
+  /** After a power cut, PD may not know a region until its leader reports. */
+  private boolean mayLackMajority(byte[] key, Set<Server> impaired) {
+    return bed.regionOf(key)
+        .map(info -> !hasSoundMajority(info.region(), impaired))
+        .orElseGet(() -> 2 * impaired.stream().filter(server -> !server.isPd).count() > Admin.REPLICAS);
   }
 
   private static boolean succeedsSoon(CompletableFuture<?> write) {
