@@ -140,7 +140,7 @@ final class Segment {
     liveBytes += delta;
   }
 
-  /** Writes a frame and moves on; when it throws, the segment is as before. */
+  /** Writes a frame and moves on; when it throws, the file holds no complete new frame. */
   void append(byte[] frame, int length, ByteBuffer staging) throws IOException {
     int done = 0;
     while (done < length) {
@@ -157,10 +157,22 @@ final class Segment {
       allocated = end;
     } else if (end > allocated) {
       long grown = Math.min((end + GROWTH_BYTES) & -GROWTH_BYTES, Math.max(targetBytes, end));
-      zero(end, grown);
-      allocated = grown;
+      allocated = preallocate(end, grown) ? grown : end;
     }
     position = end;
+  }
+
+  /** False on a full disk, which must not fail the append: its frame is already in the file. */
+  private boolean preallocate(long from, long to) throws IOException {
+    try {
+      zero(from, to);
+      return true;
+    } catch (IOException e) {
+      if (!NoSpace.isCauseOf(e)) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /**
