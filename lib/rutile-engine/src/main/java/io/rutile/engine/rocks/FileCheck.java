@@ -49,7 +49,7 @@ public final class FileCheck {
     List<Path> files = sstFilesIn(directory);
     try (Options options = EncryptedEnvironment.options(environment)) {
       try {
-        files = listedFiles(directory, options);
+        files = listedFiles(directory, environment);
       } catch (RocksDBException e) {
         damaged.put(directory.resolve(EngineDirectory.CURRENT), String.valueOf(e.getMessage()));
       }
@@ -86,10 +86,15 @@ public final class FileCheck {
     }
   }
 
-  private static List<Path> listedFiles(Path directory, Options base) throws RocksDBException {
+  private static List<Path> listedFiles(Path directory, @Nullable EncryptedEnvironment environment)
+      throws RocksDBException {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
-    try (DBOptions options = new DBOptions(base);
+    // A read-only open crashes if the MANIFEST tracks WAL files and the options do not.
+    try (DBOptions options = RocksOptions.emptyDatabase();
         ColumnFamilyOptions family = new ColumnFamilyOptions()) {
+      if (environment != null) {
+        environment.useFor(options);
+      }
       options.setParanoidChecks(false).setMaxOpenFiles(OPEN_FILES).setSkipStatsUpdateOnDbOpen(true);
       List<ColumnFamilyDescriptor> families = new ArrayList<>();
       for (Cf cf : Cf.values()) {

@@ -3,6 +3,7 @@ package io.rutile.engine.rocks;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.rocks.ffi.BlockCacheCalls;
 import java.util.List;
+import java.util.stream.Stream;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
@@ -32,6 +33,13 @@ final class LiveOptions {
 
   RocksConfig current() {
     return current;
+  }
+
+  long maxMemtableBytes() {
+    return Stream.of(Cf.values())
+        .mapToLong(cf -> current.of(cf).writeBufferSizeBytes())
+        .max()
+        .orElseThrow();
   }
 
   /** Brings the engine to that configuration; what is as it was is not touched. */

@@ -48,10 +48,6 @@ final class ManifestMark extends AbstractEventListener {
     this.mark = new MarkFile(directory, 3);
   }
 
-  Path directory() {
-    return directory;
-  }
-
   /**
    * Call before the database is opened.
    *

@@ -17,7 +17,10 @@ import org.slf4j.LoggerFactory;
  */
 record RocksCalls(String name, UseGate gate) {
   private static final Logger LOG = LoggerFactory.getLogger(RocksCalls.class);
-  private static final long MAX_BACKOFF_MILLIS = 200;
+  private static final long MAX_BACKOFF_MILLIS = 50;
+
+  /** About half a second. Shorter write stalls are routine. */
+  private static final long QUIET_ATTEMPTS = 32;
 
   interface Query<T> {
     T get() throws RocksDBException;
@@ -44,7 +47,7 @@ record RocksCalls(String name, UseGate gate) {
         if (!RocksErrors.isTransient(e) || !backOff(attempt)) {
           throw RocksErrors.translate(name + ": " + failure, e);
         }
-        if (Long.bitCount(attempt) == 1) {
+        if (attempt >= QUIET_ATTEMPTS && Long.bitCount(attempt) == 1) {
           LOG.atWarn()
               .addKeyValue("attempt", attempt)
               .addKeyValue("err", e.getMessage())

@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.api.CompactionFilter;
@@ -30,7 +31,6 @@ import io.rutile.engine.rocks.ffi.PerfContext;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import io.rutile.engine.rocks.scan.BlockReader;
-import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,6 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
-import org.rocksdb.WriteOptions;
 
 /**
  * The data engine on RocksDB.
@@ -67,12 +66,11 @@ import org.rocksdb.WriteOptions;
  * first writer writes the WAL for all who wait. Deletions of ranges are written in a form that does
  * not slow reads down ({@link RangeDeletions}).
  *
- * <p>When the disk is full, RocksDB stops writes with an error of kind NO_SPACE, serves reads, and
- * resumes by itself within seconds after space has returned.
+ * <p>When the disk is full, writes fail with an error of kind NO_SPACE and reads are served, until
+ * space returns; see {@link WriteGuard}.
  */
 public final class RocksKvEngine implements KvEngine {
   private static final int GATE_STRIPES = 16;
-  private static final long NEW_WAL_FREE_BYTES = 1 << 20;
 
   private final String name;
   private final RocksOptions options;
@@ -84,8 +82,7 @@ public final class RocksKvEngine implements KvEngine {
   private final Set<NativeChild> children = ConcurrentHashMap.newKeySet();
   private final PointReads pointReads = new PointReads(null);
   private final KeyLookups lookups;
-  private final WriteOptions unsynced = new WriteOptions();
-  private final WriteOptions synced = new WriteOptions().setSync(true);
+  private final WriteGuard writes;
   private final WalArchive archive;
   private final RocksMetrics metrics;
   private final RangeEstimates estimates;
@@ -104,7 +101,8 @@ public final class RocksKvEngine implements KvEngine {
       RocksOptions options,
       DataFiles files,
       RocksConfig config,
-      RocksOpener.Opened opened) {
+      RocksOpener.Opened opened,
+      Clock clock) {
     this.name = path.toString();
     this.options = options;
     this.files = files;
@@ -119,6 +117,9 @@ public final class RocksKvEngine implements KvEngine {
     this.deleted = new DeletedSpace(catalog, families, estimates);
     this.blobs = new BlobGarbage(database, families);
     this.live = new LiveOptions(database, families, options, config);
+    this.writes =
+        new WriteGuard(
+            path, database, calls, files instanceof EncryptedFiles, live::maxMemtableBytes, clock);
     this.archive = new WalArchive(path);
     this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =
@@ -158,13 +159,22 @@ public final class RocksKvEngine implements KvEngine {
    */
   public static RocksKvEngine open(
       Path path, RocksConfig config, Map<Cf, CompactionFilter> filters, @Nullable FileKeys keys) {
+    return open(path, config, filters, keys, Clock.system());
+  }
+
+  static RocksKvEngine open(
+      Path path,
+      RocksConfig config,
+      Map<Cf, CompactionFilter> filters,
+      @Nullable FileKeys keys,
+      Clock clock) {
     RocksLibrary.load();
     DataFiles files = keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys);
-    RocksOptions options = new RocksOptions(config, filters, keys, new ManifestMark(path, files));
+    RocksOptions options = new RocksOptions(path, config, filters, keys, files);
     RocksKvEngine engine;
     try {
-      engine =
-          new RocksKvEngine(path, options, files, config, RocksOpener.open(path, options, keys));
+      RocksOpener.Opened opened = RocksOpener.open(path, options, keys);
+      engine = new RocksKvEngine(path, options, files, config, opened, clock);
     } catch (RuntimeException e) {
       options.close();
       throw e;
@@ -244,15 +254,8 @@ public final class RocksKvEngine implements KvEngine {
       }
       return;
     }
-    requireSpaceToFlush(); // any write may find a memtable full
     try {
-      calls.run(
-          "write failed",
-          () -> {
-            try (org.rocksdb.WriteBatch changes = new org.rocksdb.WriteBatch(batch.encoded())) {
-              database.write(sync ? synced : unsynced, changes);
-            }
-          });
+      writes.write(batch.encoded(), sync);
       resting.onWrite(batch.sizeBytes());
     } finally {
       changes.incrementAndGet();
@@ -261,21 +264,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void sync() {
-    calls.run("failed to sync", this::syncWal);
-  }
-
-  private void syncWal() throws RocksDBException {
-    try {
-      database.syncWal();
-    } catch (RocksDBException e) {
-      if (!RocksErrors.followsFailedAppend(String.valueOf(e.getMessage()))) {
-        throw e;
-      }
-      // A write reports the original error, such as a full disk, or syncs if RocksDB has recovered.
-      try (org.rocksdb.WriteBatch empty = new org.rocksdb.WriteBatch()) {
-        database.write(synced, empty);
-      }
-    }
+    writes.sync();
   }
 
   @Override
@@ -285,24 +274,8 @@ public final class RocksKvEngine implements KvEngine {
     }
   }
 
-  /**
-   * A flush starts a new WAL file, which needs space at once if it is encrypted. If that fails,
-   * RocksDB refuses all writes until it is reopened.
-   */
-  private boolean canStartWal() {
-    return !(files instanceof EncryptedFiles)
-        || new File(name).getUsableSpace() >= NEW_WAL_FREE_BYTES;
-  }
-
-  private void requireSpaceToFlush() {
-    if (!canStartWal()) {
-      throw new EngineException(EngineException.Kind.NO_SPACE, name + ": no disk space to flush");
-    }
-  }
-
   void flush(Cf cf) {
-    requireSpaceToFlush();
-    calls.run(
+    writes.flush(
         "flush failed",
         () -> {
           try (FlushOptions how =
@@ -314,8 +287,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost) {
-    requireSpaceToFlush();
-    calls.run(
+    writes.flush(
         "compaction failed",
         () -> {
           try (CompactRangeOptions how = new CompactRangeOptions()) {
@@ -401,11 +373,10 @@ public final class RocksKvEngine implements KvEngine {
     if (files.isEmpty()) {
       return;
     }
-    requireSpaceToFlush();
     List<String> names = files.stream().map(Path::toString).toList();
     ingestions.writeLock().lock();
     try {
-      calls.run(
+      writes.flush(
           "failed to ingest SST files " + names,
           () -> {
             try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
@@ -469,7 +440,7 @@ public final class RocksKvEngine implements KvEngine {
 
   @Override
   public void maintain() {
-    if (canStartWal()) {
+    if (writes.hasSpaceToFlush()) {
       calls.run("failed to read memtable properties", resting::look);
     }
     level0Backlogged = calls.get("failed to count L0 files", live::isLevel0Backlogged);
@@ -511,7 +482,7 @@ public final class RocksKvEngine implements KvEngine {
     while (!children.isEmpty()) {
       children.forEach(NativeChild::close);
     }
-    NativeObjects.closeAll(List.of(blocks, pointReads, unsynced, synced));
+    NativeObjects.closeAll(List.of(blocks, pointReads, writes));
     CorruptionReports.remove(integrity);
     List<LiveFileMetaData> abandoned = integrity.abandoned();
     NativeObjects.closeAll(List.of(families));

@@ -9,7 +9,6 @@ import io.rutile.engine.crypt.TornWrites;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -45,6 +45,8 @@ final class RocksOpener {
   private static final String FORMAT_FILE = "RUTILE";
 
   private static final String FORMAT = "rutile-engine 1\n";
+
+  private static final Pattern MISSING_MANIFEST = Pattern.compile("MANIFEST-\\d+: No such file");
 
   private RocksOpener() {}
 
@@ -86,12 +88,22 @@ final class RocksOpener {
           .addKeyValue("path", path)
           .addKeyValue("err", e.getMessage())
           .log("disk full; opening the engine without flushing the replayed WAL");
-      options.database().setAvoidFlushDuringRecovery(true);
-      opened = openFamilies(path, options, wanted);
+      opened = openWithoutFlush(path, options, wanted);
     }
     requireNumbers(path, opened);
     options.manifest().advance();
     return opened;
+  }
+
+  private static Opened openWithoutFlush(
+      Path path, RocksOptions options, List<ColumnFamilyDescriptor> wanted) {
+    try {
+      WalSync.syncAll(path);
+    } catch (IOException e) {
+      throw new EngineException(EngineException.Kind.IO, path + ": " + Causes.describe(e, path), e);
+    }
+    options.database().setAvoidFlushDuringRecovery(true);
+    return openFamilies(path, options, wanted);
   }
 
   private static Opened openFamilies(
@@ -101,8 +113,26 @@ final class RocksOpener {
       RocksDB database = RocksDB.open(options.database(), path.toString(), wanted, handles);
       return new Opened(database, handles.toArray(ColumnFamilyHandle[]::new));
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(path + ": failed to open the engine", e);
+      throw openFailure(path, e);
     }
+  }
+
+  /** Corruption makes a store rebuild itself, so a read that may succeed next time is none. */
+  static EngineException openFailure(Path path, RocksDBException e) {
+    String what = path + ": failed to open the engine";
+    String message = String.valueOf(e.getMessage());
+    if (MISSING_MANIFEST.matcher(message).find()) {
+      return new EngineException(
+          EngineException.Kind.CORRUPTION,
+          path.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST",
+          e);
+    }
+    boolean unreadable =
+        (message.contains("Input/output error") || message.contains("IO error"))
+            && !message.contains("No such file or directory");
+    return unreadable && RocksErrors.kindOf(e) == EngineException.Kind.CORRUPTION
+        ? new EngineException(EngineException.Kind.IO, what + ": " + message, e)
+        : RocksErrors.translate(what, e);
   }
 
   /** Durable before the engine makes its first file, which says that the directory is in use. */
@@ -154,18 +184,8 @@ final class RocksOpener {
     } catch (RocksDBException e) {
       throw RocksErrors.translate(path + ": failed to open the engine", e);
     }
-    if (found.isEmpty()) {
-      // RocksJava hides why the listing failed, and an I/O error is not corruption.
-      try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "{CURRENT,MANIFEST-*}")) {
-        for (Path file : files) {
-          Files.copy(file, OutputStream.nullOutputStream());
-        }
-      }
-      throw new EngineException(
-          EngineException.Kind.CORRUPTION,
-          path.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
-    }
-    if (!found.equals(expected) && !isHalfCreated(path)) {
+    // RocksJava hides why a listing failed. Opening the database will tell.
+    if (!found.isEmpty() && !found.equals(expected) && !isHalfCreated(path)) {
       throw refused(path, "found column families " + found + ", expected " + expected);
     }
   }

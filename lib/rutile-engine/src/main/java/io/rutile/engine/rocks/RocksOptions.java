@@ -2,6 +2,7 @@ package io.rutile.engine.rocks;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionFilter;
+import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.rocks.ffi.BackgroundErrors;
 import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
@@ -9,6 +10,7 @@ import io.rutile.engine.rocks.ffi.ExitHandler;
 import io.rutile.engine.rocks.ffi.NativeCompactionFilters;
 import io.rutile.engine.rocks.ffi.RowPrefix;
 import io.rutile.engine.rocks.scan.BlockReader;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -69,21 +71,21 @@ final class RocksOptions implements AutoCloseable {
   /**
    * @param filters compaction filters, for the column families that have one
    * @param keys encrypt all files; null for plain ones
-   * @param manifest closed with these options
    */
   RocksOptions(
+      Path directory,
       RocksConfig config,
       Map<Cf, CompactionFilter> filters,
       @Nullable FileKeys keys,
-      ManifestMark manifest) {
-    this.manifest = own(manifest);
+      DataFiles files) {
+    manifest = own(new ManifestMark(directory, files));
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
     blockCache =
         own(new HyperClockCache(config.blockCacheBytes(), AUTOMATIC_TABLE_SIZE, -1, false));
     statistics = config.statistics() ? own(new Statistics()) : null;
     writeRate = own(new WriteRate(config.rateBytesPerSecond()));
     database = own(emptyDatabase());
-    fillDatabase(config);
+    fillDatabase(directory, config);
     if (environment != null) {
       environment.useFor(database);
     }
@@ -149,7 +151,7 @@ final class RocksOptions implements AutoCloseable {
     return object;
   }
 
-  private void fillDatabase(RocksConfig config) {
+  private void fillDatabase(Path directory, RocksConfig config) {
     database
         .setCreateIfMissing(true)
         .setCreateMissingColumnFamilies(true)
@@ -175,7 +177,7 @@ final class RocksOptions implements AutoCloseable {
         .setStatsPersistPeriodSec(0);
     database.setRateLimiter(writeRate.limiter());
     database.setListeners(
-        List.of(own(reports), manifest, writeRate, own(new WalSwitchSync(manifest.directory()))));
+        List.of(own(reports), manifest, writeRate, own(new WalSync(directory))));
     BackgroundErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);
@@ -183,7 +185,7 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
-  private static DBOptions emptyDatabase() {
+  static DBOptions emptyDatabase() {
     Properties options = new Properties();
     // Only iterators that ask for it use the prefix extractor; all others see every key.
     options.setProperty("prefix_seek_opt_in_only", "true");

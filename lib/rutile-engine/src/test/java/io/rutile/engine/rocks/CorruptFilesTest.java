@@ -259,8 +259,7 @@ class CorruptFilesTest {
   void aMissingWalBeforeTheNewestIsRefused() throws IOException, RocksDBException {
     open().close();
     // Two WALs are live during a flush, and in a release that flushes column families singly.
-    ManifestMark mark = new ManifestMark(db(), DataFiles.PLAIN);
-    try (RocksOptions options = new RocksOptions(config, Map.of(), keys, mark);
+    try (RocksOptions options = new RocksOptions(db(), config, Map.of(), keys, DataFiles.PLAIN);
         FlushOptions flush = new FlushOptions()) {
       RocksOpener.Opened opened = RocksOpener.open(db(), options, keys);
       try (RocksDB database = opened.database()) {
@@ -271,6 +270,7 @@ class CorruptFilesTest {
       }
     }
     assertThat(files(".log")).hasSize(2);
+    assertThat(FileCheck.damaged(db(), keys)).as("the offline check").isEmpty();
     Files.delete(Collections.min(files(".log")));
 
     assertThatThrownBy(() -> open().close())

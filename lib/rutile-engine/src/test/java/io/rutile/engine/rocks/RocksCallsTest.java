@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rutile.engine.api.EngineException.Kind;
 import io.rutile.engine.handle.UseGate;
+import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,19 @@ class RocksCallsTest {
     assertThatThrownBy(() -> failTimes(1, new Status(code, subCode, text)))
         .hasFieldOrPropertyWithValue("kind", kind)
         .hasMessage("db: write failed: " + text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "IOError, While pread offset 1 len 53: db/000009.sst: Input/output error, IO",
+    "Corruption, Can't access /000009.sst: IO error: while stat a file: Permission denied, IO",
+    "Corruption, Can't access /000009.sst: IO error: No such file or directory, CORRUPTION",
+    "IOError, While opening a file: db/MANIFEST-000005: No such file or directory, CORRUPTION",
+    "Corruption, Bad table magic number in db/000009.sst, CORRUPTION"
+  })
+  void aFileThatCannotBeReadAtStartupIsNotCorrupt(Code code, String text, Kind kind) {
+    RocksDBException failure = new RocksDBException(new Status(code, SubCode.None, text));
+    assertThat(RocksOpener.openFailure(Path.of("db"), failure).kind()).isEqualTo(kind);
   }
 
   @Test

@@ -33,8 +33,8 @@ public final class RocksErrors {
 
   /**
    * Whether the call changed nothing and may succeed if repeated. An ingest that raced with a flush
-   * gets {@code TryAgain}, and a stalled write that a background error released gets {@code
-   * Incomplete}. A full disk is left to the caller, which has to report it.
+   * gets {@code TryAgain}, and a stalled write gets {@code Incomplete}. A full disk is left to the
+   * caller, which has to report it.
    */
   public static boolean isTransient(RocksDBException e) {
     Status status = e.getStatus();

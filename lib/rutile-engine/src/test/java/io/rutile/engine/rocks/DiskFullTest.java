@@ -1,28 +1,43 @@
-package io.rutile.engine.api;
+package io.rutile.engine.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.ManualClock;
 import io.rutile.base.codec.Numbers;
+import io.rutile.base.file.Directories;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.RaftLog;
+import io.rutile.engine.api.RaftLogBatch;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.crypt.DataCipher;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.crypt.MasterKey;
 import io.rutile.engine.raftlog.RaftLogConfig;
 import io.rutile.engine.raftlog.SegmentRaftLog;
-import io.rutile.engine.rocks.RocksConfig;
-import io.rutile.engine.rocks.RocksKvEngine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -33,9 +48,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("night")
 class DiskFullTest {
   private static final int DISK_BYTES = 48 << 20;
+  private static final int INODES = 200;
   private static final int BALLAST_BYTES = 16 << 20;
   private static final int VALUE_BYTES = 16 << 10;
-  private static final long RESUME_SECONDS_MAX = 60;
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @TempDir Path temporary;
   private Path disk;
@@ -44,7 +60,8 @@ class DiskFullTest {
   @BeforeEach
   void mount() throws IOException, InterruptedException {
     disk = Files.createDirectory(temporary.resolve("disk"));
-    mounted = run("mount", "-t", "tmpfs", "-o", "size=" + DISK_BYTES, "none", disk.toString());
+    String limits = "size=" + DISK_BYTES + ",nr_inodes=" + INODES;
+    mounted = run("mount", "-t", "tmpfs", "-o", limits, "none", disk.toString());
     assumeTrue(mounted, "no right to mount a file system");
     Files.write(disk.resolve("ballast"), new byte[BALLAST_BYTES]);
   }
@@ -89,8 +106,7 @@ class DiskFullTest {
   @Test
   void aSyncAfterARefusedWriteReportsTheFullDiskAndTheEngineResumes() throws Exception {
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), RocksConfig.small())) {
-      Path filler = disk.resolve("filler");
-      Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace()]);
+      Path filler = fill();
       List<Runnable> operations = List.of(() -> put(engine, 0), engine::sync, engine::sync);
       for (Runnable operation : operations) {
         assertThatThrownBy(operation::run)
@@ -113,8 +129,7 @@ class DiskFullTest {
       for (int i = 0; i < (17 << 20) / VALUE_BYTES; i++) {
         put(engine, i);
       }
-      Path filler = disk.resolve("filler");
-      Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace()]);
+      Path filler = fill();
       for (int second = 0; second < 30; second++) {
         engine.maintain(); // flushes idle memtables
       }
@@ -140,8 +155,7 @@ class DiskFullTest {
       WriteBatch batch = engine.newWriteBatch();
       batch.put(Cf.RAFT, key(0), new byte[6 << 20]);
       engine.write(batch, true); // the next write switches the WAL
-      Path filler = disk.resolve("filler");
-      Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace()]);
+      Path filler = fill();
       assertThatThrownBy(() -> put(engine, 1))
           .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
 
@@ -152,12 +166,95 @@ class DiskFullTest {
     }
   }
 
+  /** A writer that waited inside RocksDB would keep the recovery from flushing. */
+  @Test
+  void theEngineResumesAfterTheDiskFillsDuringAWriteStall() throws Exception {
+    RocksConfig config =
+        tinyMemtables()
+            .with(
+                Map.of(
+                    "rocksdb.defaultcf.max-write-buffer-number", "2",
+                    "rocksdb.writable-file-max-buffer-size", "4KB",
+                    "rocksdb.rate-bytes-per-sec", "64KB"));
+    try (RocksKvEngine engine = RocksKvEngine.open(disk.resolve("db"), config)) {
+      AtomicInteger acknowledged = new AtomicInteger();
+      CompletableFuture<Void> writer =
+          CompletableFuture.runAsync(() -> {
+            while (true) {
+              put(engine, acknowledged.get());
+              acknowledged.incrementAndGet();
+            }
+          });
+      await()
+          .atMost(PATIENCE)
+          .until(() -> Files.readString(disk.resolve("db/LOG")).contains("Stopping writes"));
+      Path filler = fill();
+      await().atMost(PATIENCE).until(writer::isDone);
+      assertThat(writer.exceptionNow())
+          .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
+
+      engine.configure(config.with(Map.of("rocksdb.rate-bytes-per-sec", "0")));
+      Files.delete(filler);
+      int count = putUntilAccepted(engine, acknowledged.get());
+      for (int i = 0; i < count; i++) {
+        assertThat(engine.get(Cf.DEFAULT, key(i))).isEqualTo(value(i));
+      }
+    }
+  }
+
+  /** On XFS, even an empty WAL file needs space. */
+  @Test
+  void aPlainEngineStartsNoFlushOnAFullDisk() throws IOException {
+    try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), tinyMemtables())) {
+      put(engine, 0);
+      Path files = useUpInodes();
+      Path filler = disk.resolve("ballast");
+      Files.write(filler, new byte[BALLAST_BYTES + (int) Files.getFileStore(disk).getUsableSpace()]);
+      assertThatThrownBy(engine::flush)
+          .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
+
+      Directories.delete(files);
+      Files.delete(filler);
+      put(engine, 1);
+      engine.flush();
+    }
+  }
+
+  @Test
+  void anEngineThatCannotResumeSaysSoAndOpensAgain() throws IOException {
+    ManualClock clock = new ManualClock(0);
+    Path db = disk.resolve("db");
+    try (KvEngine engine = RocksKvEngine.open(db, tinyMemtables(), Map.of(), null, clock)) {
+      put(engine, 0);
+      Path files = useUpInodes();
+      assertThatThrownBy(engine::flush).as("no new WAL").isInstanceOf(EngineException.class);
+      Directories.delete(files);
+      Path filler = fill();
+      for (int i = 0; i < 2; i++) {
+        clock.advanceNanos(WriteGuard.RESUME_TIMEOUT.toNanos());
+        assertThatThrownBy(() -> put(engine, 1))
+            .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
+      }
+
+      Files.delete(filler);
+      assertThatThrownBy(() -> put(engine, 1))
+          .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
+      clock.advanceNanos(WriteGuard.RESUME_TIMEOUT.toNanos());
+      assertThatThrownBy(() -> put(engine, 1))
+          .hasFieldOrPropertyWithValue("kind", EngineException.Kind.IO)
+          .hasMessageContaining("restart the store");
+    }
+    try (KvEngine engine = RocksKvEngine.open(db, tinyMemtables())) {
+      assertThat(engine.get(Cf.DEFAULT, key(0))).isEqualTo(value(0));
+      put(engine, 1);
+    }
+  }
+
   @Test
   void aDataKeyThatExpiresOnAFullDiskStaysInUse() throws IOException {
     FileKeys keys = keys(Duration.ZERO);
     keys.newPrefix();
-    Path filler = disk.resolve("filler");
-    Files.write(filler, new byte[(int) Files.getFileStore(disk).getUsableSpace()]);
+    Path filler = fill();
     byte[] prefix = keys.newPrefix();
 
     assertThat(keys(Duration.ZERO).cipher(prefix)).as("after a restart").isNotNull();
@@ -228,6 +325,47 @@ class DiskFullTest {
     }
   }
 
+  /** Otherwise a power cut could keep the new WAL file and lose the end of the old one. */
+  @Test
+  void aWalThatIsKeptForLackOfSpaceIsSynced() throws IOException {
+    RocksConfig config = RocksConfig.defaults(8 << 20);
+    try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config)) {
+      for (int i = 0; i < (8 << 20) / VALUE_BYTES; i++) {
+        put(engine, i);
+      }
+    }
+    Files.write(
+        disk.resolve("more"),
+        new byte[(int) Files.getFileStore(disk).getUsableSpace() - (2 << 20)]);
+    Path events = temporary.resolve("syncs.jfr");
+    try (Recording syncs = new Recording()) {
+      syncs.enable("jdk.FileForce").withoutThreshold();
+      syncs.start();
+      RocksKvEngine.open(disk.resolve("db"), config).close();
+      syncs.dump(events);
+    }
+    assertThat(RecordingFile.readAllEvents(events))
+        .anyMatch(event ->
+            event.hasField("path") && String.valueOf(event.getString("path")).endsWith(".log"));
+  }
+
+  /** A refused frame that stayed in the file would repeat the next segment's first sequence. */
+  @Test
+  void raftLogTakesAFrameThatFitsWithoutTheZerosAfterIt() throws IOException {
+    RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false, 0);
+    try (RaftLog log = SegmentRaftLog.open(disk.resolve("log"), config)) {
+      append(log, 1, new byte[(4 << 20) - 200_000]);
+      Path filler = fill();
+      append(log, 2, new byte[100]);
+      Files.delete(filler);
+      append(log, 3, new byte[250_000]);
+    }
+    try (RaftLog log = SegmentRaftLog.open(disk.resolve("log"), config)) {
+      assertThat(log.entry(1, 2)).hasSize(100);
+      assertThat(log.lastIndex(1)).isEqualTo(3);
+    }
+  }
+
   @Test
   void raftLogRefusesBatchesServesReadsAndGoesOn() throws IOException {
     RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false, 0);
@@ -260,6 +398,33 @@ class DiskFullTest {
     }
   }
 
+  /** Takes all free space, also while the engine writes. */
+  private Path fill() throws IOException {
+    Path filler = disk.resolve("filler");
+    assertThatThrownBy(() -> Files.write(filler, new byte[DISK_BYTES]))
+        .isInstanceOf(IOException.class);
+    return filler;
+  }
+
+  private Path useUpInodes() throws IOException {
+    Path files = Files.createDirectory(disk.resolve("files"));
+    assertThatThrownBy(() -> {
+          for (int i = 0; i < INODES; i++) {
+            Files.createFile(files.resolve("file-" + i));
+          }
+        })
+        .isInstanceOf(IOException.class);
+    return files;
+  }
+
+  private static RocksConfig tinyMemtables() {
+    Map<String, String> sizes = new HashMap<>();
+    for (Cf cf : Cf.values()) {
+      sizes.put("rocksdb." + cf.wireName() + "cf.write-buffer-size", "1MB");
+    }
+    return RocksConfig.small().with(sizes);
+  }
+
   private FileKeys keys(Duration rotation) throws IOException {
     MasterKey master =
         MasterKey.read(Files.writeString(temporary.resolve("master"), "ab".repeat(32) + "\n"));
@@ -269,7 +434,7 @@ class DiskFullTest {
 
   private static int putUntilAccepted(KvEngine engine, int acknowledged)
       throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RESUME_SECONDS_MAX);
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
     while (true) {
       try {
         put(engine, acknowledged);
@@ -289,8 +454,12 @@ class DiskFullTest {
   }
 
   private static void append(RaftLog log, long index) {
+    append(log, index, value((int) index));
+  }
+
+  private static void append(RaftLog log, long index, byte[] entry) {
     RaftLogBatch batch = log.newBatch();
-    batch.append(1, index, List.of(value((int) index)));
+    batch.append(1, index, List.of(entry));
     log.write(batch, true);
   }
 

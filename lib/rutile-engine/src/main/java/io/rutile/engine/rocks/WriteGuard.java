@@ -1,0 +1,176 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.rocks.ffi.RocksErrors;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/**
+ * Writes and syncs so that RocksDB can resume after a full disk. It normally does so within seconds
+ * of space returning, but never after any of these:
+ *
+ * <ul>
+ *   <li>It failed to start a WAL file, which takes space at once on XFS or if it is encrypted. So
+ *       no flush is requested on a full disk.
+ *   <li>A writer waits in a write stall, at the head of the queue that the recovery needs. So a
+ *       stalled write fails instead, and {@link RocksCalls} retries it.
+ *   <li>A WAL file was synced during the recovery from a failed append. So a synced write stands in
+ *       for the sync until a write succeeds.
+ * </ul>
+ *
+ * <p>The first and the last remain races. If RocksDB still refuses writes long after it could have
+ * resumed, they fail with an I/O error, on which a store exits. Thread-safe.
+ */
+final class WriteGuard implements AutoCloseable {
+  /** RocksDB tries to resume every five seconds. */
+  static final Duration RESUME_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final long NEW_WAL_FREE_BYTES = 1 << 20;
+
+  private final Path directory;
+  private final RocksDB database;
+  private final RocksCalls calls;
+  private final boolean encrypted;
+  private final LongSupplier maxMemtableBytes;
+  private final Clock clock;
+  private final WriteOptions unsynced = new WriteOptions().setNoSlowdown(true);
+  private final WriteOptions synced = new WriteOptions().setNoSlowdown(true).setSync(true);
+
+  private volatile boolean appendFailed;
+
+  /** Whether every write since {@link #resumableSinceNanos} was refused without a reason. */
+  private volatile boolean resumable;
+
+  private volatile long resumableSinceNanos;
+
+  /**
+   * @param maxMemtableBytes the largest write buffer size of any column family
+   */
+  WriteGuard(
+      Path directory,
+      RocksDB database,
+      RocksCalls calls,
+      boolean encrypted,
+      LongSupplier maxMemtableBytes,
+      Clock clock) {
+    this.directory = directory;
+    this.database = database;
+    this.calls = calls;
+    this.encrypted = encrypted;
+    this.maxMemtableBytes = maxMemtableBytes;
+    this.clock = clock;
+  }
+
+  void write(byte[] batch, boolean sync) {
+    if (encrypted) {
+      requireSpaceToFlush(); // any write may find a memtable full
+    }
+    run(
+        "write failed",
+        () -> {
+          try (WriteBatch changes = new WriteBatch(batch)) {
+            write(changes, sync);
+          }
+        });
+  }
+
+  private void write(WriteBatch changes, boolean sync) throws RocksDBException {
+    database.write(sync ? synced : unsynced, changes);
+    if (appendFailed || resumable) {
+      appendFailed = false;
+      resumable = false;
+    }
+  }
+
+  void sync() {
+    run("failed to sync", this::syncWal);
+  }
+
+  private void syncWal() throws RocksDBException {
+    try {
+      if (!appendFailed) {
+        database.syncWal();
+        return;
+      }
+    } catch (RocksDBException e) {
+      if (!RocksErrors.followsFailedAppend(String.valueOf(e.getMessage()))) {
+        throw e;
+      }
+    }
+    // A write reports the original error, such as a full disk, or syncs if RocksDB has resumed.
+    try (WriteBatch empty = new WriteBatch()) {
+      write(empty, true);
+    }
+  }
+
+  /** Runs a flush, or a call that may start with one. */
+  void flush(String failure, RocksCalls.Action action) {
+    requireSpaceToFlush();
+    calls.run(failure, action);
+  }
+
+  boolean hasSpaceToFlush() {
+    return freeBytes() >= NEW_WAL_FREE_BYTES;
+  }
+
+  private void requireSpaceToFlush() {
+    if (!hasSpaceToFlush()) {
+      resumable = false;
+      throw new EngineException(
+          EngineException.Kind.NO_SPACE, directory + ": no disk space to flush");
+    }
+  }
+
+  private void run(String failure, RocksCalls.Action action) {
+    try {
+      calls.run(failure, action);
+    } catch (EngineException e) {
+      if (e.kind() != EngineException.Kind.NO_SPACE) {
+        throw e;
+      }
+      if (String.valueOf(e.getMessage()).contains(".log: ")) {
+        appendFailed = true;
+      }
+      if (isOverdue()) {
+        throw new EngineException(
+            EngineException.Kind.IO,
+            directory + ": RocksDB did not resume after the disk was full; restart the store",
+            e);
+      }
+      throw e;
+    }
+  }
+
+  private synchronized boolean isOverdue() {
+    long now = clock.monotonicNanos();
+    if (!resumable) {
+      resumableSinceNanos = now;
+    }
+    resumable = calls.get("failed to read the engine's state", this::couldResume);
+    return resumable && now - resumableSinceNanos >= RESUME_TIMEOUT.toNanos();
+  }
+
+  /** The recovery waits for background work and for space, and then flushes every memtable. */
+  private boolean couldResume() throws RocksDBException {
+    long unflushed = database.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables");
+    return database.getLongProperty("rocksdb.num-running-compactions") == 0
+        && database.getLongProperty("rocksdb.num-running-flushes") == 0
+        && freeBytes() >= 2 * (unflushed + maxMemtableBytes.getAsLong());
+  }
+
+  private long freeBytes() {
+    return directory.toFile().getUsableSpace();
+  }
+
+  @Override
+  public void close() {
+    unsynced.close();
+    synced.close();
+  }
+}
