@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out when a restarted store has caught up, so that the next store may stop. It only observes
- * the store. Owned by: the thread that calls {@link #poll}.
+ * Finds out when a store has caught up after its start, so that the next store may stop. It only
+ * observes the store. Owned by: the thread that calls {@link #poll}.
  *
  * <p>The store must accept leaders, and each replica must have served a follower read. A replica's
  * own indexes would prove nothing: one that its leader cannot reach, or that needs a snapshot, does
- * not know how far behind it is.
+ * not know how far behind it is. Only PD knows which replicas a new or rebuilt store still lacks.
  *
  * <p>A region is ignored while most of its stores are down, so that stores can be started one after
  * another. Store liveness cannot decide that, since it also reports a store as down that still
@@ -41,6 +41,11 @@ public final class CatchUpCheck {
   /** A stale replica never catches up, and may not be destroyed for hours. */
   private static final long STALLED_NANOS = TimeUnit.MINUTES.toNanos(5);
 
+  /** How many regions lack a voter that PD may place on this store. */
+  public record Missing(int repairable, int withoutQuorum) {
+    public static final Missing NONE = new Missing(0, 0);
+  }
+
   private final Store store;
   private final Clock clock;
   private final LongFunction<CompletionStage<Boolean>> probe;
@@ -48,6 +53,7 @@ public final class CatchUpCheck {
   private final Map<Long, CompletableFuture<Void>> reads = new HashMap<>();
   private final Map<Long, CompletableFuture<Boolean>> probes = new HashMap<>();
   private final Set<Long> downStores = new HashSet<>();
+  private int lastRepairable;
   private long progressNanos;
   private volatile boolean caughtUp;
 
@@ -66,7 +72,7 @@ public final class CatchUpCheck {
   }
 
   /** Never blocks. Returns whether to call it again; if not, the store has caught up for good. */
-  public boolean poll() {
+  public boolean poll(Missing missing) {
     long now = clock.monotonicNanos();
     collectAnswers(now);
     if (store.health().condition() != Condition.FIT) {
@@ -74,8 +80,12 @@ public final class CatchUpCheck {
       progressNanos = now;
       return true;
     }
-    int behind = 0;
-    int ignored = 0;
+    if (missing.repairable() != lastRepairable) {
+      lastRepairable = missing.repairable();
+      progressNanos = now;
+    }
+    int behind = missing.repairable();
+    int ignored = missing.withoutQuorum();
     for (long id : store.regionIds()) {
       if (confirmed.contains(id)) {
         continue;

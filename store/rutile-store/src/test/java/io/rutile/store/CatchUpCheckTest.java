@@ -4,6 +4,7 @@ import static io.rutile.store.SimClient.SECOND;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.store.CatchUpCheck.Missing;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ class CatchUpCheckTest {
   private SimClient client;
   private int leader;
   private int follower;
+  private Missing missing = Missing.NONE;
 
   @BeforeEach
   void start() {
@@ -74,6 +76,22 @@ class CatchUpCheckTest {
   }
 
   @Test
+  void notWhilePdIsStillAddingReplicas() {
+    cluster.stop(follower);
+    CatchUpCheck check = restart(follower);
+    for (int left = 2; left > 0; left--) {
+      missing = new Missing(left, 0);
+      assertThat(catchesUp(check, 200)).isFalse();
+    }
+    missing = new Missing(0, 1);
+    assertThat(catchesUp(check, 1)).as("the region's stores are down").isTrue();
+    assertThat(check.poll(missing)).as("still watching the region").isTrue();
+    missing = new Missing(1, 0);
+    assertThat(catchesUp(check, 1)).isFalse();
+    assertThat(catchesUp(check, 301)).as("PD makes no progress").isTrue();
+  }
+
+  @Test
   void storesCanStartOneAfterAnother() {
     cluster.runNanos(SECOND);
     for (int i = 0; i < 3; i++) {
@@ -81,12 +99,12 @@ class CatchUpCheckTest {
     }
     CatchUpCheck first = restart(0);
     assertThat(catchesUp(first, 5)).isTrue();
-    assertThat(first.poll()).as("still watching the region").isTrue();
+    assertThat(first.poll(missing)).as("still watching the region").isTrue();
     assertThat(catchesUp(restart(1), 45)).isTrue();
     assertThat(region(1).leader()).isNotNull();
     assertThat(catchesUp(restart(2), 5)).isTrue();
     assertThat(catchesUp(first, 5)).isTrue();
-    assertThat(first.poll()).isFalse();
+    assertThat(first.poll(missing)).isFalse();
   }
 
   private void assertHasEverything(CatchUpCheck check) {
@@ -108,8 +126,9 @@ class CatchUpCheckTest {
   }
 
   private boolean catchesUp(CatchUpCheck check, int seconds) {
-    for (int i = 0; i < 4 * seconds; i++) {
-      check.poll();
+    long end = cluster.clock().monotonicNanos() + seconds * SECOND;
+    while (cluster.clock().monotonicNanos() < end) {
+      check.poll(missing);
       if (check.isCaughtUp()) {
         return true;
       }

@@ -6,6 +6,7 @@ import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreSettings;
+import io.rutile.pd.schedule.checker.MissingReplicas;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
@@ -199,7 +200,15 @@ public final class StoreRoutes {
 
   private static HttpResponse one(LeaderSession session, HttpRequest request) {
     ClusterImage image = session.cluster().image();
-    return HttpResponse.json(Json.store(session.cluster().store(id(request)), image));
+    StoreInfo store = session.cluster().store(id(request));
+    Map<String, Object> json = Json.store(store, image);
+    if (request.query().containsKey("missing-replicas")) {
+      var missing = MissingReplicas.of(store, image, session.cluster().placement().current());
+      json.put(
+          "missing_replicas",
+          Map.of("repairable", missing.repairable(), "without_quorum", missing.withoutQuorum()));
+    }
+    return HttpResponse.json(json);
   }
 
   private static long id(HttpRequest request) {

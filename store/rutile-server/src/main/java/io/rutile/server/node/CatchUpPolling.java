@@ -1,23 +1,56 @@
 package io.rutile.server.node;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.clock.Timers;
+import io.rutile.base.log.LogThrottle;
+import io.rutile.base.text.Causes;
+import io.rutile.client.pd.PdClient;
 import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
+import io.rutile.rpc.tls.TlsIdentity;
+import io.rutile.server.join.JsonPage;
 import io.rutile.store.CatchUpCheck;
+import io.rutile.store.CatchUpCheck.Missing;
 import io.rutile.store.Store;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
 
-/** Drives a {@link CatchUpCheck} until it is done. Owned by: the timer thread, once started. */
+/** Drives a {@link CatchUpCheck} until it is done. Owned by: a thread of its own. */
 final class CatchUpPolling implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(CatchUpPolling.class);
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /** PD looks at every region to answer. */
+  private static final int POLLS_PER_PD_REQUEST = 4;
+
   private final CatchUpCheck check;
-  private final Timers timers;
-  private boolean closed;
+  private final PdClient pd;
+  private final @Nullable TlsIdentity tls;
+  private final String page;
+  private final Clock clock;
+  private final LogThrottle failures;
+  private final Thread thread;
+  private volatile boolean closed;
+
+  /** Until PD has answered, a replica may be missing. */
+  private Missing missing = new Missing(1, 0);
 
   CatchUpPolling(
-      Store store, StoreAddresses addresses, GrpcLeaderChecks calls, Clock clock, Timers timers) {
-    this.timers = timers;
+      Store store,
+      StoreAddresses addresses,
+      GrpcLeaderChecks calls,
+      PdClient pd,
+      @Nullable TlsIdentity tls,
+      Clock clock) {
+    this.pd = pd;
+    this.tls = tls;
+    this.page = "/pd/api/v1/store/" + store.storeId() + "?missing-replicas";
+    this.clock = clock;
+    this.failures = new LogThrottle(clock, Duration.ofMinutes(1));
     var ping = CheckLeaderRequest.getDefaultInstance();
     // The address is looked up first, so that an outage of PD does not count as one of the store.
     this.check =
@@ -28,22 +61,46 @@ final class CatchUpPolling implements AutoCloseable {
                 addresses
                     .of(id)
                     .thenCompose(_ -> calls.ask(id, ping).handle((_, failure) -> failure == null)));
-    poll();
+    this.thread = Thread.ofPlatform().daemon().name("catch-up").start(this::run);
   }
 
+  /** Any thread. */
   boolean isCaughtUp() {
     return check.isCaughtUp();
   }
 
-  private synchronized void poll() {
-    if (!closed && check.poll()) {
-      timers.after(INTERVAL_NANOS, this::poll);
+  private void run() {
+    for (long polls = 0; !closed; polls++) {
+      if (polls % POLLS_PER_PD_REQUEST == 0 && !missing.equals(Missing.NONE)) {
+        askPd();
+      }
+      if (!check.poll(missing) || !clock.awaitMonotonic(clock.monotonicNanos() + INTERVAL_NANOS)) {
+        return;
+      }
+    }
+  }
+
+  /** TiKV's PD and older releases report nothing as missing. */
+  private void askPd() {
+    try {
+      JsonNode counts =
+          JsonPage.send("GET", pd.leaderAddress(), page, tls).path("missing_replicas");
+      missing =
+          new Missing(counts.path("repairable").asInt(0), counts.path("without_quorum").asInt(0));
+    } catch (IOException e) {
+      if (!closed && failures.record() > 0) {
+        LOG.atWarn()
+            .addKeyValue("error", Causes.describe(e))
+            .log("failed to ask PD for missing replicas; the store is not ready until it answers");
+      }
     }
   }
 
   /** Waits for a poll in progress, which may hold a snapshot of the engine. */
   @Override
-  public synchronized void close() {
+  public void close() {
     closed = true;
+    thread.interrupt();
+    Uninterruptibles.joinUninterruptibly(thread);
   }
 }

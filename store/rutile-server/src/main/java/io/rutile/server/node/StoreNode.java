@@ -272,7 +272,7 @@ public final class StoreNode implements AutoCloseable {
     dashboard.bind(activity(store, movement));
     knownStores.bind(clusterId, gateway::allStores);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
-    var catchUp = opened(new CatchUpPolling(store, addresses, leaderChecks, clock, wire.timers()));
+    var catchUp = opened(new CatchUpPolling(store, addresses, leaderChecks, pd, wire.tls(), clock));
     readiness.require("raft_peers_caught_up", catchUp::isCaughtUp);
     serving.set(store);
     LOG.atInfo()

@@ -1,8 +1,6 @@
 package io.rutile.server.node;
 
-import io.grpc.Server;
 import io.grpc.Status;
-import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Region;
@@ -47,8 +45,9 @@ import io.rutile.proto.resourcemanager.ListResourceGroupsRequest;
 import io.rutile.proto.resourcemanager.ListResourceGroupsResponse;
 import io.rutile.proto.resourcemanager.ResourceGroup;
 import io.rutile.proto.resourcemanager.ResourceManagerGrpc;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import io.rutile.rpc.http.HttpResponse;
+import io.rutile.rpc.http.Router;
+import io.rutile.rpc.server.OnePortServer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,7 +71,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
       new ConcurrentHashMap<>();
   private final AtomicLong ids = new AtomicLong();
   private final AtomicLong physical = new AtomicLong(System.currentTimeMillis());
-  private final Server server;
+  private final OnePortServer server;
   volatile long safePoint;
 
   /** Whether nobody answers who could be asked for the leader. */
@@ -83,15 +82,15 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   OneMemberPd(long clusterId) throws Exception {
     this.clusterId = clusterId;
     this.server =
-        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .addService(this)
-            .addService(new Groups())
-            .build()
+        OnePortServer.builder()
+            .routes(new Router().get("/pd/api/v1/store/{id}", _ -> HttpResponse.json(Map.of())))
+            .service(this)
+            .service(new Groups())
             .start();
   }
 
   String endpoint() {
-    return "127.0.0.1:" + server.getPort();
+    return "127.0.0.1:" + server.port();
   }
 
   /** From now on the cluster is there, with this store. */
@@ -111,7 +110,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
 
   @Override
   public void close() throws Exception {
-    server.shutdownNow().awaitTermination();
+    server.shutdown(0);
   }
 
   private ResponseHeader header() {

@@ -94,7 +94,7 @@ class StoreNodeTest {
               .build();
       assertThat(client.tikv.rawPut(put).hasRegionError()).isFalse();
       assertThat(client.rawGet()).isEqualTo("value");
-      assertThat(client.http("/ready").statusCode()).isEqualTo(200);
+      await().until(() -> client.http("/ready").statusCode() == 200);
       assertThat(client.http("/region/" + pd.anyRegion().getId()).body()).contains("\"Leader\"");
       assertThat(client.http("/metrics").body())
           .contains("tikv_grpc_msg_duration_seconds_count{priority=\"medium\",type=\"raw_put\"} 1");

@@ -93,6 +93,15 @@ class StoreRebuildTest {
     StoreNode rebuilt = aRebuildWaitsForAMajority();
     assertThat(rebuilt.storeId()).isNotEqualTo(oldId);
     assertThat(client.getStore(rebuilt.storeId()).join().getLabelsList()).contains(ZONE);
+    eventually()
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> get("http://" + address("c-status") + "/ready").statusCode() == 200);
+    assertThat(client.scanRegions(new byte[0], new byte[0], 100).join())
+        .as("regions once the rebuilt store is ready")
+        .allSatisfy(found ->
+            assertThat(found.region().getPeersList())
+                .hasSize(3)
+                .allMatch(peer -> peer.getRole() == PeerRole.Voter));
     awaitReplicasOn(rebuilt.storeId());
     eventually().until(() -> client.getStore(oldId).join().getState() == StoreState.Tombstone);
     eventually()

@@ -1,0 +1,114 @@
+package io.rutile.pd.schedule.checker;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.pd.config.ReplicationConfig;
+import io.rutile.pd.config.ScheduleConfig;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.schedule.placement.Locations;
+import io.rutile.pd.schedule.placement.PlacementRule;
+import io.rutile.pd.schedule.placement.RegionFitter;
+import io.rutile.pd.schedule.placement.RuleFit;
+import io.rutile.pd.schedule.placement.RuleRole;
+import io.rutile.pd.schedule.placement.RuleSet;
+import io.rutile.proto.metapb.Peer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The regions that lack a voter and may get it on one store. That store is not ready while any can
+ * be repaired, so that a rolling restart does not stop a second replica. A voter on a destroyed
+ * store counts as missing; one on a store that is down or being scaled in does not.
+ *
+ * @param repairable regions that have a quorum
+ * @param withoutQuorum regions that must wait for other stores to start
+ */
+public record MissingReplicas(int repairable, int withoutQuorum) {
+  public static final MissingReplicas NONE = new MissingReplicas(0, 0);
+
+  public static MissingReplicas of(StoreInfo store, ClusterImage image, RuleSet placement) {
+    ScheduleConfig schedule = image.config().schedule();
+    if (!store.isUp()
+        || store.isLowSpace(schedule.lowSpaceRatio(), image.regions().onStore(store.id()))
+        || !placesReplicas(schedule)) {
+      return NONE;
+    }
+    ReplicationConfig replication = image.config().replication();
+    RuleSet rules = replication.enablePlacementRules() ? placement : RuleSet.ofConfig(replication);
+    int repairable = 0;
+    int withoutQuorum = 0;
+    for (RegionInfo region : image.regions().tree().scan(Bytes.EMPTY, Bytes.EMPTY, 0)) {
+      if (!needs(store, region, rules.of(region), image)) {
+        continue;
+      }
+      if (hasQuorum(region, image)) {
+        repairable++;
+      } else {
+        withoutQuorum++;
+      }
+    }
+    return new MissingReplicas(repairable, withoutQuorum);
+  }
+
+  private static boolean placesReplicas(ScheduleConfig schedule) {
+    return schedule.replicaScheduleLimit() > 0
+        && schedule.enableMakeUpReplica()
+        && schedule.enableReplaceOfflineReplica()
+        && !schedule.haltScheduling();
+  }
+
+  private static boolean needs(
+      StoreInfo store, RegionInfo region, List<PlacementRule> rules, ClusterImage image) {
+    int wanted = 0;
+    for (PlacementRule rule : rules) {
+      wanted += rule.role() == RuleRole.LEARNER ? 0 : rule.count();
+    }
+    List<Peer> voters = region.voters();
+    List<StoreInfo> intact = intactVoters(voters, image);
+    if (intact.size() == voters.size() && voters.size() >= wanted) {
+      return false;
+    }
+    if (intact.stream().anyMatch(voter -> voter.id() == store.id())) {
+      // Until the voter that it replaces is removed, that one still counts toward the quorum.
+      return voters.size() > wanted;
+    }
+    for (RuleFit fit : RegionFitter.fit(rules, region, image).ruleFits()) {
+      PlacementRule rule = fit.rule();
+      List<StoreInfo> others = intactVoters(fit.peers(), image);
+      if (rule.role() != RuleRole.LEARNER
+          && others.size() < rule.count()
+          && rule.admits(store)
+          && Locations.isIsolated(rule.locationLabels(), rule.isolationLevel(), others, store)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static List<StoreInfo> intactVoters(List<Peer> peers, ClusterImage image) {
+    List<StoreInfo> stores = new ArrayList<>();
+    for (Peer peer : peers) {
+      StoreInfo store = image.store(peer.getStoreId());
+      if (store != null && !RegionInfo.isLearner(peer) && !store.meta().getPhysicallyDestroyed()) {
+        stores.add(store);
+      }
+    }
+    return stores;
+  }
+
+  private static boolean hasQuorum(RegionInfo region, ClusterImage image) {
+    List<Peer> voters = region.voters();
+    long up =
+        intactVoters(voters, image).stream()
+            .filter(store -> mayBeUp(store, image.nowNanos()))
+            .count();
+    return up > voters.size() / 2;
+  }
+
+  /** A new PD leader loads heartbeat times that are minutes old, so it first awaits new ones. */
+  private static boolean mayBeUp(StoreInfo store, long nowNanos) {
+    return !store.isDisconnected(nowNanos)
+        || nowNanos - store.persistedNanos() <= StoreInfo.DISCONNECT_NANOS;
+  }
+}
