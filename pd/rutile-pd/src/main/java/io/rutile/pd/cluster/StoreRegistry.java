@@ -130,7 +130,8 @@ public final class StoreRegistry {
 
   /**
    * Takes a store from history that PD has lost. Of a known store, only what cannot be canceled is
-   * taken.
+   * taken, and the addresses of a later start. Those are not checked against the other stores,
+   * which may have moved too.
    *
    * @throws ClusterException if another store has its address
    */
@@ -152,6 +153,15 @@ public final class StoreRegistry {
       } else if (gone && !known.isRemoved()) {
         changeState(
             copy.getId(), copy.getState(), copy.getNodeState(), copy.getPhysicallyDestroyed());
+      } else if (copy.getStartTimestamp() > known.meta().getStartTimestamp()) {
+        update(
+            known.meta().toBuilder()
+                .setAddress(copy.getAddress())
+                .setPeerAddress(copy.getPeerAddress())
+                .setStatusAddress(copy.getStatusAddress())
+                .setDeployPath(copy.getDeployPath())
+                .setStartTimestamp(copy.getStartTimestamp())
+                .build());
       }
     } finally {
       lock.unlock();
@@ -401,14 +411,17 @@ public final class StoreRegistry {
 
   /** Moves a store's state; the caller has decided that the transition is legal. */
   private void changeState(long storeId, StoreState state, NodeState node, boolean destroyed) {
-    Store changed =
+    update(
         existing(storeId).meta().toBuilder()
             .setState(state)
             .setNodeState(node)
             .setPhysicallyDestroyed(destroyed)
-            .build();
+            .build());
+  }
+
+  private void update(Store changed) {
     persist(changed);
-    loop.offer(new ClusterCommand.StoreUpdate(storeId, info -> info.withMeta(changed)));
+    loop.offer(new ClusterCommand.StoreUpdate(changed.getId(), info -> info.withMeta(changed)));
     awaitLoop();
   }
 

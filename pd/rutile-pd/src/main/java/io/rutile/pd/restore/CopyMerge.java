@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes from a store's copy of the metadata what must never go back: IDs, timestamps, the access
- * policy, keyspaces, GC safe points, and added or removed stores. Each only moves forward, so
- * copies may come in any order, late or twice. Settings stay as PD has them, because a late copy
+ * policy, keyspaces, GC safe points, and added, moved or removed stores. Each only moves forward,
+ * so copies may come in any order, late or twice. Settings stay as PD has them, because a late copy
  * would undo an operator's changes; the log names those that differ.
  *
  * <p>When the copy shows that PD has lost history, the store may have missed its last seconds. IDs
@@ -119,7 +119,7 @@ public final class CopyMerge {
     return stored == null || stored.size() != Long.BYTES ? 0 : MetaKv.number(stored.toByteArray());
   }
 
-  /** In ID order, so that a removed store frees its address before its successor needs it. */
+  /** In ID order, so that a removed or moved store frees its address before a new one needs it. */
   private void restoreStores(MetadataCopy copy) {
     SortedMap<Long, Store> stores = new TreeMap<>();
     records(copy, paths.storePrefix(), Store.parser())
