@@ -62,6 +62,14 @@ public final class StartStamps {
     return proven;
   }
 
+  /** The store that last ran here, if that was another one of this cluster; 0 otherwise. */
+  public long predecessorId() throws IOException {
+    return read(dataDirectory)
+        .filter(stamp -> stamp.clusterId == clusterId && stamp.storeId != storeId)
+        .map(Stamp::storeId)
+        .orElse(0L);
+  }
+
   /** Call it once the store has loaded its peers from these directories. */
   public void advance() throws IOException {
     long next = read(dataDirectory).map(Stamp::start).orElse(0L) + 1;

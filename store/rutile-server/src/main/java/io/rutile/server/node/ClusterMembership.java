@@ -22,7 +22,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,9 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterMembership implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
+
+  /** The version and labels that a store reports to PD. */
+  record Registration(String version, Map<String, String> labels) {}
 
   private final PdClient pd;
   private final ClientPdGateway gateway;
@@ -80,9 +85,8 @@ final class ClusterMembership implements AutoCloseable {
    * Refuses a store that does not fit the cluster, or whose data is a copy.
    *
    * @param storeId 0 for a new store
-   * @return the version to report to PD
    */
-  String check(TikvConfig config, long storeId, String address, @Nullable TlsIdentity tls)
+  Registration check(TikvConfig config, long storeId, String address, @Nullable TlsIdentity tls)
       throws IOException {
     started.push(identity);
     boolean isMember = storeId != 0;
@@ -103,7 +107,28 @@ final class ClusterMembership implements AutoCloseable {
       StoreDirectories.stamps(config, pd.clusterId(), storeId).check();
       identity.claim(storeId, address, cluster.hasOnly(storeId));
     }
-    return cluster.versionToReport(PdRelease.oldest(answers.await(gateway::members), tls));
+    Map<String, String> labels = inheritedLabels(config, storeId, stores);
+    labels.putAll(config.server().labels());
+    return new Registration(
+        cluster.versionToReport(PdRelease.oldest(answers.await(gateway::members), tls)), labels);
+  }
+
+  /**
+   * A rebuilt store keeps the labels that were set through PD. Its directories name the old store
+   * until the new one has registered, so an interrupted start finds them again.
+   */
+  private Map<String, String> inheritedLabels(
+      TikvConfig config, long storeId, List<io.rutile.proto.metapb.Store> stores)
+      throws IOException {
+    Map<String, String> labels = new LinkedHashMap<>();
+    if (stores.stream().noneMatch(store -> store.getId() == storeId)) {
+      long oldId = StoreDirectories.stamps(config, pd.clusterId(), storeId).predecessorId();
+      stores.stream()
+          .filter(store -> store.getId() == oldId && store.getPhysicallyDestroyed())
+          .flatMap(store -> store.getLabelsList().stream())
+          .forEach(label -> labels.put(label.getKey(), label.getValue()));
+    }
+    return labels;
   }
 
   /** See {@link IdentityChecks#fatal}. */

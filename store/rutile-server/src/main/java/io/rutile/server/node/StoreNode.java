@@ -119,6 +119,7 @@ public final class StoreNode implements AutoCloseable {
   private String address = "";
   private String statusAddress = "";
   private String version = TIKV_VERSION;
+  private Map<String, String> labels = Map.of();
   private volatile long storeId;
   private volatile long clusterId;
 
@@ -196,7 +197,9 @@ public final class StoreNode implements AutoCloseable {
         opened(new ClusterMembership(pd, gateway, pdMemory, directory, clock, fatal));
     storeId = StoreIdentity.storedId(data.engine(), clusterId);
     membership.followPd(wire.tls() == null ? null : access, wire.timers());
-    version = membership.check(config, storeId, address, wire.tls());
+    var registration = membership.check(config, storeId, address, wire.tls());
+    version = registration.version();
+    labels = registration.labels();
     live.onChange(changed -> metrics.setBrief(changed.server().simplifyMetrics()));
     metrics.setBrief(config.server().simplifyMetrics());
     StoreReadings.register(
@@ -497,11 +500,8 @@ public final class StoreNode implements AutoCloseable {
             .setGitHash(Build.GIT_HASH)
             .setStartTimestamp(clock.wallMillis() / 1000)
             .setDeployPath(Path.of(config.storage().dataDir()).toAbsolutePath().toString());
-    config
-        .server()
-        .labels()
-        .forEach(
-            (key, value) -> meta.addLabels(StoreLabel.newBuilder().setKey(key).setValue(value)));
+    labels.forEach(
+        (key, value) -> meta.addLabels(StoreLabel.newBuilder().setKey(key).setValue(value)));
     return meta.build();
   }
 

@@ -12,7 +12,6 @@ import io.rutile.dashboard.Vitals;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.raftlog.DirectoryLock;
 import io.rutile.proto.metapb.Store;
-import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.http.HttpResponse;
@@ -100,15 +99,14 @@ public final class StoreRebuild {
     checkFiles();
     try (TlsIdentity tls = config.security().tls().map(TlsIdentity::load).orElse(null);
         EventLoops loops = EventLoops.create("rebuild", 1);
-        ChannelPool channels = new ChannelPool(ChannelOptions.of(tls), loops)) {
-      Store old;
-      try (DirectoryLock _ = DirectoryLock.take(config.raftLogDir());
-          HttpServer _ = answerProbes(loops, tls);
-          PdClient pd = connect(channels)) {
-        old = find(pd);
-        retire(old, pd, new ReplicaRetirement(pd, tls, clock), fatal);
-        CorruptFiles.setAside(config);
-      }
+        ChannelPool channels = new ChannelPool(ChannelOptions.of(tls), loops);
+        DirectoryLock _ = DirectoryLock.take(config.raftLogDir());
+        HttpServer _ = answerProbes(loops, tls);
+        PdClient pd =
+            PdSearch.untilFound(channels, config.pd().endpoints(), clock, PD_PATIENCE, LOG::warn)) {
+      Store old = find(pd);
+      retire(old, pd, new ReplicaRetirement(pd, tls, clock), fatal);
+      CorruptFiles.setAside(config);
       LOG.atWarn()
           .addKeyValue("old_store_id", old.getId())
           .addKeyValue("engine_files", CorruptFiles.ofEngine(config))
@@ -117,14 +115,8 @@ public final class StoreRebuild {
               "starting the store empty under a new ID; delete its old files once all regions are"
                   + " replicated. If the disk has no room for both, move them to another disk now, or"
                   + " delete them if every region has a leader");
-      StoreNode node = StoreNode.start(live.withoutListeners(), fatal);
-      inheritLabels(old, node.storeId(), channels);
-      return node;
     }
-  }
-
-  private PdClient connect(ChannelPool channels) {
-    return PdSearch.untilFound(channels, config.pd().endpoints(), clock, PD_PATIENCE, LOG::warn);
+    return StoreNode.start(live.withoutListeners(), fatal);
   }
 
   private void checkFiles() throws IOException {
@@ -192,24 +184,6 @@ public final class StoreRebuild {
     }
     if (!retirement.retire(id)) {
       throw refusal("store " + id + " was deleted from the cluster");
-    }
-  }
-
-  /** Placement rules may depend on labels that were set through PD. */
-  private void inheritLabels(Store old, long storeId, ChannelPool channels) {
-    List<StoreLabel> missing =
-        old.getLabelsList().stream()
-            .filter(label -> !config.server().labels().containsKey(label.getKey()))
-            .toList();
-    if (missing.isEmpty()) {
-      return;
-    }
-    try (PdClient pd = connect(channels)) {
-      Store labeled =
-          answers.await(() -> pd.getStore(storeId)).toBuilder().addAllLabels(missing).build();
-      answers.await(() -> pd.putStore(labeled));
-    } catch (RutileException e) {
-      LOG.warn("failed to copy the old store's labels; set them with `pd-ctl store label`", e);
     }
   }
 

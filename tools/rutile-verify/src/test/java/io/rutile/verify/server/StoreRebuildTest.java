@@ -90,7 +90,8 @@ class StoreRebuildTest {
     start("c").close();
 
     b.close();
-    StoreNode rebuilt = aRebuildWaitsForAMajority();
+    anInterruptedRebuildWaitsForAMajority();
+    StoreNode rebuilt = start("c");
     assertThat(rebuilt.storeId()).isNotEqualTo(oldId);
     assertThat(client.getStore(rebuilt.storeId()).join().getLabelsList()).contains(ZONE);
     eventually()
@@ -150,14 +151,16 @@ class StoreRebuildTest {
     client.metaDelete(AccessPolicy.KEY.getBytes(StandardCharsets.UTF_8), new byte[0]).join();
   }
 
-  private StoreNode aRebuildWaitsForAMajority() throws Exception {
+  /** PD refuses the new store's registration, which ends the start after the old ID is deleted. */
+  private void anInterruptedRebuildWaitsForAMajority() throws Exception {
     Files.writeString(data.resolve("db/CURRENT"), "nonsense\n");
     Path stamp = Files.move(data.resolve(StartStamps.NAME), directory.resolve("stamp"));
     assertRefused("check the mounts");
     Files.move(stamp, data.resolve(StartStamps.NAME));
 
     CompletableFuture<StoreNode> rebuild =
-        CompletableFuture.supplyAsync(() -> start("c"), task -> Thread.ofPlatform().start(task));
+        CompletableFuture.supplyAsync(
+            () -> start("c", "engine=unknown"), task -> Thread.ofPlatform().start(task));
     eventually()
         .until(
             () -> get(pd.clientUrl() + "/dashboard/api/findings").body().contains("data-corrupt"));
@@ -166,7 +169,9 @@ class StoreRebuildTest {
     assertThat(get(status + "/ready").statusCode()).isEqualTo(500);
     assertThat(data.resolve("db/corrupt")).doesNotExist();
     start("b");
-    return rebuild.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    assertThatThrownBy(() -> rebuild.get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+        .hasMessageContaining("invalid store engine label");
+    assertThat(data.resolve("db/corrupt")).exists();
   }
 
   private void assertRefused(String reason) {
@@ -208,8 +213,14 @@ class StoreRebuildTest {
   }
 
   private StoreNode start(String name) {
+    return start(name, "host=" + name);
+  }
+
+  private StoreNode start(String name, String labels) {
     Map<String, String> items =
         Map.of(
+            "server.labels",
+            labels,
             "server.addr",
             address(name),
             "server.status-addr",
