@@ -4,16 +4,15 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rutile.proto.debugpb.DebugGrpc;
+import io.rutile.proto.metapb.Store;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Calls of one store at an address that somebody named: no region is looked up and nothing is tried
- * again. Blocks; any thread may use it.
- */
+/** Blocking calls to one store: no region is looked up and nothing is retried. Thread-safe. */
 public final class DebugClient {
   private final String address;
   private final Channel channel;
@@ -24,6 +23,12 @@ public final class DebugClient {
   public DebugClient(ChannelPool channels, String address) {
     this.address = address;
     this.channel = channels.channel(address);
+  }
+
+  /** For an address from PD: any other store that has taken it over refuses the calls. */
+  public DebugClient(ChannelPool channels, long clusterId, Store store) {
+    this.address = store.getAddress();
+    this.channel = channels.channel(new ServerTarget(clusterId, store.getId(), address));
   }
 
   /**

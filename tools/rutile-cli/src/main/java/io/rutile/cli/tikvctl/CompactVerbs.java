@@ -153,10 +153,11 @@ final class CompactVerbs {
     @Override
     public Integer call() {
       CompactRequest request = range.request();
-      List<Store> stores = ctl.withPd(pd -> pd.getAllStores(true).join());
+      record Cluster(long id, List<Store> stores) {}
+      Cluster cluster = ctl.withPd(pd -> new Cluster(pd.clusterId(), pd.getAllStores(true).join()));
       return ctl.withChannels(channels -> {
-        for (Store store : stores) {
-          new RemoteStore(new DebugClient(channels, store.getAddress())).compact(request);
+        for (Store store : cluster.stores()) {
+          new RemoteStore(new DebugClient(channels, cluster.id(), store)).compact(request);
           ctl.print(done(store.getAddress(), request));
         }
         return 0;

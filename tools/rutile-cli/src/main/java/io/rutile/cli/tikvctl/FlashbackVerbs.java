@@ -11,6 +11,7 @@ import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.List;
@@ -120,8 +121,9 @@ final class FlashbackVerbs {
         BiFunction<DebugClient, Context, Error> request) {
       RegionWalk.Visitor ask =
           slice -> {
-            String address = PdClient.await(pd.getStore(slice.leader().getStoreId())).getAddress();
-            return Optional.of(request.apply(new DebugClient(channels, address), slice.context()))
+            Store leader = PdClient.await(pd.getStore(slice.leader().getStoreId()));
+            DebugClient store = new DebugClient(channels, pd.clusterId(), leader);
+            return Optional.of(request.apply(store, slice.context()))
                 .filter(refusal -> !refusal.equals(Error.getDefaultInstance()))
                 .map(Error::getMessage);
           };

@@ -6,6 +6,7 @@ import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.channel.ChannelPool;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param context what requests to the leader carry
  */
-record Led(String address, Context context) {
+record Led(long clusterId, Store leaderStore, Context context) {
   /**
    * Asks PD; null when the region has no leader.
    *
@@ -27,7 +28,8 @@ record Led(String address, Context context) {
       return null;
     }
     return new Led(
-        pd.getStore(leader.getStoreId()).join().getAddress(),
+        pd.clusterId(),
+        pd.getStore(leader.getStoreId()).join(),
         Route.contextOf(info.region(), leader));
   }
 
@@ -41,6 +43,6 @@ record Led(String address, Context context) {
   }
 
   DebugClient store(ChannelPool channels) {
-    return new DebugClient(channels, address);
+    return new DebugClient(channels, clusterId, leaderStore);
   }
 }
