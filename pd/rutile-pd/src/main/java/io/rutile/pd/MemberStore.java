@@ -17,7 +17,7 @@ import io.rutile.meta.RaftMetaStore;
 import io.rutile.meta.peer.GrpcPeerTransport;
 import io.rutile.meta.peer.JoinClient;
 import io.rutile.meta.peer.MemberCalls;
-import io.rutile.meta.peer.MemberCheck;
+import io.rutile.meta.peer.MemberIdentity;
 import io.rutile.meta.peer.PeerProbes;
 import io.rutile.pd.member.EtcdLayout;
 import io.rutile.pd.member.ForcedStart;
@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  * @param transport closed with the store
  */
 record MemberStore(
-    MemberSetup setup, MemberCheck check, GrpcPeerTransport transport, RaftMetaStore store) {
+    MemberSetup setup, MemberIdentity identity, GrpcPeerTransport transport, RaftMetaStore store) {
   private static final long TICK_MILLIS = 100;
   private static final int ELECTION_TICKS = 20;
   private static final long SNAPSHOT_ENTRIES = 10_000;
@@ -103,16 +103,16 @@ record MemberStore(
               () ->
                   JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
       SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
-      MemberCheck check = new MemberCheck(setup.groupId(), setup.memberId());
-      GrpcPeerTransport transport = new GrpcPeerTransport(check, channels, probes());
+      MemberIdentity identity = new MemberIdentity(setup.groupId(), setup.memberId());
+      GrpcPeerTransport transport = new GrpcPeerTransport(identity, channels, probes());
       try {
         forced.run(options(setup, log, transport));
         RaftMetaStore store =
             new RaftMetaStore(
                 options(setup, log, new KnownMembers(directory(), transport)), setup.founding());
-        check.attach(() -> clusterId(store));
+        identity.attach(() -> clusterId(store));
         transport.attach(store);
-        return new MemberStore(setup, check, transport, store);
+        return new MemberStore(setup, identity, transport, store);
       } catch (RuntimeException e) {
         transport.close();
         log.close();

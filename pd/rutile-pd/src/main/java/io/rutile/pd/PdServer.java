@@ -22,7 +22,6 @@ import io.rutile.meta.etcd.EtcdWatchService;
 import io.rutile.meta.etcd.LeaderCalls;
 import io.rutile.meta.etcd.PeerMemberList;
 import io.rutile.meta.peer.MemberChannels;
-import io.rutile.meta.peer.MemberCheck;
 import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.access.AccessException;
 import io.rutile.pd.access.MemberAccess;
@@ -142,7 +141,7 @@ public final class PdServer implements AutoCloseable {
   private final MemberAccess access;
   private final String peerUrl;
   private final long memberId;
-  private final MemberCheck check;
+  private final IdentityCheck check;
   private final RaftMetaStore store;
   private final MetaKv meta;
   private final HotHistory hotHistory;
@@ -183,13 +182,13 @@ public final class PdServer implements AutoCloseable {
           new MemberStore.Opener(config, peerUrl, channelOptions, clock, metrics, fatal).open();
       MemberSetup setup = member.setup();
       this.memberId = setup.memberId();
-      this.check = member.check();
+      this.check = IdentityCheck.ofMember(member.identity()::clusterId, memberId);
       this.store = opened(member.store());
       EtcdLayout.markAsMember(config.dataDir());
       this.meta = new MetaKv(store);
       loadAccessPolicy();
       EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), config.quota());
-      peerServer.addService(new PeerService(store, check));
+      peerServer.addService(new PeerService(store, member.identity()));
       peerServer.addService(new PeerMemberList(new EtcdClusterService(etcd, clock)));
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
       this.regions = opened(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
@@ -198,7 +197,7 @@ public final class PdServer implements AutoCloseable {
       ChannelPool channels = opened(new ChannelPool(channelOptions));
       MemberDirectory members =
           new MemberDirectory(meta, config.name(), memberId, cycle::clusterId);
-      MemberChannels toMembers = new MemberChannels(channels, check);
+      MemberChannels toMembers = new MemberChannels(channels, member.identity());
       this.regionSync = opened(new RegionSyncClient(store, members, toMembers, regions));
       HostPort clientListen = HostPort.parse(config.clientUrl());
       OnePortServer server = opened(listen(clientListen, etcd, members, toMembers));
@@ -330,7 +329,6 @@ public final class PdServer implements AutoCloseable {
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members))
-        .interceptor(new IdentityCheck(cycle::clusterId, () -> 0))
         .interceptor(check)
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(new MemberForwarding(store, memberId, channels))

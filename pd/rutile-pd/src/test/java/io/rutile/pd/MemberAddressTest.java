@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.base.testing.FreePorts;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.peer.MemberChannels;
-import io.rutile.meta.peer.MemberCheck;
+import io.rutile.meta.peer.MemberIdentity;
 import io.rutile.pd.config.PdFile;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
@@ -20,6 +20,8 @@ import io.rutile.proto.pdmetapb.PdPeerGrpc;
 import io.rutile.proto.pdmetapb.PeerFrame;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.IdentityCheck;
+import io.rutile.rpc.channel.ServerTarget;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -84,7 +86,7 @@ class MemberAddressTest {
 
   @Test
   void requestsForwardedByAnotherClusterAreRefused() throws IOException {
-    MemberCheck stranger = new MemberCheck(groupId, 9);
+    MemberIdentity stranger = new MemberIdentity(groupId, 9);
     stranger.attach(() -> pd.clusterId() + 1);
     var kv =
         KVGrpc.newBlockingStub(
@@ -92,10 +94,17 @@ class MemberAddressTest {
     assertThatThrownBy(() -> kv.put(PutRequest.newBuilder().setKey(MetaKv.key("key")).build()))
         .hasMessageContaining("UNAVAILABLE: cluster ID mismatch");
 
+    var otherMember =
+        KVGrpc.newBlockingStub(channels.channel(new ServerTarget(0, 0, 9, pd.clientUrl())));
+    assertThatThrownBy(() -> otherMember.put(PutRequest.getDefaultInstance()))
+        .hasMessageContaining("UNAVAILABLE: member ID mismatch");
+
     var http =
         (HttpURLConnection)
             URI.create(pd.clientUrl() + "/pd/api/v1/config").toURL().openConnection();
-    http.setRequestProperty(MemberCheck.HEADER, stranger.header(pd.memberId()));
+    IdentityCheck.ofMember(stranger::clusterId, 9)
+        .headersFor(pd.memberId())
+        .forEach(http::setRequestProperty);
     assertThat(http.getResponseCode()).isEqualTo(503);
     assertThat(http.getErrorStream())
         .asString(StandardCharsets.UTF_8)

@@ -17,7 +17,7 @@ import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreOptions;
 import io.rutile.meta.RaftMetaStore;
 import io.rutile.meta.peer.GrpcPeerTransport;
-import io.rutile.meta.peer.MemberCheck;
+import io.rutile.meta.peer.MemberIdentity;
 import io.rutile.meta.peer.PeerProbes;
 import io.rutile.meta.peer.PeerService;
 import io.rutile.proto.pdmetapb.MemberRecord;
@@ -83,11 +83,11 @@ class PeerTransportTest {
               .addPeerUrls("http://127.0.0.1:" + server.getPort())
               .build();
       data = Files.createDirectory(directory.resolve(cluster + "-" + id));
-      MemberCheck check = new MemberCheck(GROUP, id);
-      check.attach(() -> cluster);
+      MemberIdentity identity = new MemberIdentity(GROUP, id);
+      identity.attach(() -> cluster);
       var transport =
           new GrpcPeerTransport(
-              check, ChannelOptions.DEFAULT, new PeerProbes(Clock.system(), (_, _) -> {}));
+              identity, ChannelOptions.DEFAULT, new PeerProbes(Clock.system(), (_, _) -> {}));
       store =
           new RaftMetaStore(
               new MetaStoreOptions(
@@ -107,7 +107,7 @@ class PeerTransportTest {
                   : Founding.joining(List.of(leader.record, record)));
       opened.push(store);
       transport.attach(store);
-      service = new PeerService(store, check);
+      service = new PeerService(store, identity);
     }
   }
 

@@ -133,7 +133,11 @@ public final class ChannelPool implements AutoCloseable {
     reconnect(target);
   }
 
-  /** Like {@link #reconnect(String)} for the target's established connections, and rate-limited. */
+  /**
+   * Closes the target's established connections, so that the next call resolves its name again.
+   * Rate-limited. The channels stay usable. Calls in flight finish on their old connection, since
+   * they may have reached the right server; the caller ends those that have not.
+   */
   public void reconnect(ServerTarget target) {
     String prefix = keyPrefix(target);
     long now = Clock.system().monotonicNanos();
@@ -151,20 +155,6 @@ public final class ChannelPool implements AutoCloseable {
 
   private static String keyPrefix(ServerTarget target) {
     return withoutScheme(target.address()) + '#' + target.storeId() + '#';
-  }
-
-  /**
-   * Closes the connections to {@code address}, so that the next call resolves its name again. The
-   * channels stay usable. Calls in flight finish on their old connection, since they may have
-   * reached the right server; the caller ends those that have not.
-   */
-  public void reconnect(String address) {
-    String prefix = withoutScheme(address) + '#';
-    channels.forEach((key, channel) -> {
-      if (key.startsWith(prefix)) {
-        channel.enterIdle();
-      }
-    });
   }
 
   /**

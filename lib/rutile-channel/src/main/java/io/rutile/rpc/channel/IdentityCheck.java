@@ -12,55 +12,96 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses calls whose headers name another cluster or store. Servers take over each other's IP
- * addresses, and every cluster allocates the same store, region and peer IDs, so a request can look
- * valid to the wrong server. TiKV and its clients do not send the headers, so a call without them
- * is accepted. Thread-safe.
+ * Refuses gRPC calls and HTTP requests whose headers name another cluster, store or PD member.
+ * Servers take over each other's IP addresses, and every cluster allocates the same store, region
+ * and peer IDs, so a request can look valid to the wrong server. TiKV and its clients do not send
+ * the headers, so a request without them is accepted. Thread-safe.
  */
 public final class IdentityCheck implements ServerInterceptor {
-  private static final Metadata.Key<String> CLUSTER =
-      Metadata.Key.of("rutile-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
-  private static final Metadata.Key<String> STORE =
-      Metadata.Key.of("rutile-store-id", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> CLUSTER = key("rutile-cluster-id");
+  private static final Metadata.Key<String> STORE = key("rutile-store-id");
+  private static final Metadata.Key<String> MEMBER = key("rutile-member-id");
 
   /** Our refusals, and those of servers that ignore the headers but check each message. */
   private static final Pattern REFUSAL =
       Pattern.compile(
-          "(cluster|store) ID mismatch|mismatch cluster id|to store id|StoreNotMatch"
+          "(cluster|store|member) ID mismatch|mismatch cluster id|to store id|StoreNotMatch"
               + "|heartbeat from store");
 
   private final LongSupplier clusterId;
   private final LongSupplier storeId;
+  private final long memberId;
 
-  /** Takes this server's IDs. An ID is not checked while it is 0. */
+  /** Takes a store's IDs. An ID is not checked while it is 0. */
   public IdentityCheck(LongSupplier clusterId, LongSupplier storeId) {
+    this(clusterId, storeId, 0);
+  }
+
+  private IdentityCheck(LongSupplier clusterId, LongSupplier storeId, long memberId) {
     this.clusterId = clusterId;
     this.storeId = storeId;
+    this.memberId = memberId;
+  }
+
+  public static IdentityCheck ofMember(LongSupplier clusterId, long memberId) {
+    return new IdentityCheck(clusterId, () -> 0, memberId);
+  }
+
+  private static Metadata.Key<String> key(String name) {
+    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+  }
+
+  /** The headers of an HTTP request that only that member of this cluster accepts. */
+  public Map<String, String> headersFor(long member) {
+    return Map.of(
+        CLUSTER.name(), Long.toUnsignedString(clusterId.getAsLong()),
+        MEMBER.name(), Long.toUnsignedString(member));
+  }
+
+  /** Why an HTTP request with these headers is not for this server; null if it is. */
+  public @Nullable String refusal(Function<String, @Nullable String> headers) {
+    return refusal(
+        headers.apply(CLUSTER.name()), headers.apply(STORE.name()), headers.apply(MEMBER.name()));
+  }
+
+  private @Nullable String refusal(
+      @Nullable String cluster, @Nullable String store, @Nullable String member) {
+    String refusal = mismatch("cluster", cluster, clusterId);
+    if (refusal == null) {
+      refusal = mismatch("store", store, storeId);
+    }
+    return refusal == null ? mismatch("member", member, () -> memberId) : refusal;
+  }
+
+  private static @Nullable String mismatch(
+      String kind, @Nullable String expected, LongSupplier source) {
+    long own = expected == null || expected.equals("0") ? 0 : source.getAsLong();
+    return own == 0 || Long.toUnsignedString(own).equals(expected)
+        ? null
+        : describe(kind, String.valueOf(expected), own);
+  }
+
+  /** A refusal that makes the caller resolve the address again. */
+  public static String describe(String kind, String expected, long own) {
+    return kind + " ID mismatch: expected " + expected + ", reached " + Long.toUnsignedString(own);
   }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    String refusal = mismatch("cluster", headers.get(CLUSTER), clusterId.getAsLong());
-    if (refusal == null) {
-      refusal = mismatch("store", headers.get(STORE), storeId.getAsLong());
-    }
+    String refusal = refusal(headers.get(CLUSTER), headers.get(STORE), headers.get(MEMBER));
     if (refusal == null) {
       return next.startCall(call, headers);
     }
     call.close(Status.UNAVAILABLE.withDescription(refusal), new Metadata());
     return new ServerCall.Listener<>() {};
-  }
-
-  private static @Nullable String mismatch(String kind, @Nullable String expected, long own) {
-    return expected == null || own == 0 || expected.equals(Long.toUnsignedString(own))
-        ? null
-        : kind + " ID mismatch: expected " + expected + ", reached " + Long.toUnsignedString(own);
   }
 
   /** The calling side: sends the headers and reports refusals to the pool. */
@@ -73,6 +114,7 @@ public final class IdentityCheck implements ServerInterceptor {
         public void start(Listener<R> listener, Metadata headers) {
           set(headers, CLUSTER, target.clusterId());
           set(headers, STORE, target.storeId());
+          set(headers, MEMBER, target.memberId());
           super.start(
               new SimpleForwardingClientCallListener<>(listener) {
                 @Override
@@ -86,6 +128,12 @@ public final class IdentityCheck implements ServerInterceptor {
     }
 
     private Status check(Status status) {
+      // A server that is not PD, or has other access rules, refuses before it compares IDs.
+      if (target.memberId() != 0
+          && (status.getCode() == Status.Code.UNIMPLEMENTED
+              || status.getCode() == Status.Code.PERMISSION_DENIED)) {
+        pool.reconnect(target);
+      }
       String reason = status.getDescription();
       if (reason == null || !REFUSAL.matcher(reason).lookingAt()) {
         return status;

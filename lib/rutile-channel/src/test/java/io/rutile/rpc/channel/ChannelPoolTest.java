@@ -49,12 +49,13 @@ class ChannelPoolTest {
   void reconnectResolvesTheNameAgain() throws IOException {
     int port = serve("127.0.0.1", 0);
     serve("127.0.0.2", port);
-    Channel channel = pool.channel("db_tikv:" + port, "raft");
+    ServerTarget target = new ServerTarget(1, 1, "http://db_tikv:" + port);
+    Channel channel = pool.channel(target, "raft");
     assertThat(who(channel)).isEqualTo("127.0.0.1");
     ip = "127.0.0.2";
     assertThat(who(channel)).isEqualTo("127.0.0.1");
 
-    pool.reconnect("http://db_tikv:" + port);
+    pool.reconnect(target);
 
     assertThat(who(channel)).isEqualTo("127.0.0.2");
   }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
   private static final long PUBLISH_SECONDS_MAX = 5;
 
-  private final MemberCheck self;
+  private final MemberIdentity self;
   private final SnapshotSender snapshots;
   private final MemberChannels checked;
   private final ChannelPool channels;
@@ -42,13 +42,13 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
   /**
    * @param probes measure the way to the other members; closed with this
    */
-  public GrpcPeerTransport(MemberCheck self, ChannelOptions options, PeerProbes probes) {
+  public GrpcPeerTransport(MemberIdentity self, ChannelOptions options, PeerProbes probes) {
     this.self = self;
     this.snapshots = new SnapshotSender(self);
     this.channels = new ChannelPool(options);
     this.checked = new MemberChannels(channels, self);
     this.probes = probes;
-    probes.start(channels, () -> links);
+    probes.start(() -> links);
   }
 
   /** Where reports about links go; the store needs a transport first. */
@@ -66,7 +66,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
       String address = ChannelPool.withoutScheme(member.getPeerUrls(0));
       PeerLink known = links.get(id);
       if (known == null || !known.address().equals(address)) {
-        links.put(id, new PeerLink(id, address, self, checked, reports));
+        links.put(id, new PeerLink(id, address, checked, reports));
         if (known != null) {
           known.close();
         }

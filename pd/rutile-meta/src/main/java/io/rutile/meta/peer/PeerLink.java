@@ -10,6 +10,7 @@ import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.pdmetapb.PdPeerGrpc;
 import io.rutile.proto.pdmetapb.PeerAck;
 import io.rutile.proto.pdmetapb.PeerFrame;
+import io.rutile.rpc.channel.WrongServerException;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +42,6 @@ final class PeerLink {
 
   private final long memberId;
   private final String address;
-  private final MemberCheck self;
   private final MemberChannels channels;
   private final Listener listener;
   private final ArrayDeque<Message> queue = new ArrayDeque<>();
@@ -50,11 +50,9 @@ final class PeerLink {
   private boolean reported;
   private boolean closed;
 
-  PeerLink(
-      long memberId, String address, MemberCheck self, MemberChannels channels, Listener listener) {
+  PeerLink(long memberId, String address, MemberChannels channels, Listener listener) {
     this.memberId = memberId;
     this.address = address;
-    this.self = self;
     this.channels = channels;
     this.listener = listener;
   }
@@ -93,7 +91,7 @@ final class PeerLink {
       return;
     }
     while (!queue.isEmpty() && open.requests.isReady()) {
-      PeerFrame.Builder frame = self.newFrame();
+      PeerFrame.Builder frame = channels.self().newFrame();
       int bytes = 0;
       while (!queue.isEmpty() && bytes < FRAME_BYTES_MAX) {
         Message message = queue.remove();
@@ -117,7 +115,7 @@ final class PeerLink {
       frames = null;
       queue.clear();
       waitingToRetry = true;
-      if (!reported && !MemberCheck.isMismatch(status)) {
+      if (!reported && !(status.getCause() instanceof WrongServerException)) {
         reported = true;
         LOG.atInfo()
             .addKeyValue("member_id", Long.toUnsignedString(memberId))

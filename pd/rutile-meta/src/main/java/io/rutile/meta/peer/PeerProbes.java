@@ -2,12 +2,12 @@ package io.rutile.meta.peer;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
 import io.rutile.base.clock.Clock;
-import io.rutile.rpc.channel.ChannelPool;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -35,25 +35,23 @@ public final class PeerProbes {
   }
 
   /** Begins, and goes on until {@link #close}. */
-  void start(ChannelPool channels, Supplier<Map<Long, PeerLink>> members) {
+  void start(Supplier<Map<Long, PeerLink>> members) {
     CompletableFuture.delayedExecutor(INTERVAL_SECONDS, TimeUnit.SECONDS)
         .execute(() -> {
           if (!closed) {
-            members.get().forEach((id, link) -> probe(channels, id, link.address()));
-            start(channels, members);
+            members.get().forEach((id, link) -> probe(id, link.channel()));
+            start(members);
           }
         });
   }
 
-  private void probe(ChannelPool channels, long memberId, String address) {
+  private void probe(long memberId, Channel channel) {
     long began = clock.monotonicNanos();
     ListenableFuture<HealthCheckResponse> answer =
         ClientCalls.futureUnaryCall(
-            channels
-                .channel(address)
-                .newCall(
-                    HealthGrpc.getCheckMethod(),
-                    CallOptions.DEFAULT.withDeadlineAfter(INTERVAL_SECONDS, TimeUnit.SECONDS)),
+            channel.newCall(
+                HealthGrpc.getCheckMethod(),
+                CallOptions.DEFAULT.withDeadlineAfter(INTERVAL_SECONDS, TimeUnit.SECONDS)),
             HealthCheckRequest.getDefaultInstance());
     answer.addListener(
         () -> {

@@ -26,9 +26,9 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
           "etcdserver: the member has been permanently removed from the cluster");
 
   private final RaftMetaStore store;
-  private final MemberCheck self;
+  private final MemberIdentity self;
 
-  public PeerService(RaftMetaStore store, MemberCheck self) {
+  public PeerService(RaftMetaStore store, MemberIdentity self) {
     this.store = store;
     this.self = self;
   }

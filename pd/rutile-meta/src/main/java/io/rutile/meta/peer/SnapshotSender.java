@@ -46,12 +46,12 @@ final class SnapshotSender implements AutoCloseable {
   private static final int INLINE_BYTES_MAX =
       Math.clamp(Runtime.getRuntime().maxMemory() / 24, 11 << 20, 1 << 30);
 
-  private final MemberCheck self;
+  private final MemberIdentity self;
   private final Map<Long, Long> backoffMillis = new ConcurrentHashMap<>();
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("pd-snapshot").factory());
 
-  SnapshotSender(MemberCheck self) {
+  SnapshotSender(MemberIdentity self) {
     this.self = self;
   }
 

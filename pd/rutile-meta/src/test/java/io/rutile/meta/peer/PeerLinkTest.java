@@ -43,14 +43,8 @@ class PeerLinkTest {
             .addService(new Member())
             .build()
             .start();
-    MemberCheck self = new MemberCheck(7, 1);
-    link =
-        new PeerLink(
-            2,
-            "127.0.0.1:" + member.getPort(),
-            self,
-            new MemberChannels(channels, self),
-            new Listener());
+    MemberChannels checked = new MemberChannels(channels, new MemberIdentity(7, 1));
+    link = new PeerLink(2, "127.0.0.1:" + member.getPort(), checked, new Listener());
   }
 
   @AfterEach

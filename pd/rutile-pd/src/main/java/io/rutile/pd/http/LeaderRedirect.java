@@ -1,12 +1,12 @@
 package io.rutile.pd.http;
 
 import io.rutile.base.text.Causes;
-import io.rutile.meta.peer.MemberCheck;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.pd.monitor.Fetcher;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.rpc.access.CallerChain;
 import io.rutile.rpc.channel.HostPort;
+import io.rutile.rpc.channel.IdentityCheck;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
@@ -53,7 +53,7 @@ public final class LeaderRedirect implements AutoCloseable {
   private static final long FETCH_BYTES_MAX = 8 << 20;
 
   private final MemberDirectory members;
-  private final MemberCheck check;
+  private final IdentityCheck check;
   private final Supplier<HttpClient> newClient;
   private @Nullable HttpClient client;
   private boolean closed;
@@ -62,7 +62,7 @@ public final class LeaderRedirect implements AutoCloseable {
    * @param newClient called at most once; what it makes is closed with this
    */
   public LeaderRedirect(
-      MemberDirectory members, MemberCheck check, Supplier<HttpClient> newClient) {
+      MemberDirectory members, IdentityCheck check, Supplier<HttpClient> newClient) {
     this.members = members;
     this.check = check;
     this.newClient = newClient;
@@ -104,7 +104,7 @@ public final class LeaderRedirect implements AutoCloseable {
    * request, so the connection can stay open.
    */
   void checkReceiver(HttpRequest request) {
-    String mismatch = check.mismatch(request.header(MemberCheck.HEADER));
+    String mismatch = check.refusal(request::header);
     if (mismatch != null) {
       throw new HttpException(503, mismatch);
     }
@@ -122,10 +122,10 @@ public final class LeaderRedirect implements AutoCloseable {
     String url = leader.getClientUrls(0) + (target == null ? request.path() : target);
     java.net.http.HttpRequest.Builder onward =
         java.net.http.HttpRequest.newBuilder()
-            .header(MemberCheck.HEADER, check.header(leader.getMemberId()))
             .timeout(timeout.plusSeconds(seconds(request)))
             .header(REDIRECTED, members.selfName())
             .method(request.method(), BodyPublishers.ofByteArray(request.body()));
+    check.headersFor(leader.getMemberId()).forEach(onward::header);
     HANDED_ON.forEach(name -> {
       String value = request.header(name);
       if (value != null) {

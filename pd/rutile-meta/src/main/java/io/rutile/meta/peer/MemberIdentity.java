@@ -1,0 +1,64 @@
+package io.rutile.meta.peer;
+
+import io.rutile.proto.pdmetapb.PeerFrame;
+import io.rutile.rpc.channel.IdentityCheck;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This member's IDs, which every Raft frame carries. Clusters founded with the same settings share
+ * their group and member IDs, so the cluster ID must match too, once both sides know it.
+ * Thread-safe.
+ */
+public final class MemberIdentity {
+  private final long groupId;
+  private final long memberId;
+  private volatile LongSupplier storedClusterId = () -> 0;
+  private volatile long clusterId;
+
+  public MemberIdentity(long groupId, long memberId) {
+    this.groupId = groupId;
+    this.memberId = memberId;
+  }
+
+  /** Sets the source of the cluster ID, which returns 0 while it is unknown. */
+  public void attach(LongSupplier source) {
+    storedClusterId = source;
+  }
+
+  long groupId() {
+    return groupId;
+  }
+
+  long memberId() {
+    return memberId;
+  }
+
+  public long clusterId() {
+    if (clusterId == 0) {
+      long stored = storedClusterId.getAsLong();
+      if (stored != 0) {
+        clusterId = stored;
+      }
+    }
+    return clusterId;
+  }
+
+  PeerFrame.Builder newFrame() {
+    return PeerFrame.newBuilder().setGroupId(groupId).setClusterId(clusterId());
+  }
+
+  /** Why a frame is not for this member, in the words that callers recognize; null if it is. */
+  @Nullable String mismatch(long group, long cluster, long to) {
+    long own = clusterId();
+    if (cluster != 0 && own != 0 && cluster != own) {
+      return IdentityCheck.describe("cluster", Long.toUnsignedString(cluster), own);
+    }
+    if (group != groupId) {
+      return IdentityCheck.describe("cluster", "group " + Long.toUnsignedString(group), groupId);
+    }
+    return to == memberId
+        ? null
+        : IdentityCheck.describe("member", Long.toUnsignedString(to), memberId);
+  }
+}
