@@ -39,18 +39,14 @@ final class CatchUpPolling implements AutoCloseable {
   /** Until PD has answered, a replica may be missing. */
   private Missing missing = new Missing(1, 0);
 
-  CatchUpPolling(
-      Store store,
-      StoreAddresses addresses,
-      GrpcLeaderChecks calls,
-      PdClient pd,
-      @Nullable TlsIdentity tls,
-      Clock clock) {
-    this.pd = pd;
-    this.tls = tls;
+  CatchUpPolling(Store store, ClusterMembership member, Wire wire, Clock clock) {
+    this.pd = member.pd();
+    this.tls = wire.tls();
     this.page = "/pd/api/v1/store/" + store.storeId() + "?missing-replicas";
     this.clock = clock;
     this.failures = new LogThrottle(clock, Duration.ofMinutes(1));
+    StoreAddresses addresses = member.addresses();
+    var calls = new GrpcLeaderChecks(wire.channels(), addresses);
     var ping = CheckLeaderRequest.getDefaultInstance();
     // The address is looked up first, so that an outage of PD does not count as one of the store.
     this.check =

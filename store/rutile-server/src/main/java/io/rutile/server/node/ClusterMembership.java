@@ -1,79 +1,97 @@
 package io.rutile.server.node;
 
 import io.rutile.base.clock.Clock;
-import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.release.Build;
+import io.rutile.base.release.ReleaseVersion;
 import io.rutile.base.thread.Fatal;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.accesspb.Policy;
+import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.rpc.access.AccessControl;
-import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.access.PolicyWatch;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.join.JoinCheck;
 import io.rutile.server.join.PdRelease;
 import io.rutile.server.join.SharedSettings;
+import io.rutile.server.metrics.PdMetrics;
 import io.rutile.store.Store;
+import io.rutile.store.StoreIdentity;
 import io.rutile.store.StoreRefusedException;
 import io.rutile.store.pd.PdAnswers;
 import io.rutile.txn.storage.TxnStorage;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A store's place in its cluster: whether it may take part, and what it copies from PD and gives
- * back. Used by the thread that starts and stops the store, in the order of the methods.
+ * A store's place in its cluster: whether it may take part, what it registers, and what it copies
+ * from PD and gives back. Used by the thread that starts the store; the accessors by any.
  */
-final class ClusterMembership implements AutoCloseable {
+final class ClusterMembership {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
 
-  /** The version and labels that a store reports to PD. */
-  record Registration(String version, Map<String, String> labels) {}
-
+  private final TikvConfig config;
   private final PdClient pd;
   private final ClientPdGateway gateway;
+  private final StoreAddresses addresses;
   private final PdMemory memory;
-  private final Clock clock;
   private final IdentityChecks identity;
-  private final Deque<AutoCloseable> started = new ArrayDeque<>();
+  private final io.rutile.proto.metapb.Store meta;
 
+  /** The ID in the data at the start; 0 for a new store. */
+  private final long storedId;
+
+  /** Refuses a store that does not fit the cluster, or whose data is a copy. */
   ClusterMembership(
+      NodeContext context,
+      Wire wire,
+      StorePorts ports,
       PdClient pd,
-      ClientPdGateway gateway,
       PdMemory memory,
-      Path directory,
-      Clock clock,
-      Fatal fatal) {
+      StoreData data)
+      throws IOException {
+    Clock clock = context.clock();
+    this.config = context.config();
     this.pd = pd;
-    this.gateway = gateway;
     this.memory = memory;
-    this.clock = clock;
-    this.identity = new IdentityChecks(pd, directory, clock, fatal);
+    this.gateway = context.opened(new ClientPdGateway(pd, new PdMetrics(context.metrics(), clock)));
+    this.addresses = new StoreAddresses(gateway);
+    this.storedId = StoreIdentity.storedId(data.engine(), pd.clusterId());
+    followPd(context, wire, ports.access());
+    Path directory = Path.of(config.storage().dataDir());
+    this.identity = context.opened(new IdentityChecks(pd, directory, clock, context.fatal()));
+    PdAnswers answers = new PdAnswers(clock);
+    List<io.rutile.proto.metapb.Store> stores =
+        answers.await(gateway::isBootstrapped) ? answers.await(gateway::allStores) : List.of();
+    JoinCheck cluster = new JoinCheck(stores, wire.tls());
+    check(cluster, ports.address());
+    ReleaseVersion oldestPd = PdRelease.oldest(answers.await(gateway::members), wire.tls());
+    this.meta =
+        io.rutile.proto.metapb.Store.newBuilder()
+            .setAddress(ports.address())
+            .setStatusAddress(ports.statusAddress())
+            .setVersion(cluster.versionToReport(oldestPd))
+            .setGitHash(Build.GIT_HASH)
+            .setStartTimestamp(clock.wallMillis() / 1000)
+            .setDeployPath(directory.toAbsolutePath().toString())
+            .addAllLabels(labels(stores))
+            .build();
   }
 
-  /**
-   * Starts copying PD's metadata. The data must be known to belong to PD's cluster.
-   *
-   * @param access enforces PD's access rules; null without TLS
-   */
-  void followPd(@Nullable AccessControl access, ThreadTimers timers) {
-    started.push(memory);
+  /** Starts copying PD's metadata. The data must be known to belong to PD's cluster. */
+  private void followPd(NodeContext context, Wire wire, AccessControl access) {
     try {
-      memory.start(pd);
-      if (access != null) {
+      context.opened(memory).start(pd);
+      if (wire.tls() != null) {
         Consumer<Policy> enforce = policy -> access.update(memory.kept().onPolicy(policy));
-        started.push(PolicyWatch.start(pd, enforce, clock, timers));
+        context.onStop(PolicyWatch.start(pd, enforce, context.clock(), wire.timers()));
       }
     } catch (CorruptionException e) {
       throw new StoreRefusedException(
@@ -81,19 +99,8 @@ final class ClusterMembership implements AutoCloseable {
     }
   }
 
-  /**
-   * Refuses a store that does not fit the cluster, or whose data is a copy.
-   *
-   * @param storeId 0 for a new store
-   */
-  Registration check(TikvConfig config, long storeId, String address, @Nullable TlsIdentity tls)
-      throws IOException {
-    started.push(identity);
-    boolean isMember = storeId != 0;
-    PdAnswers answers = new PdAnswers(clock);
-    List<io.rutile.proto.metapb.Store> stores =
-        answers.await(gateway::isBootstrapped) ? answers.await(gateway::allStores) : List.of();
-    JoinCheck cluster = new JoinCheck(stores, tls);
+  private void check(JoinCheck cluster, String address) throws IOException {
+    boolean isMember = storedId != 0;
     if (!isMember) {
       List<String> obstacles =
           cluster.obstacles(SharedSettings.of(config.storage().api(), config.raftstore()));
@@ -104,31 +111,50 @@ final class ClusterMembership implements AutoCloseable {
     }
     identity.checkApiVersion(config.storage().api(), isMember, cluster::apiVersion);
     if (isMember) {
-      StoreDirectories.stamps(config, pd.clusterId(), storeId).check();
-      identity.claim(storeId, address, cluster.hasOnly(storeId));
+      StoreDirectories.stamps(config, pd.clusterId(), storedId).check();
+      identity.claim(storedId, address, cluster.hasOnly(storedId));
     }
-    Map<String, String> labels = inheritedLabels(config, storeId, stores);
-    labels.putAll(config.server().labels());
-    return new Registration(
-        cluster.versionToReport(PdRelease.oldest(answers.await(gateway::members), tls)), labels);
   }
 
   /**
-   * A rebuilt store keeps the labels that were set through PD. Its directories name the old store
-   * until the new one has registered, so an interrupted start finds them again.
+   * A rebuilt store also keeps the labels that were set through PD. Its directories name the old
+   * store until the new one has registered, so an interrupted start finds them again.
    */
-  private Map<String, String> inheritedLabels(
-      TikvConfig config, long storeId, List<io.rutile.proto.metapb.Store> stores)
-      throws IOException {
+  private List<StoreLabel> labels(List<io.rutile.proto.metapb.Store> stores) throws IOException {
     Map<String, String> labels = new LinkedHashMap<>();
-    if (stores.stream().noneMatch(store -> store.getId() == storeId)) {
-      long oldId = StoreDirectories.stamps(config, pd.clusterId(), storeId).predecessorId();
+    if (stores.stream().noneMatch(store -> store.getId() == storedId)) {
+      long oldId = StoreDirectories.stamps(config, pd.clusterId(), storedId).predecessorId();
       stores.stream()
           .filter(store -> store.getId() == oldId && store.getPhysicallyDestroyed())
           .flatMap(store -> store.getLabelsList().stream())
           .forEach(label -> labels.put(label.getKey(), label.getValue()));
     }
-    return labels;
+    labels.putAll(config.server().labels());
+    return labels.entrySet().stream()
+        .map(label ->
+            StoreLabel.newBuilder().setKey(label.getKey()).setValue(label.getValue()).build())
+        .toList();
+  }
+
+  PdClient pd() {
+    return pd;
+  }
+
+  ClientPdGateway gateway() {
+    return gateway;
+  }
+
+  StoreAddresses addresses() {
+    return addresses;
+  }
+
+  PdMemory memory() {
+    return memory;
+  }
+
+  /** What the store registers, without its ID. */
+  io.rutile.proto.metapb.Store meta() {
+    return meta;
   }
 
   /** See {@link IdentityChecks#fatal}. */
@@ -136,8 +162,11 @@ final class ClusterMembership implements AutoCloseable {
     return identity.fatal();
   }
 
-  /** The store has loaded its peers. It must start even if its disk is full. */
-  void onOpened(TikvConfig config, long storeId) {
+  /** The store has its ID and has loaded its peers. It must start even if its disk is full. */
+  void onOpened(long storeId) throws IOException {
+    if (storedId == 0) {
+      identity.claim(storeId, meta.getAddress(), false);
+    }
     try {
       StoreDirectories.stamps(config, pd.clusterId(), storeId).advance();
     } catch (IOException e) {
@@ -147,22 +176,14 @@ final class ClusterMembership implements AutoCloseable {
     }
   }
 
-  /** A new store has been given its ID. */
-  void onFirstStart(long storeId, String address) throws IOException {
-    identity.claim(storeId, address, false);
+  /** From now on, the store can tell a restored PD what it has forgotten. */
+  void bind(Store store, TxnStorage storage) {
+    memory.bind(store, storage, () -> registerAgain(store.storeId()));
   }
 
-  /**
-   * @param meta what the store registers, should a restored PD have forgotten it
-   */
-  void bind(Store store, TxnStorage storage, Supplier<io.rutile.proto.metapb.Store> meta) {
-    memory.bind(
-        store, storage, () -> registerAgain(meta.get().toBuilder().setId(store.storeId()).build()));
-  }
-
-  private void registerAgain(io.rutile.proto.metapb.Store meta) {
+  private void registerAgain(long storeId) {
     Async.whenComplete(
-        gateway.putStore(meta),
+        gateway.putStore(meta.toBuilder().setId(storeId).build()),
         (_, failure) -> {
           if (failure != null) {
             LOG.atWarn()
@@ -170,10 +191,5 @@ final class ClusterMembership implements AutoCloseable {
                 .log("failed to register with the restored PD, restart this store");
           }
         });
-  }
-
-  @Override
-  public void close() {
-    Opening.closeAll(started);
   }
 }

@@ -2,12 +2,11 @@ package io.rutile.server.node;
 
 import io.rutile.store.Store;
 import io.rutile.store.transport.GrpcRaftTransport;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Passes the transport's failures on to the store, once that serves. Safe for any thread. */
-record LinkFailures(AtomicReference<@Nullable Store> serving)
-    implements GrpcRaftTransport.Listener {
+record LinkFailures(Supplier<@Nullable Store> serving) implements GrpcRaftTransport.Listener {
   @Override
   public void onUnreachable(long storeId) {
     Store store = serving.get();

@@ -1,0 +1,59 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.thread.Fatal;
+import io.rutile.server.config.LiveConfig;
+import io.rutile.server.config.TikvConfig;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+
+/**
+ * What all components of a store share. Closing it closes what was {@link #opened}, in reverse
+ * order. Used by the thread that starts and stops the store.
+ *
+ * @param config the configuration at the start
+ * @param fatal ends the process when an owner thread of the store dies
+ */
+record NodeContext(
+    LiveConfig live,
+    TikvConfig config,
+    Clock clock,
+    MetricRegistry metrics,
+    MemoryQuota memory,
+    Fatal fatal,
+    Deque<AutoCloseable> started)
+    implements AutoCloseable {
+  static NodeContext of(LiveConfig live, Fatal fatal) {
+    TikvConfig config = live.current();
+    MetricRegistry metrics = new MetricRegistry();
+    MemoryQuota memory = new MemoryQuota(config.grpc().memoryQuotaBytes());
+    var context =
+        new NodeContext(live, config, Clock.system(), metrics, memory, fatal, new ArrayDeque<>());
+    context.follow(now -> metrics.setBrief(now.server().simplifyMetrics()));
+    context.follow(now -> memory.setLimitBytes(now.grpc().memoryQuotaBytes()));
+    return context;
+  }
+
+  <T extends AutoCloseable> T opened(T component) {
+    started.push(component);
+    return component;
+  }
+
+  void onStop(AutoCloseable step) {
+    started.push(step);
+  }
+
+  /** Applies the configuration now, and after each online change. */
+  void follow(Consumer<TikvConfig> apply) {
+    apply.accept(config);
+    live.onChange(apply);
+  }
+
+  @Override
+  public void close() {
+    Opening.closeAll(started);
+  }
+}

@@ -1,0 +1,250 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Randoms;
+import io.rutile.base.log.Logging;
+import io.rutile.base.release.Build;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.pd.PdClient;
+import io.rutile.coprocessor.request.Coprocessor;
+import io.rutile.proto.livenesspb.LivenessGrpc;
+import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.channel.IdentityCheck;
+import io.rutile.rpc.http.HttpServer;
+import io.rutile.rpc.http.Router;
+import io.rutile.rpc.server.OnePortServer;
+import io.rutile.server.access.StoreRequestFilter;
+import io.rutile.server.access.StoreTransactions;
+import io.rutile.server.config.ServerSection;
+import io.rutile.server.config.TikvConfig;
+import io.rutile.server.service.KnownStores;
+import io.rutile.server.service.SlowLog;
+import io.rutile.server.service.StoreServices;
+import io.rutile.server.status.DashboardRoutes;
+import io.rutile.server.status.LoadSampler;
+import io.rutile.server.status.Readiness;
+import io.rutile.server.status.ScrubRoutes;
+import io.rutile.server.status.StatusRoutes;
+import io.rutile.server.status.VitalsSource;
+import io.rutile.store.RegionStatus;
+import io.rutile.store.Store;
+import io.rutile.store.StoreIdentity;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store's gRPC and status ports. They open first, so that the addresses to register are known and
+ * probes get an answer. Until {@link #serve}, calls are UNIMPLEMENTED and health is NOT_SERVING.
+ * Used by the thread that starts the store; requests read the running store from one reference.
+ */
+final class StorePorts {
+  private static final int FORWARD_CONNECTIONS = 4;
+
+  /** How long requests that are in flight when the store stops may take. */
+  private static final Duration LAST_ANSWERS = Duration.ofSeconds(2);
+
+  private final NodeContext context;
+  private final Wire wire;
+  private final AtomicReference<@Nullable StoreLayers> running = new AtomicReference<>();
+  private final Readiness readiness = new Readiness();
+  private final StoreTransactions transactions = new StoreTransactions();
+  private final AccessControl access;
+  private final KnownStores knownStores;
+  private final DashboardRoutes dashboard;
+  private final OnePortServer server;
+  private final String address;
+  private final String statusAddress;
+
+  StorePorts(NodeContext context, Wire wire, PdMemory pdMemory) {
+    this.context = context;
+    this.wire = wire;
+    Clock clock = context.clock();
+    ServerSection config = context.config().server();
+    this.access =
+        new AccessControl(
+            clock,
+            new StoreRequestFilter(transactions, id -> region(id).map(RegionStatus::region)));
+    this.knownStores = new KnownStores(clock, wire.timers());
+    Endpoint endpoint = Endpoint.of(config.addr(), config.advertiseAddr());
+    this.server = context.opened(listen(endpoint));
+    this.address = endpoint.advertisedAt(server.port());
+    readiness.require("store_serving", () -> false);
+    LoadSampler load = new LoadSampler(clock, context.metrics());
+    load.start(wire.timers());
+    // Not a method reference, which would load Logback in programs that bring another one.
+    this.dashboard =
+        new DashboardRoutes(clock, load, context.live(), this::about, () -> Logging.file());
+    this.statusAddress = config.statusAddr().isEmpty() ? "" : openStatusPort(config, pdMemory);
+  }
+
+  private OnePortServer listen(Endpoint endpoint) {
+    return OnePortServer.builder()
+        .address(endpoint.host(), endpoint.port())
+        .eventLoops(wire.loops())
+        .tls(wire.tls())
+        .access(access)
+        .config(context.config().grpc())
+        .memoryQuota(context.memory())
+        .onEventLoop()
+        .direct(TikvGrpc.getBatchCommandsMethod())
+        .direct(TikvGrpc.getBatchRaftMethod())
+        .direct(LivenessGrpc.getHeartbeatsMethod())
+        .notServingYet()
+        .interceptor(new IdentityCheck(this::clusterId, this::storeId))
+        .interceptor(
+            StoreServices.forwarding(
+                endpoint.advertisedAt(endpoint.port()),
+                knownStores,
+                wire.channels(),
+                FORWARD_CONNECTIONS))
+        .start();
+  }
+
+  /** Returns its advertised address. */
+  private String openStatusPort(ServerSection config, PdMemory pdMemory) {
+    StatusRoutes routes =
+        new StatusRoutes(
+            context.metrics(),
+            readiness,
+            context.live(),
+            this::region,
+            () -> "store " + storeId() + " at " + address);
+    Router router = routes.router();
+    dashboard.addTo(router);
+    new ScrubRoutes(this::store).addTo(router);
+    pdMemory.addTo(router);
+    Endpoint endpoint = Endpoint.of(config.statusAddr(), config.advertiseStatusAddr());
+    HttpServer http =
+        context.opened(
+            HttpServer.start(
+                wire.loops(), endpoint.host(), endpoint.port(), router, wire.tls(), access));
+    context.onStop(routes::stop);
+    return endpoint.advertisedBeside(address, http.port());
+  }
+
+  /** The Helm chart creates a cluster only if every store says that it has never joined one. */
+  StoreData reportJoined(StoreData data) {
+    boolean joined = StoreIdentity.exists(data.engine());
+    readiness.require("joined_cluster", () -> joined || store() != null);
+    return data;
+  }
+
+  void serve(StoreLayers layers, StoreData data) {
+    Clock clock = context.clock();
+    Store store = layers.store();
+    ClusterMembership member = layers.member();
+    PdClient pd = member.pd();
+    SlowLog slowLog = new SlowLog(clock);
+    context.follow(now ->
+        slowLog.setThresholds(
+            now.slowLogThreshold().toNanos(), now.server().endPointSlowLogThreshold().toNanos()));
+    transactions.bind(layers.storage().concurrency(), new Cluster(wire.channels(), pd, clock));
+    knownStores.bind(pd.clusterId(), member.gateway()::allStores);
+    dashboard.bind(
+        new DashboardRoutes.Activity(
+            new VitalsSource(store, () -> context.live().current().logBackup().lagLimit(), clock),
+            slowLog::recent,
+            layers.movement().feeds()::status,
+            layers.movement().backups().journal()::recent));
+    StoreServices services = context.opened(services(layers, data, slowLog));
+    running.set(layers);
+    services.services().forEach(server::addService);
+    server.setServing(true);
+    // The port opened first, but stops before the layers: no new calls, answers for the rest.
+    context.onStop(() -> {
+      services.endStreams();
+      server.shutdown(LAST_ANSWERS.toMillis());
+    });
+    var catchUp = context.opened(new CatchUpPolling(store, member, wire, clock));
+    readiness.require("raft_peers_caught_up", catchUp::isCaughtUp);
+    readiness.require("store_healthy", () -> store.failure().isEmpty());
+    readiness.require("store_serving", () -> true);
+  }
+
+  private StoreServices services(StoreLayers layers, StoreData data, SlowLog slowLog) {
+    TikvConfig config = context.config();
+    DataMovement movement = layers.movement();
+    Coprocessor queries =
+        new Coprocessor(layers.storage(), context.clock(), Randoms.system(), config.queries());
+    queries.loadFunctions();
+    return new StoreServices(
+        new StoreServices.Parts(
+            layers.store(),
+            layers.storage(),
+            queries,
+            data.engine(),
+            data.log(),
+            Path.of(config.storage().dataDir()),
+            config.storage().api(),
+            context.live(),
+            context.metrics(),
+            slowLog,
+            context.clock(),
+            wire.timers(),
+            wire.loops(),
+            Wire.THREAD_NAME,
+            context.memory(),
+            movement.importer(),
+            movement.backups(),
+            movement.feeds(),
+            movement.log(),
+            movement.unloggedWrites()));
+  }
+
+  AccessControl access() {
+    return access;
+  }
+
+  String address() {
+    return address;
+  }
+
+  /** Empty without a status port. */
+  String statusAddress() {
+    return statusAddress;
+  }
+
+  /** Null until the store serves. Any thread. */
+  @Nullable Store store() {
+    StoreLayers layers = running.get();
+    return layers == null ? null : layers.store();
+  }
+
+  private long clusterId() {
+    StoreLayers layers = running.get();
+    return layers == null ? 0 : layers.member().pd().clusterId();
+  }
+
+  private long storeId() {
+    Store store = store();
+    return store == null ? 0 : store.storeId();
+  }
+
+  private Optional<RegionStatus> region(long id) {
+    Store store = store();
+    return store == null ? Optional.empty() : store.region(id);
+  }
+
+  private Map<String, Object> about() {
+    StoreLayers layers = running.get();
+    List<RegionStatus> regions = layers == null ? List.of() : layers.store().regions();
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("kind", "store");
+    json.put("id", String.valueOf(storeId()));
+    json.put("address", address);
+    json.put(
+        "version", layers == null ? StoreNode.TIKV_VERSION : layers.member().meta().getVersion());
+    json.put("release", Build.DESCRIPTION);
+    json.put("serving", layers != null);
+    json.put("regions", regions.size());
+    json.put("leaders", regions.stream().filter(RegionStatus::isLeader).count());
+    return json;
+  }
+}

@@ -1,0 +1,51 @@
+package io.rutile.server.node;
+
+import io.rutile.base.clock.ThreadTimers;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.Gzip;
+import io.rutile.rpc.netty.EventLoops;
+import io.rutile.rpc.tls.TlsIdentity;
+import io.rutile.server.config.TikvConfig;
+import io.rutile.store.transport.GrpcRaftTransport;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The threads and connections with which a store talks to others.
+ *
+ * @param tls null for none
+ */
+record Wire(
+    EventLoops loops, ThreadTimers timers, @Nullable TlsIdentity tls, ChannelPool channels) {
+  static final String THREAD_NAME = "grpc-server";
+
+  static Wire open(NodeContext context) throws IOException {
+    TikvConfig config = context.config();
+    EventLoops loops =
+        context.opened(EventLoops.create(THREAD_NAME, config.server().transportThreads()));
+    ThreadTimers timers = context.opened(new ThreadTimers("store-timer"));
+    TlsIdentity tls =
+        config.security().tls().map(files -> context.opened(TlsIdentity.load(files))).orElse(null);
+    return new Wire(
+        loops, timers, tls, context.opened(new ChannelPool(ChannelOptions.of(tls), loops)));
+  }
+
+  GrpcRaftTransport raftTransport(
+      NodeContext context, ClientPdGateway pd, GrpcRaftTransport.Listener listener) {
+    // PD need not understand compressed requests, so Raft then has connections of its own.
+    Gzip gzip = context.config().grpc().gzip();
+    ChannelPool pool =
+        gzip == null
+            ? channels
+            : context.opened(new ChannelPool(ChannelOptions.of(tls).withGzip(gzip), loops));
+    long snapshotRate = context.config().raftstore().snapshots().ioMaxBytesPerSecond();
+    var transport =
+        new GrpcRaftTransport(pool, pd, context.clock(), timers, snapshotRate, listener);
+    context.follow(now -> {
+      transport.setSnapshotBytesPerSecond(now.raftstore().snapshots().ioMaxBytesPerSecond());
+      transport.setFrameMessagesMax(now.raftstore().pools().messagesPerFrame());
+    });
+    return transport;
+  }
+}
