@@ -41,6 +41,8 @@ class RollingRestartTest {
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3);
         Connections connections = new Connections(cluster.pdEndpoint())) {
       PdCtlRun ctl = new PdCtlRun(directory, cluster.pdEndpoints());
+      // By default, PD gives an empty store a leader only from a store that has at least 11.
+      ctl.run("config", "set", "tolerant-size-ratio", "1");
       cluster.await("three replicas", () -> connections.replicated(3));
       PutLatency puts = new PutLatency(connections, "load", REGIONS);
       puts.keys().stream()
