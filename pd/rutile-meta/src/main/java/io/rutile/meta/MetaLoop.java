@@ -6,6 +6,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Ticker;
 import io.rutile.base.error.Async;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.Entry;
@@ -54,7 +55,7 @@ final class MetaLoop implements AutoCloseable {
   private static final long KEPT_PART = 5;
 
   /** The log is held in memory, so large entries force a snapshot early. */
-  private static final long SNAPSHOT_BYTES = Runtime.getRuntime().maxMemory() / 32;
+  private static final long SNAPSHOT_BYTES = Share.PD_LOG.bytes();
 
   /** Bounds the appends that queue up on a slow follower. */
   private static final long INFLIGHT_BYTES = 8 << 20;

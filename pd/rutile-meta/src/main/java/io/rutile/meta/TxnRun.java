@@ -1,6 +1,7 @@
 package io.rutile.meta;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.proto.etcdserverpb.Compare;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
 import io.rutile.proto.etcdserverpb.DeleteRangeResponse;
@@ -14,7 +15,6 @@ import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
 import io.rutile.proto.mvccpb.Event;
 import io.rutile.proto.mvccpb.KeyValue;
-import io.rutile.rpc.server.GrpcServerConfig;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the applying thread.
  */
 final class TxnRun {
-  /** The memory quota of a gRPC server in this process. */
-  private static final long READ_BUDGET_BYTES = GrpcServerConfig.defaults().memoryQuotaBytes();
+  private static final long READ_BUDGET_BYTES = Share.REQUESTS.bytes();
 
   private final MvccState state;
   private final long revision;

@@ -5,6 +5,7 @@ import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.base.log.Logging;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.release.Build;
@@ -93,7 +94,6 @@ import io.rutile.rpc.diagnostics.DiagnosticsService;
 import io.rutile.rpc.http.BodyQuota;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.Router;
-import io.rutile.rpc.server.GrpcServerConfig;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.server.ResponseLimit;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -320,7 +320,7 @@ public final class PdServer implements AutoCloseable {
   private OnePortServer listen(
       HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
     Gate gate = new Gate(cycle, etcd);
-    MemoryQuota inFlight = new MemoryQuota(GrpcServerConfig.defaults().memoryQuotaBytes());
+    MemoryQuota inFlight = new MemoryQuota(Share.REQUESTS.bytes());
     return OnePortServer.builder()
         .address(address.host(), Math.max(0, address.port()))
         .tls(tls)
@@ -328,7 +328,7 @@ public final class PdServer implements AutoCloseable {
         .maxConnections(ConnectionLimit.shareOfOpenFiles(2))
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
-        .routes(routes(members))
+        .routes(routes(members, inFlight))
         .interceptor(check)
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(new MemberForwarding(store, memberId, channels))
@@ -348,7 +348,7 @@ public final class PdServer implements AutoCloseable {
         .start();
   }
 
-  private Router routes(MemberDirectory members) {
+  private Router routes(MemberDirectory members, MemoryQuota inFlight) {
     HttpClient.Builder client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -360,7 +360,7 @@ public final class PdServer implements AutoCloseable {
     metrics.readings(new ClusterMetrics(cycle));
     LeaderRedirect redirect = opened(new LeaderRedirect(members, check, client::build));
     Leading leading = new Leading(cycle, redirect, clock);
-    Router router = new Router(new BodyQuota(RequestLimits.PARSED_BODY_BYTES));
+    Router router = new Router(new BodyQuota(inFlight));
     Future<Void> barrier = store.readBarrier().toCompletableFuture();
     BooleanSupplier caughtUp =
         () -> barrier.state() == Future.State.SUCCESS && store.isVoter(memberId);

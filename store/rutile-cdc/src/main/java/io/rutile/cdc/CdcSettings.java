@@ -3,7 +3,6 @@ package io.rutile.cdc;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
-import java.util.Map;
 
 /** Section {@code [cdc]}: change data capture. */
 @Section("cdc")
@@ -48,10 +47,5 @@ public record CdcSettings(
   /** The number of incremental scans that read at the same time. */
   public int scans() {
     return Math.min(scanThreads, scansMax);
-  }
-
-  /** The defaults that depend on the size of the Java heap, by key. */
-  public static Map<String, String> derived(long heapBytes) {
-    return Map.of("cdc.sink-memory-quota", Math.clamp(heapBytes / 8, 1L << 20, 512L << 20) + "");
   }
 }

@@ -59,8 +59,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private static final int STALL_TICKS_WHILE_OTHERS_WAIT = 10;
   private static final int STALL_TICKS = 300;
 
-  /** Subscriptions themselves may take as much memory again as the sink quota, or this much. */
-  private static final long REGISTRATIONS_BYTES_MIN = 32 << 20;
+  /** Subscriptions themselves may take a quarter as much as the sink quota, or this much. */
+  private static final long REGISTRATIONS_BYTES_MIN = 8 << 20;
 
   private static final long SUBSCRIPTION_BYTES = 640;
 
@@ -99,13 +99,13 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     this.settings = settings;
     this.memory = new FeedMemory(settings.memoryBytes(), this::runLater);
     this.scans = new ScanScheduler(settings.scans());
-    registrations.setLimitBytes(Math.max(settings.memoryBytes(), REGISTRATIONS_BYTES_MIN));
+    registrations.setLimitBytes(Math.max(settings.memoryBytes() / 4, REGISTRATIONS_BYTES_MIN));
   }
 
   public void setSettings(CdcSettings changed) {
     settings = changed;
     memory.setLimitBytes(changed.memoryBytes());
-    registrations.setLimitBytes(Math.max(changed.memoryBytes(), REGISTRATIONS_BYTES_MIN));
+    registrations.setLimitBytes(Math.max(changed.memoryBytes() / 4, REGISTRATIONS_BYTES_MIN));
     scans.setSlotsPerConnection(changed.scans());
     Running now = running;
     if (now != null) {

@@ -413,7 +413,7 @@ final class MultiRaftStore implements Store {
     return message.getMessage().getMsgType() == MessageType.MsgAppend
         && message.getMessage().getEntriesCount() > 0
         && agents.loopOf(message.getRegionId()).bytes()
-            > store.config().log().appendBacklogLimit() / 2;
+            > store.config().loopBacklogBytes() / 2;
   }
 
   @Override

@@ -11,7 +11,6 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
-import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.node.LocalStore;
 import io.rutile.server.node.StoreNode;
@@ -132,7 +131,7 @@ final class PlaygroundCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     checkOptions();
     PrintWriter out = spec.commandLine().getOut();
-    DirectMemory.limit(MemoryPlan.directBytes(Machine.here()));
+    DirectMemory.limit(Machine.here().budget().directBytes());
     return ForegroundProcess.run(process -> {
       Path directory = directory(process, out);
       Logging.start(LogConfig.defaults().withFile(directory.resolve("rutile.log").toString()));

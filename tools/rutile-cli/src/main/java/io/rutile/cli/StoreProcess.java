@@ -1,9 +1,9 @@
 package io.rutile.cli;
 
 import io.rutile.base.error.Async;
+import io.rutile.base.memory.MemoryBudget;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.server.config.Machine;
-import io.rutile.server.config.MemoryPlan;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -67,13 +67,12 @@ final class StoreProcess {
    * set.
    */
   static List<String> memoryOptions(Machine machine, int servers) {
-    long heap =
+    MemoryBudget each =
         System.getenv("RUTILE_HEAP") == null
-            ? MemoryPlan.sharedHeapBytes(machine, servers)
-            : machine.heapBytes();
-    Machine share = new Machine(machine.cores(), machine.memoryBytes() / servers, heap);
+            ? machine.budget().sharedBy(servers)
+            : MemoryBudget.of(machine.memoryBytes() / servers, machine.heapBytes());
     return List.of(
-        "-Xmx" + heap, "-D" + DirectMemory.PROPERTY + "=" + MemoryPlan.directBytes(share));
+        "-Xmx" + each.heapBytes(), "-D" + DirectMemory.PROPERTY + "=" + each.directBytes());
   }
 
   /** This program again, with the same options of the virtual machine and those. */

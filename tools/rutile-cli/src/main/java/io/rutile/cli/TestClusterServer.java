@@ -17,7 +17,6 @@ import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.server.config.Machine;
-import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.node.LocalStore;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -119,7 +118,7 @@ public final class TestClusterServer {
   }
 
   private void prepare() {
-    DirectMemory.limit(MemoryPlan.directBytes(Machine.here()));
+    DirectMemory.limit(Machine.here().budget().directBytes());
     Logging.start(LogConfig.defaults().withFile(directory.resolve(name + ".log").toString()));
     RocksLibrary.load();
   }

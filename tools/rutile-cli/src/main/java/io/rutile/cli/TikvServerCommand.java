@@ -2,11 +2,11 @@ package io.rutile.cli;
 
 import io.rutile.base.log.Logging;
 import io.rutile.base.log.Redaction;
+import io.rutile.base.memory.MemoryBudget;
 import io.rutile.base.thread.Fatal;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
-import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.server.node.StoreNode;
 import io.rutile.server.service.SlowLog;
@@ -161,7 +161,7 @@ final class TikvServerCommand implements Callable<Integer> {
       LOG.warn(warning);
     }
     Redaction.set(Redaction.Mode.of(loaded.security().redactInfoLog()));
-    MemoryPlan memory = loaded.memory(Machine.here());
+    MemoryBudget memory = loaded.memory(Machine.here());
     DirectMemory.limit(memory.directBytes());
     if (memory.fits()) {
       LOG.info("{}", memory);

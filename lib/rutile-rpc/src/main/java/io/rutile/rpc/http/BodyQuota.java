@@ -12,11 +12,8 @@ public final class BodyQuota implements Router.Around {
 
   private final MemoryQuota quota;
 
-  /**
-   * @param limitBytes for the parsed bodies of all requests in flight
-   */
-  public BodyQuota(long limitBytes) {
-    this.quota = new MemoryQuota(limitBytes);
+  public BodyQuota(MemoryQuota quota) {
+    this.quota = quota;
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.rutile.rpc.server;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.rpc.channel.Gzip;
 import java.time.Duration;
 import java.util.Map;
@@ -63,17 +64,11 @@ public record GrpcServerConfig(
             min = "0")
         int compressedFromBytes) {
   private static final String QUOTA = "server.grpc-memory-pool-quota";
-  private static final long QUOTA_BYTES_MIN = 32L << 20;
 
-  /** TiKV's defaults, with the quota at a quarter of the heap instead of none. */
+  /** TiKV's defaults, but with a memory quota. */
   public static GrpcServerConfig defaults() {
     return ConfigRecords.with(
-        ConfigRecords.defaults(GrpcServerConfig.class), derived(Runtime.getRuntime().maxMemory()));
-  }
-
-  /** What follows from the size of the Java heap, by key. */
-  public static Map<String, String> derived(long heapBytes) {
-    return Map.of(QUOTA, Math.max(QUOTA_BYTES_MIN, heapBytes / 4) + "");
+        ConfigRecords.defaults(GrpcServerConfig.class), Map.of(QUOTA, Share.REQUESTS.bytes()));
   }
 
   /** Compression of what the server sends, or null for none. */

@@ -3,6 +3,7 @@ package io.rutile.rpc.server;
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.memory.MemoryQuota;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -28,8 +29,10 @@ public final class ResponseQueue<R extends MessageLite> {
   /** What a stream may hold when a shared limit is reached. */
   private static final long RESERVED_BYTES = 16 << 10;
 
-  private static final MemoryQuota QUEUED = new MemoryQuota(Runtime.getRuntime().maxMemory() / 16);
-  private static final MemoryQuota UNSENT = new MemoryQuota(Runtime.getRuntime().maxMemory() / 4);
+  private static final MemoryQuota QUEUED = new MemoryQuota(Share.PD_WATCH_EVENTS.bytes());
+
+  /** These are in network buffers, outside the heap. */
+  private static final MemoryQuota UNSENT = new MemoryQuota(Share.REQUESTS.bytes());
 
   private final ServerCallStreamObserver<R> out;
   private final Status overflow;

@@ -3,6 +3,7 @@ package io.rutile.meta.etcd;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.etcdserverpb.WatchGrpc;
 import io.rutile.proto.etcdserverpb.WatchRequest;
@@ -12,7 +13,7 @@ import io.rutile.proto.etcdserverpb.WatchResponse;
 public final class EtcdWatchService extends WatchGrpc.WatchImplBase {
   private final EtcdNode node;
   private final Timers timers;
-  private final MemoryQuota watches = new MemoryQuota(Runtime.getRuntime().maxMemory() / 32);
+  private final MemoryQuota watches = new MemoryQuota(Share.PD_WATCHES.bytes());
 
   /**
    * @param timers for what is told to watches on which nothing happens

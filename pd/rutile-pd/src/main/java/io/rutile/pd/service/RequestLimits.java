@@ -1,20 +1,18 @@
 package io.rutile.pd.service;
 
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.core.ClusterException;
 
 /** How large a request to PD may be. The limits grow with the heap. */
 public final class RequestLimits {
-  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+  private static final long QUOTA_BYTES = Share.REQUESTS.bytes();
 
   /** One gRPC message. Parsed, it can take several times as much. */
-  public static final int MESSAGE_BYTES = Math.clamp(HEAP_BYTES / 32, 4 << 20, Integer.MAX_VALUE);
-
-  /** The parsed bodies of all HTTP requests in flight. */
-  public static final long PARSED_BODY_BYTES = HEAP_BYTES / 4;
+  public static final int MESSAGE_BYTES = (int) Math.min(QUOTA_BYTES / 8, Integer.MAX_VALUE);
 
   /** Keys, ids or ranges of one batch, each of which costs a few hundred bytes to handle. */
-  private static final long BATCH_ITEMS = Math.max(1 << 14, HEAP_BYTES / 4096);
+  private static final long BATCH_ITEMS = QUOTA_BYTES / 1024;
 
   private RequestLimits() {}
 

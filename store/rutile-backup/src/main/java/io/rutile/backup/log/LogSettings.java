@@ -3,7 +3,6 @@ package io.rutile.backup.log;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
-import java.util.Map;
 
 /** Section {@code [log-backup]}: log backup for point-in-time recovery. */
 @Section("log-backup")
@@ -40,11 +39,5 @@ public record LogSettings(
   /** The checkpoint lag that regular flushes no longer explain. */
   public Duration lagLimit() {
     return flushInterval.plus(resolveInterval).multipliedBy(2).plus(LAG_MARGIN);
-  }
-
-  /** What follows from the size of the Java heap, by key. */
-  public static Map<String, String> derived(long heapBytes) {
-    return Map.of(
-        "log-backup.file-size-limit", Math.clamp(heapBytes / 16, 1L << 20, 256L << 20) + "");
   }
 }

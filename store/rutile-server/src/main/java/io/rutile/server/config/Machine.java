@@ -1,6 +1,7 @@
 package io.rutile.server.config;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.rutile.base.memory.MemoryBudget;
 import java.lang.management.ManagementFactory;
 
 /**
@@ -14,6 +15,11 @@ public record Machine(int cores, long memoryBytes, long heapBytes) {
   /** The same for a process that is to use no more than so much of the memory. */
   Machine withMemoryAtMost(long bytes) {
     return new Machine(cores, Math.min(memoryBytes, bytes), heapBytes);
+  }
+
+  /** The default division of its memory. */
+  public MemoryBudget budget() {
+    return MemoryBudget.of(memoryBytes, heapBytes);
   }
 
   /** This one. */

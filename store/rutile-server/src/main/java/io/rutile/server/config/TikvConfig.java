@@ -8,6 +8,8 @@ import io.rutile.base.config.OtherKeys;
 import io.rutile.base.config.ReadableSize;
 import io.rutile.base.config.Setting;
 import io.rutile.base.log.LogConfig;
+import io.rutile.base.memory.MemoryBudget;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.cdc.CdcSettings;
 import io.rutile.coprocessor.request.Coprocessor;
 import io.rutile.engine.crypt.EncryptionSettings;
@@ -98,6 +100,16 @@ public record TikvConfig(
   private static final String BLOCK_CACHE = "storage.block-cache.capacity";
   private static final String MEMTABLES = "rocksdb.write-buffer-limit";
 
+  /** The settings that default to a share of the heap. */
+  private static final Map<String, Share> QUOTAS =
+      Map.of(
+          "server.grpc-memory-pool-quota", Share.REQUESTS,
+          "storage.memory-quota", Share.WRITES,
+          "pessimistic-txn.in-memory-instance-size-limit", Share.PESSIMISTIC_LOCKS,
+          "resolved-ts.memory-quota", Share.RESOLVED_TS,
+          "cdc.sink-memory-quota", Share.CDC,
+          "log-backup.file-size-limit", Share.LOG_BACKUP);
+
   /** Section {@code [pd]}. */
   public record Pd(
       @Setting(about = "Addresses of PD members.", byDefault = "127.0.0.1:2379")
@@ -178,7 +190,7 @@ public record TikvConfig(
     int cores = machine.cores();
     Map<String, String> items = new HashMap<>();
     items.put(MEMORY, String.valueOf(machine.memoryBytes()));
-    MemoryPlan memory = memory(machine, open);
+    MemoryBudget memory = memory(machine, open);
     boolean scarce = memory.memtableBytes() < rocksdb.fullMemtablesBytes();
     items.put(BLOCK_CACHE, String.valueOf(memory.blockCacheBytes()));
     items.put(MEMTABLES, scarce ? memory.memtableBytes() + "" : "0");
@@ -189,17 +201,13 @@ public record TikvConfig(
     int jobCount = open.contains(jobs) ? Math.clamp(cores - 1, 2, 9) : rocksdb.maxBackgroundJobs();
     items.put(jobs, String.valueOf(jobCount));
     items.put("rocksdb.max-sub-compactions", String.valueOf(Math.clamp(jobCount / 3, 1, 3)));
-    items.putAll(GrpcServerConfig.derived(machine.heapBytes()));
+    QUOTAS.forEach((key, share) -> items.put(key, share.bytes(machine.heapBytes()) + ""));
     items.putAll(StorageOptions.derived(cores));
-    items.putAll(StorageOptions.derivedFromHeap(machine.heapBytes()));
     items.putAll(RaftstoreConfig.derived(raftstore.split().regionSplitBytes()));
     items.put(
         "raftstore.store-liveness-timeout",
         raftstore.election().livenessTimeout().toMillis() + "ms");
     items.putAll(BackupSettings.derived(cores, raftstore.split().regionMaxBytes()));
-    items.putAll(ResolvedTsSettings.derived(machine.heapBytes()));
-    items.putAll(CdcSettings.derived(machine.heapBytes()));
-    items.putAll(LogSettings.derived(machine.heapBytes()));
     return items;
   }
 
@@ -209,7 +217,7 @@ public record TikvConfig(
   }
 
   /** Where the memory of that machine goes. */
-  public MemoryPlan memory(Machine machine) {
+  public MemoryBudget memory(Machine machine) {
     return memory(limited(machine), Set.of());
   }
 
@@ -217,13 +225,12 @@ public record TikvConfig(
     return memoryUsageLimit == null ? whole : whole.withMemoryAtMost(memoryUsageLimit.bytes());
   }
 
-  private MemoryPlan memory(Machine machine, Set<String> open) {
-    return MemoryPlan.of(
-        machine,
-        new MemoryPlan.Memtables(
-            open.contains(MEMTABLES) ? null : (Long) rocksdb.dbWriteBufferBytes(),
-            rocksdb.fullMemtablesBytes()),
-        open.contains(BLOCK_CACHE) ? null : (Long) rocksdb.blockCacheBytes());
+  private MemoryBudget memory(Machine machine, Set<String> open) {
+    MemoryBudget budget = machine.budget();
+    long limit = open.contains(MEMTABLES) ? budget.memtableBytes() : rocksdb.dbWriteBufferBytes();
+    long full = rocksdb.fullMemtablesBytes();
+    budget = budget.withMemtables(limit == 0 ? full : Math.min(limit, full));
+    return open.contains(BLOCK_CACHE) ? budget : budget.withBlockCache(rocksdb.blockCacheBytes());
   }
 
   /** Where the data engine lives. */

@@ -2,6 +2,7 @@ package io.rutile.server.node;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ThreadTimers;
+import io.rutile.base.memory.MemoryBudget;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
@@ -15,7 +16,6 @@ import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.importer.StoredFiles;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.server.config.LiveConfig;
-import io.rutile.server.config.MemoryPlan;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.store.disk.DiskSpace;
 import io.rutile.txn.gc.VersionFilter;
@@ -69,7 +69,7 @@ record StoreData(
     RocksKvEngine rocks = RocksKvEngine.open(config.engineDir(), config.rocks(), filters, keys);
     owner.accept(rocks);
     live.onChange(changed -> rocks.configure(changed.rocks()));
-    long rowCacheBytes = MemoryPlan.hotRowBytes(Runtime.getRuntime().maxMemory());
+    long rowCacheBytes = MemoryBudget.rowCacheBytes(Runtime.getRuntime().maxMemory());
     KvEngine engine = IndexedEngine.over(rocks, config.rocks().indexes(rowCacheBytes));
     owner.accept(engine);
     CachedRows rows = engine.cachedRows();

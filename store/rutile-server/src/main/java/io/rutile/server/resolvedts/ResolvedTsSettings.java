@@ -3,7 +3,6 @@ package io.rutile.server.resolvedts;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
-import java.util.Map;
 
 /** Section {@code [resolved-ts]}: safe timestamps. */
 @Section("resolved-ts")
@@ -27,10 +26,4 @@ public record ResolvedTsSettings(
             derived = true,
             bytes = true,
             online = true)
-        long memoryQuotaBytes) {
-
-  /** The defaults that depend on the heap size, by key. */
-  public static Map<String, String> derived(long heapBytes) {
-    return Map.of("resolved-ts.memory-quota", Math.min(heapBytes / 16, 256L << 20) + "");
-  }
-}
+        long memoryQuotaBytes) {}

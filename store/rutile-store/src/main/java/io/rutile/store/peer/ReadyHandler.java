@@ -170,7 +170,7 @@ final class ReadyHandler {
       return false;
     }
     StoreContext store = replica.store();
-    return replica.host().unpersistedBytes() > store.config().log().appendBacklogLimit()
+    return replica.host().unpersistedBytes() > store.config().loopBacklogBytes()
         || (store.health().condition().isDiskStalled() && isBacklogged());
   }
 

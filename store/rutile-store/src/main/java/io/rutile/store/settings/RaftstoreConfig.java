@@ -3,6 +3,7 @@ package io.rutile.store.settings;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
+import io.rutile.base.memory.MemoryBudget.Share;
 import java.time.Duration;
 import java.util.Map;
 
@@ -101,14 +102,13 @@ public record RaftstoreConfig(
               online = true)
           long maxApplyUnpersistedLogLimit,
       @Setting(
-              about = "Size of the Raft entry cache, shared by all regions.",
-              byDefault = "64MB",
+              about = "Size of the Raft entry cache, shared by all regions; 0 for the default.",
+              byDefault = "0KB",
               bytes = true,
               internal = true)
           long entryCacheBytes,
       @Setting(
-              about =
-                  "Size of a store loop's entries that wait for the log, above which it drops appends; 0 for an eighth of the heap. Its mailbox may hold half as much.",
+              about = "Size of the entries that wait for the Raft log; 0 for the default.",
               byDefault = "0KB",
               bytes = true,
               internal = true)
@@ -118,11 +118,10 @@ public record RaftstoreConfig(
               byDefault = "true",
               online = true)
           boolean cmdBatch) {
-    private static final long DEFAULT_APPEND_BACKLOG_BYTES = Runtime.getRuntime().maxMemory() / 8;
-
-    /** A leader's flow control is per region, so only the follower can bound the sum. */
-    public long appendBacklogLimit() {
-      return appendBacklogBytes == 0 ? DEFAULT_APPEND_BACKLOG_BYTES : appendBacklogBytes;
+    public Log {
+      entryCacheBytes = entryCacheBytes == 0 ? Share.RAFT_ENTRY_CACHE.bytes() : entryCacheBytes;
+      appendBacklogBytes =
+          appendBacklogBytes == 0 ? Share.RAFT_APPENDS.bytes() : appendBacklogBytes;
     }
   }
 
@@ -485,6 +484,14 @@ public record RaftstoreConfig(
         "raftstore.raft-log-gc-size-limit", logBytes + "",
         "raftstore.raft-log-gc-count-limit", Math.max(1, logBytes >> 10) + "", // entries of 1 KiB
         "raftstore.region-split-check-diff", regionBytes / 16 + "");
+  }
+
+  /**
+   * The backlog above which a store loop drops appends. A leader's flow control is per region, so
+   * only the follower can bound the sum.
+   */
+  public long loopBacklogBytes() {
+    return log.appendBacklogBytes() / pools.storeLoops();
   }
 
   /** The same but for one setting, by its whole key: {@code raftstore.cmd-batch}. */

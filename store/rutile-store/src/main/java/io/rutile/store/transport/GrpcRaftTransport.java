@@ -2,6 +2,8 @@ package io.rutile.store.transport;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.memory.MemoryBudget.Share;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.rate.RateLimiter;
 import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.raftserverpb.RaftMessage;
@@ -38,6 +40,7 @@ public final class GrpcRaftTransport implements RaftTransport {
 
   private final StoreStream.Dialer dialer;
   private final Listener listener;
+  private final MemoryQuota queues = new MemoryQuota(Share.RAFT_SEND_QUEUES.bytes());
   private final ConcurrentHashMap<Long, Links> links = new ConcurrentHashMap<>();
   private final ExecutorService senders =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("snap-send-", 0).factory());
@@ -134,7 +137,7 @@ public final class GrpcRaftTransport implements RaftTransport {
 
   private Links newLinks(long storeId) {
     return new Links(
-        new StoreLink(storeId, dialer, () -> frameMessagesMax, listener::onUnreachable),
+        new StoreLink(storeId, dialer, queues, () -> frameMessagesMax, listener::onUnreachable),
         new HeartbeatLink(storeId, dialer, listener::onHeartbeatsUnsupported));
   }
 }

@@ -1,6 +1,7 @@
 package io.rutile.store.transport;
 
 import io.grpc.Status;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.release.StoreProgram;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.raftserverpb.Done;
@@ -22,11 +23,12 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   /** Messages that wait for a link; about as many as a loop turn makes for thousands of regions. */
   private static final int QUEUE_MAX = 16_384;
 
-  /** Their bytes, which the store keeps alive for as long as the other side takes nothing. */
-  private static final long QUEUE_BYTES_MAX = 64L << 20;
+  /** What a link may always queue, so that stalled links do not hold up the others. */
+  private static final long RESERVED_BYTES = 256 << 10;
 
   private static final int FRAME_BYTES_MAX = 8 << 20;
 
+  private final MemoryQuota quota;
   private final IntSupplier frameMessagesMax;
   private final LongConsumer unreachable;
   private final ArrayDeque<RaftMessage> queue = new ArrayDeque<>();
@@ -36,11 +38,18 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   private boolean toTikv;
 
   /**
+   * @param quota for the queues of all links; one may hold as much as is left of it
    * @param frameMessagesMax how many messages are sent together
    * @param unreachable told the store's id once per outage
    */
-  StoreLink(long storeId, Dialer dialer, IntSupplier frameMessagesMax, LongConsumer unreachable) {
+  StoreLink(
+      long storeId,
+      Dialer dialer,
+      MemoryQuota quota,
+      IntSupplier frameMessagesMax,
+      LongConsumer unreachable) {
     super(storeId, dialer, TikvGrpc.getBatchRaftMethod());
+    this.quota = quota;
     this.frameMessagesMax = frameMessagesMax;
     this.unreachable = unreachable;
   }
@@ -57,12 +66,18 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
       return 0;
     }
     int taken = 0;
-    while (taken < messages.size() && queue.size() < QUEUE_MAX && queuedBytes < QUEUE_BYTES_MAX) {
+    while (taken < messages.size() && hasRoom()) {
       RaftMessage message = messages.get(taken++);
       queue.add(message);
       queuedBytes += message.getSerializedSize();
+      quota.charge(message.getSerializedSize());
     }
     return taken;
+  }
+
+  private boolean hasRoom() {
+    return queue.size() < QUEUE_MAX
+        && (queuedBytes < RESERVED_BYTES || queuedBytes < quota.limitBytes() - quota.usedBytes());
   }
 
   @Override
@@ -82,19 +97,21 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
         && bytes < FRAME_BYTES_MAX) {
       RaftMessage message = queue.remove();
       bytes += message.getSerializedSize();
-      queuedBytes -= message.getSerializedSize();
       if (toTikv) {
         frame.addAllMsgs(ReadIndexContext.forTikv(message));
       } else {
         frame.addMsgs(message);
       }
     }
+    queuedBytes -= bytes;
+    quota.release(bytes);
     return frame.build();
   }
 
   @Override
   void discard() {
     queue.clear();
+    quota.release(queuedBytes);
     queuedBytes = 0;
   }
 

@@ -7,6 +7,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.clock.ThreadTimers;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.livenesspb.Heartbeat;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
 class StoreLinkTest {
   private static final int MEBIBYTE = 1 << 20;
 
+  private final MemoryQuota quota = new MemoryQuota(128 * MEBIBYTE);
   private final RaftMessage large =
       RaftMessage.newBuilder()
           .setMessage(
@@ -40,16 +42,19 @@ class StoreLinkTest {
           .build();
 
   @Test
-  void messagesThatWaitForALinkTakeBoundedMemory() {
+  void stalledLinksShareOneQuotaAndLeaveRoomForOthers() {
     PdGateway silent = pd(new CompletableFuture<>());
-    try (ThreadTimers timers = new ThreadTimers("link-test");
-        ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
-      StoreLink link =
-          new StoreLink(
-              1, new StoreStream.Dialer(channels, silent, timers), () -> 256, store -> {});
-      assertThat(link.send(Collections.nCopies(100, large))).isBetween(32, 64);
-      assertThat(link.send(List.of(large))).isZero();
-      link.close();
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
+      var dialer = new StoreStream.Dialer(channels, silent, new ManualTimers(0));
+      List<StoreLink> links = new ArrayList<>();
+      List<Integer> queued = new ArrayList<>();
+      for (int store = 1; store <= 9; store++) {
+        links.add(new StoreLink(store, dialer, quota, () -> 256, id -> {}));
+        queued.add(links.getLast().send(Collections.nCopies(100, large)));
+      }
+      assertThat(queued).containsExactly(64, 32, 16, 8, 4, 2, 1, 1, 1);
+      links.forEach(StoreLink::close);
+      assertThat(quota.usedBytes()).isZero();
     }
   }
 
@@ -66,6 +71,7 @@ class StoreLinkTest {
               1,
               new StoreStream.Dialer(
                   channels, pd(CompletableFuture.completedFuture(store)), timers),
+              quota,
               () -> 256,
               id -> {});
       int taken = link.send(List.of(large));
@@ -78,6 +84,7 @@ class StoreLinkTest {
         stream.request(1);
       }
       assertThat(reader.frames).isEmpty();
+      assertThat(quota.usedBytes()).isZero();
       link.close();
     }
   }
@@ -90,7 +97,7 @@ class StoreLinkTest {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       StoreLink link =
           new StoreLink(
-              1, new StoreStream.Dialer(channels, failing, timers), () -> 256, reported::add);
+              1, new StoreStream.Dialer(channels, failing, timers), quota, () -> 256, reported::add);
       List<Integer> backoffs = new ArrayList<>();
       for (int attempt = 0; attempt < 7; attempt++) {
         backoffs.add(millisUntilAttempt(link, timers));
@@ -108,7 +115,7 @@ class StoreLinkTest {
     PdGateway broken = pd(CompletableFuture.completedFuture(null));
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       var dialer = new StoreStream.Dialer(channels, broken, new ManualTimers(0));
-      new StoreLink(1, dialer, () -> 256, reported::add).send(List.of(large));
+      new StoreLink(1, dialer, quota, () -> 256, reported::add).send(List.of(large));
       assertThat(reported).containsExactly(1L);
     }
   }

@@ -79,15 +79,6 @@ public record StorageOptions(
     }
   }
 
-  /** What follows from the heap size, by key. A write is copied several times on its way. */
-  public static Map<String, String> derivedFromHeap(long heapBytes) {
-    return Map.of(
-        "storage.memory-quota",
-        Math.clamp(heapBytes / 12, 8 << 20, 256 << 20) + "",
-        "pessimistic-txn.in-memory-instance-size-limit",
-        Math.min(heapBytes / 32, 100 << 20) + "");
-  }
-
   /** What follows from the number of processors, by key. */
   public static Map<String, String> derived(int cores) {
     int writers = cores >= 16 ? 8 : Math.clamp(cores / 2, 1, 4);

@@ -2,12 +2,15 @@ package io.rutile.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.memory.MemoryBudget;
+import io.rutile.base.memory.MemoryBudget.Share;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-class MemoryPlanTest {
+class MemoryBudgetTest {
   private static final long GIB = 1L << 30;
 
   /** Whether that is a machine or the limit of a control group makes no difference. */
@@ -15,13 +18,43 @@ class MemoryPlanTest {
   @CsvSource({"1, 21", "2, 31", "4, 35", "8, 38", "16, 39", "64, 44"})
   void allPartsStayBelowTheMemory(long gib, int cachePercent) {
     TikvConfig config = TikvConfig.load(null, Map.of(), machine(gib * GIB));
-    MemoryPlan plan = config.memory(machine(gib * GIB));
+    MemoryBudget plan = config.memory(machine(gib * GIB));
     assertThat(plan.fits()).as("%s", plan).isTrue();
     assertThat(plan.memoryBytes() - plan.totalBytes())
         .as("left to the system: %s", plan)
         .isGreaterThanOrEqualTo(gib * GIB / 20);
     assertThat(config.rocks().blockCacheBytes()).isEqualTo(plan.blockCacheBytes());
     assertThat(plan.blockCacheBytes() * 100 / plan.memoryBytes()).isEqualTo(cachePercent);
+  }
+
+  /** The smallest is the heap of a 2 GB store, of the Helm chart's PD, and of a playground. */
+  @ParameterizedTest
+  @ValueSource(longs = {512, 640, 1024, 2048, 4096, 16_384, 262_144})
+  void allSharesFitIntoTheHeapAtTheirPeaks(long heapMib) {
+    long heap = heapMib << 20;
+    long store = 0;
+    long pd = Share.REQUESTS.bytes(heap); // PD's requests do not overdraw
+    for (Share share : Share.values()) {
+      if (share.name().startsWith("PD_")) {
+        pd += share.peakBytes(heap);
+      } else {
+        store += share.peakBytes(heap);
+      }
+    }
+    assertThat(store).isLessThanOrEqualTo(heap - heap / 8);
+    assertThat(pd).isLessThanOrEqualTo(heap - heap / 11);
+  }
+
+  @Test
+  void quotasDefaultToTheirSharesUnlessTheyAreSet() {
+    TikvConfig config =
+        TikvConfig.load(null, Map.of("cdc.sink-memory-quota", "100MB"), machine(2 * GIB));
+    assertThat(config.grpc().memoryQuotaBytes()).isEqualTo(128 << 20);
+    assertThat(config.writes().memoryQuota()).isEqualTo(32 << 20);
+    assertThat(config.locks().storeLimitBytes()).isEqualTo(8 << 20);
+    assertThat(config.resolvedTs().memoryQuotaBytes()).isEqualTo(16 << 20);
+    assertThat(config.logBackup().bytesMax()).isEqualTo(16 << 20);
+    assertThat(config.feeds().memoryBytes()).isEqualTo(100 << 20);
   }
 
   @Test
@@ -33,15 +66,15 @@ class MemoryPlanTest {
   @Test
   void whatIsSetStandsAndTheCacheMakesRoom() {
     Machine small = machine(2 * GIB);
-    MemoryPlan planned = plan(Map.of(), small);
-    MemoryPlan fewerWrites = plan(Map.of("rocksdb.write-buffer-limit", "64MB"), small);
+    MemoryBudget planned = plan(Map.of(), small);
+    MemoryBudget fewerWrites = plan(Map.of("rocksdb.write-buffer-limit", "64MB"), small);
     assertThat(fewerWrites.memtableBytes()).isEqualTo(64 << 20);
     assertThat(fewerWrites.blockCacheBytes())
         .isEqualTo(planned.blockCacheBytes() + planned.memtableBytes() - (64 << 20));
-    MemoryPlan set = plan(Map.of("storage.block-cache.capacity", "1GB"), small);
+    MemoryBudget set = plan(Map.of("storage.block-cache.capacity", "1GB"), small);
     assertThat(set.blockCacheBytes()).isEqualTo(GIB);
     assertThat(set.fits()).isFalse();
-    MemoryPlan largeHeap = plan(Map.of(), new Machine(2, 4 * GIB, 3 * GIB));
+    MemoryBudget largeHeap = plan(Map.of(), new Machine(2, 4 * GIB, 3 * GIB));
     assertThat(largeHeap.fits()).as("%s", largeHeap).isTrue();
     assertThat(plan(Map.of("rocksdb.write-buffer-limit", "0KB"), small).memtableBytes())
         .as("no limit: as many as the families may have")
@@ -56,7 +89,7 @@ class MemoryPlanTest {
                 + " block cache 640, JVM overhead 256");
   }
 
-  private static MemoryPlan plan(Map<String, String> items, Machine machine) {
+  private static MemoryBudget plan(Map<String, String> items, Machine machine) {
     return TikvConfig.load(null, items, machine).memory(machine);
   }
 

@@ -1,0 +1,139 @@
+package io.rutile.base.memory;
+
+import java.util.Locale;
+
+/**
+ * The one place that divides a server's memory: the components divide a store's process, and the
+ * {@linkplain Share shares} divide the heap of a store or of PD.
+ *
+ * <p>The heap is fixed before any code runs; the launcher gives it a quarter. Of the rest, a sixth
+ * each is for network buffers and memtables, and a twelfth is left to the operating system. The
+ * block cache gets what remains, up to TiKV's 45% of the memory.
+ *
+ * @param memoryBytes the limit for the process
+ * @param directBytes network buffers
+ * @param overheadBytes threads, compiled code, the garbage collector's tables, and the row cache
+ */
+public record MemoryBudget(
+    long memoryBytes,
+    long heapBytes,
+    long directBytes,
+    long memtableBytes,
+    long blockCacheBytes,
+    long overheadBytes) {
+  private static final long MIB = 1 << 20;
+  private static final long NO_MAX = Integer.MAX_VALUE;
+
+  /**
+   * A quota in the heap. Whatever grows with data, load or connections is charged to one.
+   *
+   * <p>With all of a server's shares at their peaks, about a tenth of the heap remains for region
+   * metadata, for structures of a fixed size (latches, write staging, the lock index) and for the
+   * garbage collector.
+   */
+  public enum Share {
+    /** Requests and responses in flight. One may {@linkplain MemoryQuota#tryGrow overdraw}. */
+    REQUESTS(16, 1.5, 32, NO_MAX),
+    /** What the scheduler makes of write requests, until they are applied. */
+    WRITES(4, 1, 8, 256),
+    PESSIMISTIC_LOCKS(1, 1, 0, 100),
+    RESOLVED_TS(2, 1, 0, 256),
+    /** Events. The subscriptions themselves may take a quarter more. */
+    CDC(4, 1.25, 1, 512),
+    /** Changes keep arriving while a full buffer is flushed. */
+    LOG_BACKUP(2, 2, 1, 256),
+    /** The apply queues may hold as much again. */
+    RAFT_ENTRY_CACHE(3, 2, 8, 64),
+    /** Entries that wait for the Raft log. The store loops' mailboxes may hold half as much. */
+    RAFT_APPENDS(4, 1.5, 8, NO_MAX),
+    RAFT_SEND_QUEUES(4, 1, 8, 256),
+
+    /** PD's keys, history and leases: two reserves more, and twice that to install a snapshot. */
+    PD_METADATA(16, 2.125, 0, NO_MAX),
+    /** PD's log between two snapshots. The stretch before it is kept for lagging members. */
+    PD_LOG(2, 2, 0, NO_MAX),
+    PD_WATCHES(2, 1, 0, NO_MAX),
+    PD_WATCH_EVENTS(2, 1, 0, NO_MAX);
+
+    private final int sixtyFourths;
+    private final double peak;
+    private final long minMib;
+    private final long maxMib;
+
+    Share(int sixtyFourths, double peak, long minMib, long maxMib) {
+      this.sixtyFourths = sixtyFourths;
+      this.peak = peak;
+      this.minMib = minMib;
+      this.maxMib = maxMib;
+    }
+
+    /** The quota in this process. */
+    public long bytes() {
+      return bytes(Runtime.getRuntime().maxMemory());
+    }
+
+    public long bytes(long heapBytes) {
+      return Math.clamp(heapBytes / 64 * sixtyFourths, minMib * MIB, maxMib * MIB);
+    }
+
+    /** The most heap that the quota's users hold. */
+    public long peakBytes(long heapBytes) {
+      return (long) (peak * bytes(heapBytes));
+    }
+  }
+
+  /** The default division. */
+  public static MemoryBudget of(long memoryBytes, long heapBytes) {
+    long rest = Math.max(0, memoryBytes - heapBytes);
+    long direct = Math.min(heapBytes, Math.max(64 * MIB, rest / 6));
+    long overhead = 192 * MIB + heapBytes / 16 + rowCacheBytes(heapBytes);
+    return new MemoryBudget(memoryBytes, heapBytes, direct, 0, 0, overhead).withMemtables(rest / 6);
+  }
+
+  /** The block cache gives or takes the difference. */
+  public MemoryBudget withMemtables(long bytes) {
+    long rest = memoryBytes - heapBytes;
+    long left = rest - rest / 12 - directBytes - overheadBytes - bytes;
+    long cache = Math.max(8 * MIB, Math.min(left, memoryBytes / 100 * 45));
+    return new MemoryBudget(memoryBytes, heapBytes, directBytes, bytes, cache, overheadBytes);
+  }
+
+  public MemoryBudget withBlockCache(long bytes) {
+    return new MemoryBudget(
+        memoryBytes, heapBytes, directBytes, memtableBytes, bytes, overheadBytes);
+  }
+
+  /** The row cache is off-heap, but sized by the heap. */
+  public static long rowCacheBytes(long heapBytes) {
+    return Math.min(heapBytes / 16, 1024 * MIB);
+  }
+
+  /** The budget of each of several servers that share this one evenly, with small caches. */
+  public MemoryBudget sharedBy(int servers) {
+    long each = memoryBytes / servers;
+    return of(each, Math.min(heapBytes, Math.max(96 * MIB, each / 3)));
+  }
+
+  public long totalBytes() {
+    return heapBytes + directBytes + memtableBytes + blockCacheBytes + overheadBytes;
+  }
+
+  public boolean fits() {
+    return totalBytes() <= memoryBytes;
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        Locale.ROOT,
+        "up to %d of %d MiB of memory: heap %d, network buffers %d, memtables %d, block cache %d,"
+            + " JVM overhead %d",
+        totalBytes() / MIB,
+        memoryBytes / MIB,
+        heapBytes / MIB,
+        directBytes / MIB,
+        memtableBytes / MIB,
+        blockCacheBytes / MIB,
+        overheadBytes / MIB);
+  }
+}
