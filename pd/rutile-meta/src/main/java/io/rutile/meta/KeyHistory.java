@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * applying thread replaces the whole history. A version of number 0 is a deletion.
  */
 final class KeyHistory {
-  /** The objects that hold a version, beyond its encoded size. */
+  /** The objects that hold a version, beyond its key and value. */
   static final int VERSION_BYTES = 160;
 
   /** A key's entries in the map, in a snapshot and in the lease table. */
@@ -33,8 +33,8 @@ final class KeyHistory {
     this.bytes = bytes;
   }
 
-  private static long weight(KeyValue version) {
-    return (long) VERSION_BYTES + version.getSerializedSize();
+  static long weight(KeyValue version) {
+    return (long) VERSION_BYTES + version.getKey().size() + version.getValue().size();
   }
 
   /**
@@ -110,9 +110,8 @@ final class KeyHistory {
     return Arrays.asList(versions).subList(from, versions.length);
   }
 
-  /** The heap that the key and its versions take. */
-  long bytes() {
-    return bytes;
+  Footprint footprint() {
+    return Footprint.of(at(Long.MAX_VALUE), bytes);
   }
 
   List<KeyValue> all() {

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the store's thread. Reads through {@link LeaseView} are safe from any thread.
  */
 final class LeaseTable implements LeaseView {
-  private static final long LEASE_BYTES = 256;
-
   /** A new leader renews all leases together, so any number can expire at once. */
   static final int EXPIRY_BATCH = 2_000;
 
@@ -42,9 +40,9 @@ final class LeaseTable implements LeaseView {
     this.clock = clock;
   }
 
-  /** The heap that the leases take. Any thread. */
-  long bytes() {
-    return LEASE_BYTES * leases.size();
+  /** Any thread. */
+  int count() {
+    return leases.size();
   }
 
   void grant(long id, long ttlSeconds) {

@@ -45,7 +45,7 @@ final class MvccState {
   private final LeaseTable leases;
   private volatile long revision = FIRST_REVISION;
   private volatile long compactRevision;
-  private volatile long bytes;
+  private volatile Footprint footprint = Footprint.NONE;
 
   MvccState(Clock clock) {
     this.leases = new LeaseTable(clock);
@@ -63,9 +63,8 @@ final class MvccState {
     return leases;
   }
 
-  /** The heap that keys, their history and leases take. */
-  long bytes() {
-    return bytes + leases.bytes();
+  Footprint footprint() {
+    return footprint.plus(Footprint.LEASE, leases.count());
   }
 
   /** What one command changed. */
@@ -129,7 +128,7 @@ final class MvccState {
       throw compacted();
     }
     compactRevision = at;
-    long left = 0;
+    Footprint left = Footprint.NONE;
     for (Map.Entry<ByteString, KeyHistory> entry : histories.entrySet()) {
       KeyHistory kept = entry.getValue().compact(at);
       if (kept == null) {
@@ -137,9 +136,9 @@ final class MvccState {
       } else if (kept != entry.getValue()) {
         histories.put(entry.getKey(), kept);
       }
-      left += kept == null ? 0 : kept.bytes();
+      left = kept == null ? left : left.plus(kept.footprint());
     }
-    bytes = left;
+    footprint = left;
   }
 
   private void checkReadable(long at) {
@@ -212,7 +211,8 @@ final class MvccState {
     KeyHistory before = histories.get(version.getKey());
     KeyHistory after = before == null ? KeyHistory.of(version) : before.append(version);
     histories.put(version.getKey(), after);
-    bytes = bytes + after.bytes() - (before == null ? 0 : before.bytes());
+    Footprint replaced = before == null ? Footprint.NONE : before.footprint();
+    footprint = footprint.plus(after.footprint()).minus(replaced);
   }
 
   /**
@@ -271,17 +271,17 @@ final class MvccState {
     for (LeaseRecord lease : snapshot.getLeasesList()) {
       leases.grant(lease.getId(), lease.getTtlSeconds());
     }
-    long restored = 0;
+    Footprint restored = Footprint.NONE;
     for (HistoryRecord record : snapshot.getHistoriesList()) {
       KeyHistory history = KeyHistory.of(record.getVersionsList());
-      restored += history.bytes();
+      restored = restored.plus(history.footprint());
       replacement.put(record.getKey(), history);
       KeyValue newest = history.at(Long.MAX_VALUE);
       if (newest != null && newest.getLease() != 0) {
         leases.attach(record.getKey(), newest.getLease());
       }
     }
-    bytes = restored;
+    footprint = restored;
     // In this order, a concurrent read either finds its revision or sees that it is compacted.
     compactRevision = snapshot.getCompactRevision();
     histories = replacement;

@@ -7,16 +7,14 @@ import io.rutile.proto.etcdserverpb.LeaseGrantResponse;
 import io.rutile.proto.etcdserverpb.LeaseRevokeRequest;
 import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.proto.etcdserverpb.RangeResponse;
-import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
-import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaCommand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * {@link MetaStore} on one Raft group: writes go through the log, reads come from the state machine
@@ -24,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class RaftMetaStore implements MetaStore {
   private final MetaLoop loop;
-  private final AtomicLong pendingBytes = new AtomicLong();
+  private final AtomicReference<Footprint> pending = new AtomicReference<>(Footprint.NONE);
 
   /**
    * Opens the store of one member and starts its thread.
@@ -112,33 +110,22 @@ public final class RaftMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<TxnResponse> txn(TxnRequest request, long term) {
-    long bytes = request.getSerializedSize() + copiedBytes(request);
-    pendingBytes.addAndGet(bytes);
+    Footprint write = growth(request);
+    pending.accumulateAndGet(write, Footprint::plus);
     return propose(MetaCommand.newBuilder().setTxn(request), term, TxnResponse.class)
-        .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes));
+        .whenComplete((_, _) -> pending.accumulateAndGet(write, Footprint::minus));
   }
 
-  /** The size of the stored values that the request's {@code ignore_value} puts may write again. */
-  public long copiedBytes(TxnRequest request) {
-    return Math.max(copiedBytes(request.getSuccessList()), copiedBytes(request.getFailureList()));
+  /** The most that the transaction takes until it is applied, and adds then. */
+  public Footprint growth(TxnRequest request) {
+    Footprint puts = Footprint.growth(loop.machine().state(), request);
+    long rest = Math.max(0, request.getSerializedSize() - puts.totalBytes());
+    return puts.plus(new Footprint(rest, 0, 0, 0));
   }
 
-  private long copiedBytes(List<RequestOp> operations) {
-    long bytes = 0;
-    for (RequestOp op : operations) {
-      if (op.hasRequestTxn()) {
-        bytes += copiedBytes(op.getRequestTxn());
-      } else if (op.getRequestPut().getIgnoreValue()) {
-        KeyValue stored = loop.machine().state().get(op.getRequestPut().getKey(), Long.MAX_VALUE);
-        bytes += stored == null ? 0 : stored.getValue().size();
-      }
-    }
-    return bytes;
-  }
-
-  /** The size of the transactions that are waiting to be applied. */
-  public long pendingBytes() {
-    return pendingBytes.get();
+  /** The growth of the transactions that are waiting to be applied. */
+  public Footprint pending() {
+    return pending.get();
   }
 
   @Override
@@ -193,9 +180,9 @@ public final class RaftMetaStore implements MetaStore {
     return done;
   }
 
-  /** The heap that keys, their history and leases take. */
-  public long bytes() {
-    return loop.machine().state().bytes();
+  /** Of the keys, their history and the leases. */
+  public Footprint footprint() {
+    return loop.machine().state().footprint();
   }
 
   @Override

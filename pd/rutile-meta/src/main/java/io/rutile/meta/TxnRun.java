@@ -185,22 +185,24 @@ final class TxnRun {
     return response;
   }
 
+  /** The version that a put makes. */
+  static KeyValue version(PutRequest put, @Nullable KeyValue old, long revision) {
+    return KeyValue.newBuilder()
+        .setKey(put.getKey())
+        .setValue(put.getIgnoreValue() && old != null ? old.getValue() : put.getValue())
+        .setCreateRevision(old == null ? revision : old.getCreateRevision())
+        .setModRevision(revision)
+        .setVersion(old == null ? 1 : old.getVersion() + 1)
+        .setLease(put.getIgnoreLease() && old != null ? old.getLease() : put.getLease())
+        .build();
+  }
+
   private PutResponse put(PutRequest put) {
     @Nullable KeyValue old = state.get(put.getKey(), revision);
-    long leaseId = put.getIgnoreLease() && old != null ? old.getLease() : put.getLease();
-    KeyValue pair =
-        KeyHistory.packed(
-            KeyValue.newBuilder()
-                .setKey(put.getKey())
-                .setValue(put.getIgnoreValue() && old != null ? old.getValue() : put.getValue())
-                .setCreateRevision(old == null ? revision : old.getCreateRevision())
-                .setModRevision(revision)
-                .setVersion(old == null ? 1 : old.getVersion() + 1)
-                .setLease(leaseId)
-                .build());
+    KeyValue pair = KeyHistory.packed(version(put, old, revision));
     state.append(pair);
-    if (leaseId != 0) {
-      state.leases().attach(pair.getKey(), leaseId);
+    if (pair.getLease() != 0) {
+      state.leases().attach(pair.getKey(), pair.getLease());
     } else {
       state.leases().detach(put.getKey());
     }

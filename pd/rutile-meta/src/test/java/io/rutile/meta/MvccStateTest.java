@@ -150,18 +150,18 @@ class MvccStateTest {
 
   @Test
   void knowsTheSizeOfWhatItKeeps() {
-    assertThat(state.bytes()).isZero();
+    assertThat(state.footprint().totalBytes()).isZero();
     put("a", "x".repeat(1000));
     long second = put("a", "x".repeat(500));
-    long both = state.bytes();
+    long both = state.footprint().totalBytes();
     assertThat(both - KeyHistory.KEY_BYTES - 2 * KeyHistory.VERSION_BYTES).isBetween(1500L, 1600L);
     MetaSnapshot.Builder saved = MetaSnapshot.newBuilder();
     state.save(saved);
     state.compact(second);
-    assertThat(state.bytes() - KeyHistory.KEY_BYTES - KeyHistory.VERSION_BYTES)
+    assertThat(state.footprint().totalBytes() - KeyHistory.KEY_BYTES - KeyHistory.VERSION_BYTES)
         .isBetween(500L, 550L);
     state.restore(saved.build());
-    assertThat(state.bytes()).isEqualTo(both);
+    assertThat(state.footprint().totalBytes()).isEqualTo(both);
   }
 
   @Test

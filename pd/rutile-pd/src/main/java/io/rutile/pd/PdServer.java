@@ -22,6 +22,7 @@ import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
 import io.rutile.meta.etcd.LeaderCalls;
 import io.rutile.meta.etcd.PeerMemberList;
+import io.rutile.meta.etcd.SpaceQuota;
 import io.rutile.meta.peer.MemberChannels;
 import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.access.AccessException;
@@ -187,7 +188,8 @@ public final class PdServer implements AutoCloseable {
       EtcdLayout.markAsMember(config.dataDir());
       this.meta = new MetaKv(store);
       loadAccessPolicy();
-      EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), config.quota());
+      SpaceQuota quota = new SpaceQuota(store, config.quotaBytes(), Share.PD_METADATA.bytes());
+      EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), quota);
       peerServer.addService(new PeerService(store, member.identity()));
       peerServer.addService(new PeerMemberList(new EtcdClusterService(etcd, clock)));
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
@@ -269,9 +271,9 @@ public final class PdServer implements AutoCloseable {
   public static PdServer start(
       PdServerConfig config, Clock clock, MetricRegistry metrics, Fatal fatal) {
     PdServer started = new PdServer(config, clock, metrics, fatal);
-    if (config.quotaBytes() > config.quota()) {
+    if (config.quotaBytes() > Share.PD_METADATA.bytes()) {
       LOG.atWarn()
-          .addKeyValue("quota", config.quota())
+          .addKeyValue("quota", Share.PD_METADATA.bytes())
           .log(
               "quota-backend-bytes is limited to a quarter of the heap; raise RUTILE_HEAP for more");
     }
@@ -328,7 +330,7 @@ public final class PdServer implements AutoCloseable {
         .maxConnections(ConnectionLimit.shareOfOpenFiles(2))
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
-        .routes(routes(members, inFlight))
+        .routes(routes(members, inFlight, etcd.quota()))
         .interceptor(check)
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(new MemberForwarding(store, memberId, channels))
@@ -348,7 +350,7 @@ public final class PdServer implements AutoCloseable {
         .start();
   }
 
-  private Router routes(MemberDirectory members, MemoryQuota inFlight) {
+  private Router routes(MemberDirectory members, MemoryQuota inFlight, SpaceQuota quota) {
     HttpClient.Builder client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -356,7 +358,7 @@ public final class PdServer implements AutoCloseable {
     if (tls != null) {
       client.sslContext(tls.httpClientContext());
     }
-    metrics.readings(new MemberMetrics(cycle, store, memberId, config.quota(), clock));
+    metrics.readings(new MemberMetrics(cycle, store, memberId, quota, clock));
     metrics.readings(new ClusterMetrics(cycle));
     LeaderRedirect redirect = opened(new LeaderRedirect(members, check, client::build));
     Leading leading = new Leading(cycle, redirect, clock);

@@ -25,8 +25,7 @@ import java.util.Optional;
  * @param founds whether a member that has no data and joins none may found a cluster
  * @param forceNewCluster whether this member goes on alone, since all others are lost for good
  * @param tls certificates for clients and members, empty for plain text
- * @param quotaBytes what the members keep before clients of the etcd port can write nothing more; 0
- *     for a quarter of the heap, which is also the maximum
+ * @param quotaBytes limits the live keys and values that clients write; 0 for what the heap holds
  * @param config the settings that PD keeps, some changeable while running
  */
 public record PdServerConfig(
@@ -45,7 +44,6 @@ public record PdServerConfig(
     long quotaBytes,
     PdConfig config) {
   /** All of it is in memory, with its history, and once more while a snapshot is installed. */
-  private static final int QUOTA_SHARE_OF_HEAP = 4;
 
   public PdServerConfig {
     initialCluster = List.copyOf(initialCluster);
@@ -109,12 +107,6 @@ public record PdServerConfig(
         file.security().tls(),
         file.quotaBytes(),
         file.pdConfig());
-  }
-
-  /** Bytes that clients of the etcd port may fill. */
-  long quota() {
-    long max = Runtime.getRuntime().maxMemory() / QUOTA_SHARE_OF_HEAP;
-    return quotaBytes == 0 ? max : Math.min(quotaBytes, max);
   }
 
   private static List<String> parts(String list) {

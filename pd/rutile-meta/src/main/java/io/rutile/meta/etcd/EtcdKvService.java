@@ -96,11 +96,7 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
 
   /** Synchronized, so that each check counts all the writes admitted before it. */
   private synchronized CompletionStage<TxnResponse> admit(TxnRequest request) {
-    if (TxnCheck.puts(request)) {
-      node.requireRoom(node.store().copiedBytes(request));
-    } else {
-      node.requireShortQueue();
-    }
+    node.requireRoom(request);
     return node.store().txn(request);
   }
 

@@ -2,6 +2,7 @@ package io.rutile.meta.etcd;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.rutile.meta.Footprint;
 import io.rutile.meta.LeaseView;
 import io.rutile.meta.MetaKv;
 import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
@@ -50,7 +51,7 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
                 .withDescription("etcdserver: too large lease TTL")
                 .asRuntimeException();
           }
-          node.requireRoom();
+          node.quota().admit(Footprint.LEASE);
           LeaseGrantRequest complete =
               request.toBuilder()
                   .setID(request.getID() == 0 ? freshId() : request.getID())

@@ -7,6 +7,7 @@ import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.RaftMetaStore;
 import io.rutile.proto.etcdserverpb.ResponseHeader;
+import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.rpc.server.UnaryReply;
 import java.util.concurrent.CompletionException;
@@ -18,47 +19,28 @@ import org.jspecify.annotations.Nullable;
  * statuses for what the store refuses. Any thread.
  */
 public final class EtcdNode {
-  /** A write is copied several times on its way through the log. */
-  private static final long PENDING_BYTES_MAX =
-      Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 32);
-
   private final RaftMetaStore store;
   private final long memberId;
   private final long groupId;
-  private final long quotaBytes;
+  private final SpaceQuota quota;
 
   /**
    * @param groupId shown as etcd's cluster id, which is not PD's
-   * @param quotaBytes what the store may hold before clients can write nothing more
    */
-  public EtcdNode(RaftMetaStore store, long memberId, long groupId, long quotaBytes) {
+  public EtcdNode(RaftMetaStore store, long memberId, long groupId, SpaceQuota quota) {
     this.store = store;
     this.memberId = memberId;
     this.groupId = groupId;
-    this.quotaBytes = quotaBytes;
+    this.quota = quota;
   }
 
-  /** Refuses a write of a client that needs room when there is none; PD's own always have some. */
-  public void requireRoom() {
-    requireRoom(0);
+  /** Makes room for a client's write, or refuses it. */
+  public void requireRoom(TxnRequest write) {
+    quota.admit(store.growth(write));
   }
 
-  void requireRoom(long extraBytes) {
-    requireShortQueue();
-    if (store.bytes() + store.pendingBytes() + extraBytes > quotaBytes) {
-      throw Status.RESOURCE_EXHAUSTED
-          .withDescription("etcdserver: mvcc: database space exceeded")
-          .asRuntimeException();
-    }
-  }
-
-  /** Refuses a client's write while too many bytes are waiting to be committed. */
-  void requireShortQueue() {
-    if (store.pendingBytes() > PENDING_BYTES_MAX) {
-      throw Status.RESOURCE_EXHAUSTED
-          .withDescription("etcdserver: too many requests")
-          .asRuntimeException();
-    }
+  public SpaceQuota quota() {
+    return quota;
   }
 
   RaftMetaStore store() {

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Refuses requests that etcd refuses before it looks at any data. Stateless. */
 final class TxnCheck {
@@ -56,13 +55,6 @@ final class TxnCheck {
     checkOperations(request);
     Writes.of(request.getSuccessList());
     Writes.of(request.getFailureList());
-  }
-
-  /** Whether it may put something, which takes room. */
-  static boolean puts(TxnRequest request) {
-    return Stream.of(request.getSuccessList(), request.getFailureList())
-        .flatMap(List::stream)
-        .anyMatch(op -> op.hasRequestPut() || op.hasRequestTxn() && puts(op.getRequestTxn()));
   }
 
   private static void checkOperations(TxnRequest request) {

@@ -74,8 +74,8 @@ public record PdFile(
     @Setting(
             key = "quota-backend-bytes",
             about =
-                "Size of PD's metadata, including history, above which client writes are refused."
-                    + " 0 means a quarter of the heap, which is also the maximum.",
+                "Size of PD's live keys and values above which clients cannot add more. With 0,"
+                    + " only the heap limits them: they may take a quarter of it.",
             byDefault = "0",
             bytes = true)
         long quotaBytes,

@@ -6,6 +6,7 @@ import io.rutile.base.metric.Readings;
 import io.rutile.meta.Leadership;
 import io.rutile.meta.RaftMetaStore;
 import io.rutile.meta.RaftProgress;
+import io.rutile.meta.etcd.SpaceQuota;
 import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.tso.TimestampOracle;
 import java.lang.management.ManagementFactory;
@@ -14,11 +15,9 @@ import java.util.Map;
 /**
  * What a member shows of itself, whether or not it leads: its process, its part in the group and
  * its store. Some names are etcd's, since dashboards and alerts of PD ask for them.
- *
- * @param quotaBytes what clients of the etcd port may fill
  */
 public record MemberMetrics(
-    LeaderCycle cycle, RaftMetaStore store, long memberId, long quotaBytes, Clock clock)
+    LeaderCycle cycle, RaftMetaStore store, long memberId, SpaceQuota quota, Clock clock)
     implements Readings {
   private static final ProcessMetrics PROCESS = new ProcessMetrics();
   private static final String TYPE = "type";
@@ -39,8 +38,8 @@ public record MemberMetrics(
     sink.put("pd_server_etcd_state", Map.of(TYPE, "term"), progress.term());
     sink.put("pd_server_etcd_state", Map.of(TYPE, "committedIndex"), progress.commit());
     sink.put("pd_server_etcd_state", Map.of(TYPE, "appliedIndex"), progress.applied());
-    sink.put("etcd_mvcc_db_total_size_in_bytes", Map.of(), store.bytes());
-    sink.put("etcd_server_quota_backend_bytes", Map.of(), quotaBytes);
+    sink.put("etcd_mvcc_db_total_size_in_bytes", Map.of(), quota.usedBytes());
+    sink.put("etcd_server_quota_backend_bytes", Map.of(), quota.limitBytes());
     String cluster = "cluster" + Long.toUnsignedString(cycle.clusterId());
     sink.put("pd_cluster_metadata", Map.of(TYPE, cluster), 1);
     LeaderCycle.Timestamps serving = cycle.timestamps();

@@ -13,6 +13,7 @@ import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.pd.tso.TsoException;
 import io.rutile.pd.tso.TsoMetrics;
+import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.pdpb.Error;
 import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.proto.pdpb.RequestHeader;
@@ -42,8 +43,8 @@ public final class Gate {
   }
 
   /** Refuses a client's own data once the replicated store has reached its quota. */
-  void requireRoom() {
-    etcd.requireRoom();
+  void requireRoom(TxnRequest write) {
+    etcd.requireRoom(write);
   }
 
   /**

@@ -52,9 +52,6 @@ final class GlobalConfigCalls {
 
   static StoreGlobalConfigResponse store(Gate gate, StoreGlobalConfigRequest request) {
     LeaderSession session = gate.leader();
-    if (request.getChangesList().stream().anyMatch(item -> item.getKind() != EventType.DELETE)) {
-      gate.requireRoom();
-    }
     String folder = path(request.getConfigPath());
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (GlobalConfigItem item : request.getChangesList()) {
@@ -66,7 +63,9 @@ final class GlobalConfigCalls {
       txn.addSuccess(
           item.getKind() == EventType.DELETE ? MetaKv.deleteOp(path) : MetaKv.putOp(path, value));
     }
-    session.meta().commit(txn.build());
+    TxnRequest write = txn.build();
+    gate.requireRoom(write);
+    session.meta().commit(write);
     return StoreGlobalConfigResponse.getDefaultInstance();
   }
 

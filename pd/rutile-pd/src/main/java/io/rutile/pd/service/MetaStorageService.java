@@ -119,7 +119,6 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
     answer(
         out,
         session -> {
-          gate.requireRoom();
           RequestOp.Builder op = RequestOp.newBuilder();
           op.getRequestPutBuilder()
               .setKey(request.getKey())
@@ -158,8 +157,10 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
         header -> DeleteResponse.newBuilder().setHeader(header).build());
   }
 
-  private static TxnResponse commit(LeaderSession session, RequestOp.Builder op) {
-    return session.meta().run(TxnRequest.newBuilder().addSuccess(op).build());
+  private TxnResponse commit(LeaderSession session, RequestOp.Builder op) {
+    TxnRequest write = TxnRequest.newBuilder().addSuccess(op).build();
+    gate.requireRoom(write);
+    return session.meta().run(write);
   }
 
   /** Streams changes until the client goes away. */

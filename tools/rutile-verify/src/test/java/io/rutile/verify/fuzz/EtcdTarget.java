@@ -14,6 +14,7 @@ import io.rutile.meta.etcd.EtcdKvService;
 import io.rutile.meta.etcd.EtcdLeaseService;
 import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
+import io.rutile.meta.etcd.SpaceQuota;
 import io.rutile.proto.etcdserverpb.CompactionRequest;
 import io.rutile.proto.etcdserverpb.Compare;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
@@ -95,7 +96,7 @@ final class EtcdTarget implements FuzzTarget {
 
   EtcdTarget(Path directory) {
     pd = new PdStore(directory);
-    EtcdNode node = new EtcdNode(pd.store, PdStore.MEMBER, 1, Long.MAX_VALUE);
+    EtcdNode node = new EtcdNode(pd.store, PdStore.MEMBER, 1, new SpaceQuota(pd.store, 0, Long.MAX_VALUE));
     server =
         OnePortServer.builder()
             .address(ADDRESS, 0)

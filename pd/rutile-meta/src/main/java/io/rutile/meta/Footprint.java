@@ -1,0 +1,81 @@
+package io.rutile.meta;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.etcdserverpb.PutRequest;
+import io.rutile.proto.etcdserverpb.RequestOp;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.mvccpb.KeyValue;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The space that metadata takes, or that a write may add.
+ *
+ * @param totalBytes heap, including history
+ * @param liveBytes heap without history, which no compaction frees
+ * @param essentialBytes the part of that which running servers depend on: leases, their keys, and
+ *     the keys through which TiDB and its tools coordinate
+ * @param dataBytes the length of the live keys and values
+ */
+public record Footprint(long totalBytes, long liveBytes, long essentialBytes, long dataBytes) {
+  static final Footprint NONE = new Footprint(0, 0, 0, 0);
+
+  public static final Footprint LEASE = new Footprint(256, 256, 256, 0);
+
+  private static final ByteString TIDB = ByteString.copyFromUtf8("/tidb/");
+  private static final ByteString TOPOLOGY = ByteString.copyFromUtf8("/topology/");
+
+  /** Of a key with this newest version, which takes {@code totalBytes} with its history. */
+  static Footprint of(@Nullable KeyValue newest, long totalBytes) {
+    if (newest == null) {
+      return new Footprint(totalBytes, 0, 0, 0);
+    }
+    ByteString key = newest.getKey();
+    long live = KeyHistory.KEY_BYTES + KeyHistory.weight(newest);
+    boolean essential = newest.getLease() != 0 || key.startsWith(TIDB) || key.startsWith(TOPOLOGY);
+    return new Footprint(
+        totalBytes, live, essential ? live : 0, (long) key.size() + newest.getValue().size());
+  }
+
+  /** The most that a transaction adds to the state, whichever of its branches run. */
+  static Footprint growth(MvccState state, TxnRequest request) {
+    Footprint sum = NONE;
+    for (List<RequestOp> branch : List.of(request.getSuccessList(), request.getFailureList())) {
+      for (RequestOp op : branch) {
+        if (op.hasRequestTxn()) {
+          sum = sum.plus(growth(state, op.getRequestTxn()));
+        } else if (op.hasRequestPut()) {
+          sum = sum.plus(growth(state, op.getRequestPut()));
+        }
+      }
+    }
+    return sum;
+  }
+
+  private static Footprint growth(MvccState state, PutRequest put) {
+    KeyValue old = state.get(put.getKey(), Long.MAX_VALUE);
+    KeyValue next = TxnRun.version(put, old, 0);
+    long total = KeyHistory.weight(next) + (old == null ? KeyHistory.KEY_BYTES : 0);
+    Footprint after = of(next, total);
+    Footprint before = of(old, 0);
+    long live = Math.max(0, after.liveBytes - before.liveBytes);
+    long data = Math.max(0, after.dataBytes - before.dataBytes);
+    return new Footprint(total, live, after.essentialBytes > 0 ? live : 0, data);
+  }
+
+  public Footprint plus(Footprint other) {
+    return plus(other, 1);
+  }
+
+  Footprint plus(Footprint other, long times) {
+    return new Footprint(
+        totalBytes + times * other.totalBytes,
+        liveBytes + times * other.liveBytes,
+        essentialBytes + times * other.essentialBytes,
+        dataBytes + times * other.dataBytes);
+  }
+
+  Footprint minus(Footprint other) {
+    return plus(other, -1);
+  }
+}

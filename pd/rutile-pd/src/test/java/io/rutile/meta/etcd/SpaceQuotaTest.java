@@ -1,0 +1,156 @@
+package io.rutile.meta.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.StatusRuntimeException;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.testing.Seeds;
+import io.rutile.engine.memory.MemoryRaftLog;
+import io.rutile.meta.Footprint;
+import io.rutile.meta.Founding;
+import io.rutile.meta.MetaKv;
+import io.rutile.meta.MetaStoreOptions;
+import io.rutile.meta.PeerTransport;
+import io.rutile.meta.RaftMetaStore;
+import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
+import io.rutile.proto.etcdserverpb.RequestOp;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.pdmetapb.MemberRecord;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SpaceQuotaTest {
+  private static final long HEAP_LIMIT = 64 << 10;
+  private static final String FULL = "database space exceeded";
+
+  private RaftMetaStore store;
+  private SpaceQuota quota;
+
+  @BeforeEach
+  void open(@TempDir Path directory) {
+    store =
+        new RaftMetaStore(
+            new MetaStoreOptions(
+                1,
+                directory,
+                new MemoryRaftLog(),
+                PeerTransport.NONE,
+                Clock.system(),
+                10,
+                10,
+                10_000,
+                new SplittableRandom(1),
+                nanos -> {},
+                Throwable::printStackTrace),
+            Founding.of(List.of(MemberRecord.newBuilder().setId(1).build())));
+    quota = new SpaceQuota(store, 0, HEAP_LIMIT);
+    await().pollInterval(Duration.ofMillis(5)).until(() -> store.leadership().serving());
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Seeds(3)
+  void onlyGrowthIsRefusedAndTheHeapStaysBounded(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    Map<String, Integer> sizes = new HashMap<>();
+    for (int i = 0; i < 600; i++) {
+      String key = (random.nextInt(8) == 0 ? "/tidb/" : "/app/") + random.nextInt(100);
+      int size = random.nextInt(2_000);
+      if (random.nextInt(6) == 0) {
+        write(MetaKv.deleteOp(key));
+        sizes.remove(key);
+        continue;
+      }
+      try {
+        write(put(key, size));
+        sizes.put(key, size);
+      } catch (StatusRuntimeException e) {
+        assertThat(e).hasMessageContaining(FULL);
+        assertThat(size).isGreaterThan(sizes.getOrDefault(key, -1));
+        assertThat(store.footprint().liveBytes()).isGreaterThan(HEAP_LIMIT - 2_500);
+      }
+      assertThat(store.footprint().totalBytes()).isLessThan(HEAP_LIMIT * 17 / 16 + 5_000);
+    }
+    assertThat(store.footprint().dataBytes())
+        .isEqualTo(
+            sizes.entrySet().stream().mapToLong(e -> e.getKey().length() + e.getValue()).sum());
+    assertThat(store.pending().totalBytes()).isZero();
+  }
+
+  @Test
+  void historyIsKeptWhileItFitsAndThenLosesItsOlderHalf() {
+    while (store.footprint().totalBytes() <= HEAP_LIMIT) {
+      write(put("/app/status", 1_000));
+      assertThat(store.compactRevision()).isZero();
+    }
+    write(put("/app/status", 1_000));
+    assertThat(store.footprint().totalBytes()).isBetween(HEAP_LIMIT * 4 / 10, HEAP_LIMIT * 6 / 10);
+  }
+
+  /** An earlier release, or a larger heap, may have left more than fits now. */
+  @Test
+  void aClusterThatStartsOverTheLimitKeepsRunning() {
+    for (int i = 0; i < 40; i++) {
+      MetaKv.await(store.txn(txn(put("/app/" + i, 4_000))));
+    }
+    assertThat(quota.usedBytes()).isGreaterThan(quota.limitBytes());
+    assertThatThrownBy(() -> write(put("/app/new", 1))).hasMessageContaining(FULL);
+
+    write(put("/app/0", 4_000));
+    write(put("/tidb/ddl/global_schema_version", 2));
+    write(put("/tidb/ddl/global_schema_version", 3));
+    quota.admit(Footprint.LEASE);
+    MetaKv.await(store.grantLease(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build()));
+    RequestOp.Builder election = put("/app/leader", 10).toBuilder();
+    election.getRequestPutBuilder().setLease(7);
+    write(election.build());
+
+    assertThatThrownBy(() -> write(put("/tidb/large", 2_000))).hasMessageContaining(FULL);
+  }
+
+  @Test
+  void anExplicitQuotaCountsOnlyKeysAndValues() {
+    quota = new SpaceQuota(store, 1_000, HEAP_LIMIT);
+    for (int i = 0; i < 10; i++) {
+      write(put("/app/" + i, 94));
+    }
+    assertThat(quota.usedBytes()).isEqualTo(quota.limitBytes());
+    assertThatThrownBy(() -> write(put("/app/0", 95))).hasMessageContaining(FULL);
+  }
+
+  @Test
+  void aRequestCountsByTheHeapThatItsKeysWillTake() {
+    TxnRequest.Builder many = TxnRequest.newBuilder();
+    for (int i = 0; i < 200; i++) {
+      many.addFailure(put("k" + i, 0));
+    }
+    assertThatThrownBy(() -> write(RequestOp.newBuilder().setRequestTxn(many).build()))
+        .hasMessageContaining(FULL);
+  }
+
+  private void write(RequestOp operation) {
+    quota.admit(store.growth(txn(operation)));
+    MetaKv.await(store.txn(txn(operation)));
+  }
+
+  private static RequestOp put(String key, int valueBytes) {
+    return MetaKv.putOp(key, new byte[valueBytes]);
+  }
+
+  private static TxnRequest txn(RequestOp operation) {
+    return TxnRequest.newBuilder().addSuccess(operation).build();
+  }
+}
