@@ -47,6 +47,8 @@ public record MemoryBudget(
     /** Entries that wait for the Raft log. The store loops' mailboxes may hold half as much. */
     RAFT_APPENDS(4, 1.5, 8, NO_MAX),
     RAFT_SEND_QUEUES(4, 1, 8, 256),
+    /** Where the Raft log keeps each entry, which adds up while a follower is down. */
+    RAFT_LOG_INDEX(2, 1, 8, NO_MAX),
 
     /** PD's keys, history and leases: two reserves more, and twice that to install a snapshot. */
     PD_METADATA(16, 2.125, 0, NO_MAX),

@@ -62,8 +62,8 @@ public interface RaftLog extends AutoCloseable {
 
   /**
    * Reclaims segments without live data; any thread may call it beside the log writer. Groups whose
-   * old entries alone keep many segments alive are named to {@code laggard}, which should make them
-   * compact their log.
+   * old entries alone keep many segments alive, or take too much heap, are named to {@code
+   * laggard}, which should make them compact their log.
    */
   void purge(LongConsumer laggard);
 

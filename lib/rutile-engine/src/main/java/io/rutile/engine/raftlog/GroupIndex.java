@@ -20,6 +20,7 @@ final class GroupIndex {
     void add(long segmentId, long delta);
   }
 
+  private static final int SLOT_BYTES = Long.BYTES + Integer.BYTES;
   private static final int INITIAL_SLOTS = 4;
   private static final int SHRINK_ABOVE_SLOTS = 64;
   private static final int MAX_ENTRIES = 1 << 28;
@@ -55,6 +56,11 @@ final class GroupIndex {
 
   synchronized long last() {
     return range.last();
+  }
+
+  /** Counts the ring as half full, which it is after it has grown. */
+  synchronized long heapBytes() {
+    return range.established() ? 2 * (range.last() - range.first() + 1) * SLOT_BYTES : 0;
   }
 
   synchronized void copyRangeTo(LogRange target) {

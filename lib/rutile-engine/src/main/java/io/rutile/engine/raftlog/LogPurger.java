@@ -4,6 +4,7 @@ import io.rutile.base.file.GradualDelete;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * groups with the oldest entries are named, so that they compact. A pass never looks at a segment
  * that it has written itself, so it ends.
  *
+ * <p>Every entry also takes heap in its group's index. When there are too many, the groups with the
+ * most are named too.
+ *
  * <p>Entries are moved a chunk at a time with the log's lock held for each chunk only, so that
  * writers wait for one small write at most. A chunk needs no sync of its own: the note that ends
  * the segment's life is synced behind all of them, before the file goes.
@@ -32,11 +36,13 @@ final class LogPurger {
 
   private final SegmentRaftLog log;
   private final RaftLogConfig config;
+  private final long indexBytesMax;
   private final ReentrantLock purging = new ReentrantLock();
 
-  LogPurger(SegmentRaftLog log, RaftLogConfig config) {
+  LogPurger(SegmentRaftLog log, RaftLogConfig config, long indexBytesMax) {
     this.log = log;
     this.config = config;
+    this.indexBytesMax = indexBytesMax;
   }
 
   /** Frees what can be freed; one call at a time does, others return at once. */
@@ -54,10 +60,7 @@ final class LogPurger {
         delete(locked(() -> log.dropOldest(emptied)));
         oldest = locked(() -> freeable(end));
       }
-      long lastSurplus = locked(this::lastSurplus);
-      if (lastSurplus > 0) {
-        nameLaggards(lastSurplus, laggard);
-      }
+      nameLaggards(locked(this::lastSurplus), laggard);
     } finally {
       purging.unlock();
     }
@@ -119,8 +122,11 @@ final class LogPurger {
   }
 
   private void nameLaggards(long lastSurplus, LongConsumer laggard) {
+    LongSummaryStatistics indexes =
+        log.groups().values().stream().mapToLong(GroupIndex::heapBytes).summaryStatistics();
     for (GroupIndex group : log.groups().values()) {
-      if (group.firstUpTo(lastSurplus, 0) >= 0) {
+      if ((lastSurplus > 0 && group.firstUpTo(lastSurplus, 0) >= 0)
+          || (indexes.getSum() > indexBytesMax && group.heapBytes() >= indexes.getAverage())) {
         laggard.accept(group.groupId);
       }
     }

@@ -3,6 +3,7 @@ package io.rutile.engine.raftlog;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.RaftLog;
@@ -68,7 +69,7 @@ public final class SegmentRaftLog implements RaftLog {
   private SegmentRaftLog(SegmentDirectory directory, RaftLogConfig config) throws IOException {
     this.directory = directory;
     this.gate = new UseGate("the raft log in " + directory.path(), READ_STRIPES);
-    this.purger = new LogPurger(this, config);
+    this.purger = new LogPurger(this, config, Share.RAFT_LOG_INDEX.bytes());
     List<Segment> opened = directory.openSegments();
     try {
       LogRecovery recovery = new LogRecovery(directory);

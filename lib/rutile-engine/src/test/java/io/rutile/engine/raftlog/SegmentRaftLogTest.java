@@ -136,6 +136,24 @@ class SegmentRaftLogTest {
   }
 
   @Test
+  void theLongestLogsAreNamedWhenTheIndexTakesTooMuchHeap() {
+    try (SegmentRaftLog log = open(temporary.resolve("log"))) {
+      LogPurger purger = new LogPurger(log, TINY, 500);
+      List<Long> laggards = new ArrayList<>();
+      append(log, 1, 1, 10);
+      for (int index = 1; index <= 20; index++) {
+        purger.purge(laggards::add);
+        append(log, 7, index, 10);
+      }
+      assertThat(laggards).isEmpty();
+      purger.purge(laggards::add);
+      assertThat(laggards).containsExactly(7L);
+      compact(log, 7, 10);
+      purger.purge(group -> assertThat(group).isNull());
+    }
+  }
+
+  @Test
   @Timeout(60)
   void aPurgeEndsAlthoughFarTooMuchIsAlive() {
     try (SegmentRaftLog log = open(temporary.resolve("log"))) {

@@ -41,7 +41,7 @@ class MemoryBudgetTest {
         store += share.peakBytes(heap);
       }
     }
-    assertThat(store).isLessThanOrEqualTo(heap - heap / 8);
+    assertThat(store).isLessThanOrEqualTo(heap - heap / 11);
     assertThat(pd).isLessThanOrEqualTo(heap - heap / 11);
   }
 

@@ -97,7 +97,11 @@ class StoreLinkTest {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       StoreLink link =
           new StoreLink(
-              1, new StoreStream.Dialer(channels, failing, timers), quota, () -> 256, reported::add);
+              1,
+              new StoreStream.Dialer(channels, failing, timers),
+              quota,
+              () -> 256,
+              reported::add);
       List<Integer> backoffs = new ArrayList<>();
       for (int attempt = 0; attempt < 7; attempt++) {
         backoffs.add(millisUntilAttempt(link, timers));

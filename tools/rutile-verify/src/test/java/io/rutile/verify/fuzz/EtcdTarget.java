@@ -96,7 +96,8 @@ final class EtcdTarget implements FuzzTarget {
 
   EtcdTarget(Path directory) {
     pd = new PdStore(directory);
-    EtcdNode node = new EtcdNode(pd.store, PdStore.MEMBER, 1, new SpaceQuota(pd.store, 0, Long.MAX_VALUE));
+    EtcdNode node =
+        new EtcdNode(pd.store, PdStore.MEMBER, 1, new SpaceQuota(pd.store, 0, Long.MAX_VALUE));
     server =
         OnePortServer.builder()
             .address(ADDRESS, 0)
