@@ -12,6 +12,7 @@ import io.rutile.proto.etcdserverpb.TxnResponse;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaCommand;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -125,7 +126,7 @@ public final class RaftMetaStore implements MetaStore {
 
   /** The growth of the transactions that are waiting to be applied. */
   public Footprint pending() {
-    return pending.get();
+    return Objects.requireNonNull(pending.get());
   }
 
   @Override

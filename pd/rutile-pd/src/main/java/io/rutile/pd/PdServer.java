@@ -330,7 +330,7 @@ public final class PdServer implements AutoCloseable {
         .maxConnections(ConnectionLimit.shareOfOpenFiles(2))
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
-        .routes(routes(members, inFlight, etcd.quota()))
+        .routes(routes(members, etcd.quota()))
         .interceptor(check)
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(new MemberForwarding(store, memberId, channels))
@@ -350,7 +350,7 @@ public final class PdServer implements AutoCloseable {
         .start();
   }
 
-  private Router routes(MemberDirectory members, MemoryQuota inFlight, SpaceQuota quota) {
+  private Router routes(MemberDirectory members, SpaceQuota quota) {
     HttpClient.Builder client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -362,7 +362,7 @@ public final class PdServer implements AutoCloseable {
     metrics.readings(new ClusterMetrics(cycle));
     LeaderRedirect redirect = opened(new LeaderRedirect(members, check, client::build));
     Leading leading = new Leading(cycle, redirect, clock);
-    Router router = new Router(new BodyQuota(inFlight));
+    Router router = new Router(new BodyQuota(Share.PD_METADATA.bytes()));
     Future<Void> barrier = store.readBarrier().toCompletableFuture();
     BooleanSupplier caughtUp =
         () -> barrier.state() == Future.State.SUCCESS && store.isVoter(memberId);

@@ -50,7 +50,10 @@ public record MemoryBudget(
     /** Where the Raft log keeps each entry, which adds up while a follower is down. */
     RAFT_LOG_INDEX(2, 1, 8, NO_MAX),
 
-    /** PD's keys, history and leases: two reserves more, and twice that to install a snapshot. */
+    /**
+     * PD's keys, history and leases, which may overdraw by a sixteenth. A follower holds a second
+     * copy while it installs a snapshot; the leader uses that room to parse HTTP bodies.
+     */
     PD_METADATA(16, 2.125, 0, NO_MAX),
     /** PD's log between two snapshots. The stretch before it is kept for lagging members. */
     PD_LOG(2, 2, 0, NO_MAX),

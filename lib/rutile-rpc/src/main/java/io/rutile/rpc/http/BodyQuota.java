@@ -12,8 +12,11 @@ public final class BodyQuota implements Router.Around {
 
   private final MemoryQuota quota;
 
-  public BodyQuota(MemoryQuota quota) {
-    this.quota = quota;
+  /**
+   * @param limitBytes for the parsed bodies of all requests in flight
+   */
+  public BodyQuota(long limitBytes) {
+    this.quota = new MemoryQuota(limitBytes);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.rutile.rpc.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.server.OnePortServer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +25,7 @@ class StreamedResponseTest {
   private final OnePortServer server =
       OnePortServer.builder()
           .routes(
-              new Router(new BodyQuota(new MemoryQuota(16 << 10)))
+              new Router(new BodyQuota(16 << 10))
                   .get("/list/{count}", request -> list(request, false))
                   .get("/failing/{count}", request -> list(request, true))
                   .post("/body", request -> HttpResponse.empty(200)))
