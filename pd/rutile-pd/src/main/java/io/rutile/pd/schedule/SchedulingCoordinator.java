@@ -25,6 +25,7 @@ import io.rutile.proto.metapb.Buckets;
 import io.rutile.proto.pdpb.StoreStats;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -35,6 +36,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The scheduling side of the cluster loop: moves operators on with each heartbeat, patrols the
@@ -47,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class SchedulingCoordinator implements Coordinator {
+  private static final Logger LOG = LoggerFactory.getLogger(SchedulingCoordinator.class);
+
   /** Regions waiting to be checked out of turn; more are left to the patrol. */
   private static final int MAX_URGENT = 4096;
 
@@ -67,6 +72,10 @@ public final class SchedulingCoordinator implements Coordinator {
   private long startNanos;
   private final Patrol patrol;
   private final Set<Long> urgent = new LinkedHashSet<>();
+
+  /** Why each store's corrupt replicas are kept, as last logged. */
+  private final Map<Long, String> repairObstacles = new HashMap<>();
+
   private boolean prepared;
   private boolean recovering;
   private long nowNanos;
@@ -229,8 +238,24 @@ public final class SchedulingCoordinator implements Coordinator {
     if (store != null && !store.damagedRegions().isEmpty() && !isHalted(image)) {
       Planning planning = planning(image);
       DamagedPeers damaged = new DamagedPeers(planning);
-      damaged.removals(store).forEach(removal -> start(image, Proposal.of(removal)));
+      CheckerKind adder = planning.byRules() ? CheckerKind.RULE : CheckerKind.REPLICA;
+      DamagedPeers.Removals removals = damaged.removals(store, isPaused(adder));
+      logObstacle(store.id(), removals.obstacle());
+      removals.operators().forEach(removal -> start(image, Proposal.of(removal)));
       damaged.on(store).forEach(one -> replaceDamaged(planning, one.region()));
+    } else {
+      repairObstacles.remove(stats.getStoreId());
+    }
+  }
+
+  private void logObstacle(long storeId, @Nullable String obstacle) {
+    if (obstacle == null) {
+      repairObstacles.remove(storeId);
+    } else if (!obstacle.equals(repairObstacles.put(storeId, obstacle))) {
+      LOG.atWarn()
+          .addKeyValue("store_id", storeId)
+          .addKeyValue("reason", obstacle)
+          .log("keeping corrupt replicas that could not be added back; fix that, or add a store");
     }
   }
 

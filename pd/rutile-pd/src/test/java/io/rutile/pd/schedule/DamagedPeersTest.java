@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
@@ -101,18 +102,84 @@ class DamagedPeersTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aStoreThatIsLowOnSpaceKeepsItsReplicasUntilItHasRoom(boolean rules) {
+    start(3, rules);
+    sim.freeBytes = id -> id == 2 ? 1L << 30 : sim.capacityBytes;
+    assertKept();
+
+    sim.freeBytes = _ -> sim.capacityBytes;
+    sim.runSeconds(120);
+    assertRepaired();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void replicasAreKeptWhileTheCheckerIsPaused(boolean rules) {
+    start(3, rules);
+    CheckerKind checker = rules ? CheckerKind.RULE : CheckerKind.REPLICA;
+    sim.scheduling.pause(checker, 3600);
+    assertKept();
+
+    sim.scheduling.pause(checker, 0);
+    sim.runSeconds(120);
+    assertRepaired();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void replicasAreKeptWhereNoPeerWouldBeAddedBack(boolean rules) {
+    start(3, rules, Map.of("replica-schedule-limit", 0), Map.of());
+    assertKept();
+
+    start(3, rules, Map.of("enable-make-up-replica", false), Map.of());
+    assertKept();
+
+    start(3, rules, Map.of(), Map.of("location-labels", "zone", "isolation-level", "zone"));
+    assertKept();
+
+    start(3, rules);
+    sim.setOffline(2);
+    assertKept();
+  }
+
+  @Test
+  void aStoreThatCannotStartLosesItsReplicasEvenIfNoneIsAddedBack() {
+    start(3, true, Map.of("enable-make-up-replica", false), Map.of());
+    sim.rebuilding.add(2L);
+    damage(2, 1, 2, 3);
+    sim.runSeconds(120);
+    assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() == 2);
+  }
+
+  private void assertKept() {
+    var before = Map.copyOf(sim.regions);
+    damage(2, 1, 2, 3);
+    sim.runSeconds(120);
+    assertThat(sim.regions).isEqualTo(before);
+  }
+
   private void start(int stores, boolean rules) {
+    start(stores, rules, Map.of(), Map.of());
+  }
+
+  /** All stores are in one zone. */
+  private void start(
+      int stores, boolean rules, Map<String, Object> schedule, Map<String, Object> replication) {
     sim =
         new PdSim(
-            PdConfig.DEFAULT.with(
-                Map.of(
-                    "replication",
-                    Map.of("enable-placement-rules", rules),
-                    "schedule",
-                    Map.of("region-schedule-limit", 0))),
+            PdConfig.DEFAULT
+                .with(
+                    Map.of(
+                        "replication",
+                        Map.of("enable-placement-rules", rules),
+                        "schedule",
+                        Map.of("region-schedule-limit", 0)))
+                .with(Map.of("replication", replication, "schedule", schedule)),
             FirstSeed.get());
     for (long id = 1; id <= stores; id++) {
-      sim.addStore(id);
+      sim.addStore(id, "zone", "a");
     }
     sim.addRegions(3, 1, 1, 2, 3);
     sim.runSeconds(5);

@@ -83,6 +83,9 @@ final class PdSim {
   final Set<Long> busy = new HashSet<>();
   final Set<Long> stopping = new HashSet<>();
 
+  /** Stores that report as one that is too corrupt to start does. */
+  final Set<Long> rebuilding = new HashSet<>();
+
   long capacityBytes = 1000 * GIB;
 
   /** Free bytes by store ID. */
@@ -255,6 +258,9 @@ final class PdSim {
                 TimeInterval.newBuilder()
                     .setStartTimestamp(nowSeconds - REPORT_SECONDS)
                     .setEndTimestamp(nowSeconds));
+    if (rebuilding.contains(id)) {
+      stats.clear().setStoreId(id).setIsBusy(true);
+    }
     damaged.forEach((peerId, regionId) -> {
       if (regions.get(regionId).getPeersList().stream()
           .anyMatch(peer -> peer.getId() == peerId && peer.getStoreId() == id)) {

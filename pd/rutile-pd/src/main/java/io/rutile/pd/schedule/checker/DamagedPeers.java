@@ -7,10 +7,12 @@ import io.rutile.pd.schedule.checker.PeerPlaces.Choice;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
+import io.rutile.pd.schedule.placement.Locations;
 import io.rutile.pd.schedule.placement.PlacementRule;
 import io.rutile.pd.schedule.placement.RegionFit;
 import io.rutile.pd.schedule.placement.RuleFit;
 import io.rutile.pd.schedule.plan.Planning;
+import io.rutile.pd.schedule.plan.StoreFilters;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>With a spare store, the new peer is added first. Without one, the peer is removed so that its
  * own store can take the new one. That needs a sound majority of the region's voters: connected,
  * caught up and not corrupt. A store takes no new peer until all replicas in the corrupt file have
- * left, so these removals begin only when all of them can.
+ * left, so these removals begin only when all of them can, and PD {@linkplain #obstacle would add
+ * them back}.
  *
  * <p>Used by the cluster loop.
  */
@@ -52,19 +55,94 @@ public final class DamagedPeers {
     return found;
   }
 
-  /** The removals that may begin on a store that has just sent its heartbeat. */
-  public List<Operator> removals(StoreInfo store) {
+  /**
+   * @param obstacle why a peer that could leave is kept; null if there is none
+   */
+  public record Removals(List<Operator> operators, @Nullable String obstacle) {}
+
+  /**
+   * The removals that may begin on a store that has just sent its heartbeat.
+   *
+   * @param checkerPaused whether the checker that adds missing peers is paused
+   */
+  public Removals removals(StoreInfo store, boolean checkerPaused) {
     List<Damaged> all = on(store);
-    boolean allCanLeave = all.stream().allMatch(this::isRemovable);
-    return all.stream()
-        .filter(one ->
-            RegionInfo.isLearner(one.peer())
-                ? isRemovable(one)
-                : allCanLeave && !isBusy(one.region()))
-        .filter(one -> !isBeingRemoved(one))
-        .map(one -> plan("remove-damaged-peer", one.region()).remove(store.id()).build())
-        .filter(Objects::nonNull)
-        .toList();
+    List<Damaged> leaving = new ArrayList<>();
+    String firstObstacle = null;
+    for (Damaged one : all) {
+      if (isRemovable(one)) {
+        String obstacle = obstacle(store, one, checkerPaused);
+        if (obstacle == null) {
+          leaving.add(one);
+        } else if (firstObstacle == null) {
+          firstObstacle = obstacle;
+        }
+      }
+    }
+    boolean allCanLeave = leaving.size() == all.size();
+    List<Operator> operators =
+        leaving.stream()
+            .filter(
+                one -> RegionInfo.isLearner(one.peer()) || (allCanLeave && !isBusy(one.region())))
+            .filter(one -> !isBeingRemoved(one))
+            .map(one -> plan("remove-damaged-peer", one.region()).remove(store.id()).build())
+            .filter(Objects::nonNull)
+            .toList();
+    return new Removals(operators, firstObstacle);
+  }
+
+  /** Why the region would stay short of a peer after the removal; null if it would not. */
+  private @Nullable String obstacle(StoreInfo store, Damaged damaged, boolean checkerPaused) {
+    RegionInfo region = damaged.region();
+    if (isRebuilding(store) || isSurplus(region, damaged.peer())) {
+      return null;
+    }
+    if (checkerPaused) {
+      return "the " + (planning.byRules() ? "rule" : "replica") + " checker is paused";
+    }
+    if (!planning.schedule().enableMakeUpReplica()) {
+      return "enable-make-up-replica is off";
+    }
+    if (planning.schedule().replicaScheduleLimit() == 0) {
+      return "replica-schedule-limit is 0";
+    }
+    if (!spare(region, damaged.peer()).equals(Choice.NONE)) {
+      return null;
+    }
+    String unfit = StoreFilters.lastingPeerTarget(planning, store);
+    if (unfit != null) {
+      return unfit;
+    }
+    return isWellPlaced(store, damaged) ? null : "the placement rules or isolation level exclude it";
+  }
+
+  /** Such a store is out of Raft, so its peers serve nothing. It reports no disk. */
+  private static boolean isRebuilding(StoreInfo store) {
+    return store.stats().getIsBusy() && store.stats().getCapacity() == 0;
+  }
+
+  private boolean isSurplus(RegionInfo region, Peer peer) {
+    if (!planning.byRules()) {
+      return region.voters().stream().filter(voter -> !voter.equals(peer)).count()
+          >= image.config().replication().maxReplicas();
+    }
+    RegionFit fit = planning.fit(region);
+    return fit.of(peer.getId()) == null
+        && !fit.ruleFits().isEmpty()
+        && (RegionInfo.isLearner(peer)
+            || fit.ruleFits().stream().allMatch(one -> one.peers().size() == one.rule().count()));
+  }
+
+  /** Whether a checker would choose the peer's store for the peer that takes its place. */
+  private boolean isWellPlaced(StoreInfo store, Damaged damaged) {
+    RegionInfo region = damaged.region();
+    if (!planning.byRules()) {
+      return ReplicaChecker.places(planning, region)
+          .allows(Locations.storesOf(image, region, store.id()), store);
+    }
+    RuleFit served = planning.fit(region).of(damaged.peer().getId());
+    return served != null
+        && places(region, served.rule()).allows(others(served.peers(), damaged.peer()), store);
   }
 
   private boolean isRemovable(Damaged damaged) {
@@ -140,11 +218,7 @@ public final class DamagedPeers {
     if (served == null) {
       return Choice.NONE;
     }
-    PlacementRule rule = served.rule();
-    PeerPlaces places =
-        new PeerPlaces(
-            planning, region, rule.locationLabels(), rule.isolationLevel(), rule::admits);
-    return spare(places.intactOnly(), old, served.peers(), fit.orphans());
+    return spare(places(region, served.rule()).intactOnly(), old, served.peers(), fit.orphans());
   }
 
   /** Prefers an extra peer, such as an interrupted operator leaves behind, to a new one. */
@@ -159,12 +233,20 @@ public final class DamagedPeers {
         return places.region().isPending(peer.getId()) ? Choice.LATER : new Choice(store, false);
       }
     }
-    return places.toAdd(
-        placed.stream()
-            .filter(peer -> !peer.equals(old))
-            .map(peer -> image.store(peer.getStoreId()))
-            .filter(Objects::nonNull)
-            .toList());
+    return places.toAdd(others(placed, old));
+  }
+
+  private PeerPlaces places(RegionInfo region, PlacementRule rule) {
+    return new PeerPlaces(
+        planning, region, rule.locationLabels(), rule.isolationLevel(), rule::admits);
+  }
+
+  private List<StoreInfo> others(List<Peer> placed, Peer old) {
+    return placed.stream()
+        .filter(peer -> !peer.equals(old))
+        .map(peer -> image.store(peer.getStoreId()))
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   private OperatorBuilder plan(String description, RegionInfo region) {

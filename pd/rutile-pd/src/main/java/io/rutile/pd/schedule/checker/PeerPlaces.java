@@ -61,14 +61,18 @@ record PeerPlaces(
         admits.and(store -> store.damagedRegions().isEmpty()));
   }
 
+  /** Whether the store's labels allow a peer there, given those on the other stores. */
+  boolean allows(List<StoreInfo> others, StoreInfo store) {
+    return admits.test(store) && Locations.isIsolated(labels, isolationLevel, others, store);
+  }
+
   private Choice farther(List<StoreInfo> others, double than) {
     List<StoreInfo> best = new ArrayList<>();
     double farthest = than;
     for (StoreInfo store : planning.image().liveStores()) {
       if (region.peerOnStore(store.id()) != null
-          || !admits.test(store)
-          || StoreFilters.lastingPeerTarget(planning, store) != null
-          || !Locations.isIsolated(labels, isolationLevel, others, store)) {
+          || !allows(others, store)
+          || StoreFilters.lastingPeerTarget(planning, store) != null) {
         continue;
       }
       double distance = Locations.distinctScore(labels, others, store);
