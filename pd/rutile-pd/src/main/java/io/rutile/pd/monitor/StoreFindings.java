@@ -129,13 +129,16 @@ final class StoreFindings {
                   Kind.DATA_CORRUPT,
                   Severity.WARNING,
                   "has corrupt data",
-                  "PD is replacing the affected replicas. Check the disk and the kernel log (`dmesg`).");
+                  "PD replaces the affected replicas where that is safe. Check the disk and the"
+                      + " kernel log (`dmesg`).");
           case STUCK ->
               finding(
                   Kind.DATA_CORRUPT,
                   Severity.CRITICAL,
                   "has corrupt data that is not being repaired",
-                  "Bring back any store that is down, or add a store. If a second store is corrupt"
+                  "Bring back any store that is down, or add a store. If this store is low on space"
+                      + " or replica scheduling is off, PD logs `keeping corrupt replicas` with the"
+                      + " reason. If a second store is corrupt"
                       + " and you cannot add one, run `pd-ctl operator add remove-damaged-peers "
                       + store.id()
                       + "`, which relies on a single intact replica until the repair ends. Do not"
@@ -144,7 +147,7 @@ final class StoreFindings {
               finding(
                   Kind.DATA_REPAIRED,
                   Severity.NOTICE,
-                  "had corrupt data in the last day, which was removed",
+                  "had corrupt or unreadable data in the last day",
                   "Check the disk and the kernel log (`dmesg`), and replace the disk if this recurs.");
         };
     return Optional.ofNullable(finding)
