@@ -85,6 +85,29 @@ class ConfChangeSafetyTest {
   }
 
   @Test
+  void theFreeSpaceOfADeadVoterDoesNotKeepIt() {
+    cluster.runNanos(60 * SECOND);
+    cluster.disk(STAYING).fill(Usage.ALMOST_FULL);
+    cluster.crash(LEAVING);
+
+    order(change(ConfChangeType.RemoveNode, LEAVING));
+
+    assertThat(cluster.runUntil(() -> region().getPeersCount() == 2, 5 * SECOND)).isTrue();
+  }
+
+  @Test
+  void theFreeSpaceOfAVoterThatAnswersLastKeepsIt() {
+    cluster.disk(STAYING).fill(Usage.ALMOST_FULL);
+    cluster.pause(LEAVING);
+
+    send(change(ConfChangeType.RemoveNode, LEAVING));
+    cluster.runNanos(SECOND);
+    cluster.resume(LEAVING);
+
+    assertThat(cluster.runUntil(() -> region().getPeersCount() == 2, 10 * SECOND)).isFalse();
+  }
+
+  @Test
   void aLateReplyDoesNotReviveAnOrder() {
     cluster.crash(STAYING);
     order(change(ConfChangeType.RemoveNode, LEAVING));
@@ -156,11 +179,15 @@ class ConfChangeSafetyTest {
   }
 
   private void order(ChangePeer... changes) {
+    send(changes);
+    cluster.runNanos(2 * SECOND);
+  }
+
+  private void send(ChangePeer... changes) {
     ChangePeerV2.Builder order = ChangePeerV2.newBuilder().addAllChanges(List.of(changes));
     cluster
         .pd()
         .order(region().getId(), RegionHeartbeatResponse.newBuilder().setChangePeerV2(order));
-    cluster.runNanos(2 * SECOND);
   }
 
   private Peer peer(int store) {

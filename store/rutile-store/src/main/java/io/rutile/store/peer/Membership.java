@@ -47,6 +47,9 @@ final class Membership {
   /** How long the acknowledgments of a probe count as fresh. */
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** How long a voter has to acknowledge a probe before its free space stops counting. */
+  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   /** A change that waits for acknowledgments of the entry at {@code index}. */
   private record Probe(
       List<ChangePeerRequest> changes,
@@ -134,7 +137,17 @@ final class Membership {
     if (pending == null) {
       return;
     }
-    if (!isAcknowledged(pending)) {
+    Set<Long> answered = answered(pending);
+    RegionImage before = replica.image();
+    boolean mayCostRoom =
+        before.isMajority(disks::hasRoom) && !pending.after().isMajority(disks::hasRoom);
+    boolean costsRoom =
+        mayCostRoom
+            && before.isMajority(voter -> answered.contains(voter.getId()) && disks.hasRoom(voter));
+    // A voter that is to leave may only be slower to answer than those that stay.
+    boolean undecided =
+        mayCostRoom && !costsRoom && replica.host().turnNanos() - pending.sentNanos() < ANSWER_NANOS;
+    if (undecided || !isAcknowledged(pending, answered)) {
       replica.listen();
       return;
     }
@@ -142,7 +155,7 @@ final class Membership {
     String refusal = refusal(pending.changes());
     if (refusal != null) {
       logRejected(refusal);
-    } else if (disks.quorumHasRoom(replica.image()) && !disks.quorumHasRoom(pending.after())) {
+    } else if (costsRoom) {
       logRejected("too few of the remaining voters have disk space");
     } else {
       propose(pending.changes());
@@ -166,13 +179,17 @@ final class Membership {
     return probe;
   }
 
-  private boolean isAcknowledged(Probe pending) {
+  private Set<Long> answered(Probe pending) {
     Set<Long> acknowledged = new HashSet<>();
     for (PeerProgress progress : replica.node().status().progress()) {
       if (progress.id() == replica.peerId() || progress.match() >= pending.index()) {
         acknowledged.add(progress.id());
       }
     }
+    return acknowledged;
+  }
+
+  private boolean isAcknowledged(Probe pending, Set<Long> acknowledged) {
     return pending.after().isMajority(voter -> acknowledged.contains(voter.getId()))
         && pending.changes().stream()
             .filter(change -> change.getChangeType() == ConfChangeType.AddNode)

@@ -84,11 +84,10 @@ final class PeerDisks {
     return RegionErrors.diskFull(stores, "disk is full on a majority of peers");
   }
 
-  /** Whether a quorum of that configuration has room for ordinary writes. */
-  boolean quorumHasRoom(RegionImage image) {
-    Usage own = replica.store().disk().usage();
-    return image.isMajority(
-        member -> (member.getId() == replica.peerId() ? own : usageOf(member)) == Usage.NORMAL);
+  /** Whether the member has room for ordinary writes, as far as is known. */
+  boolean hasRoom(Peer member) {
+    boolean self = member.getId() == replica.peerId();
+    return (self ? replica.store().disk().usage() : usageOf(member)) == Usage.NORMAL;
   }
 
   /** Whether the peer could take writes if it led. */
