@@ -23,6 +23,11 @@ public interface FileIntegrity {
         public void verify(String name) {}
 
         @Override
+        public boolean recheck(CorruptFile file) {
+          return false;
+        }
+
+        @Override
         public List<CorruptFile> inspect() {
           return List.of();
         }
@@ -57,6 +62,13 @@ public interface FileIntegrity {
 
   /** Reads a whole file and checks its checksums. {@link #inspect} reports a failure. */
   void verify(String name);
+
+  /**
+   * Verifies a file again if it was only unreadable and has not been passed to {@link #drop}.
+   *
+   * @return whether it is intact, and so no longer counts as corrupt
+   */
+  boolean recheck(CorruptFile file);
 
   /** Verifies the suspected files, and returns all corrupt files that the engine still needs. */
   List<CorruptFile> inspect();

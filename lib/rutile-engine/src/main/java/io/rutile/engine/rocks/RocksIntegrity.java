@@ -13,9 +13,11 @@ import io.rutile.engine.rocks.ffi.CorruptionReports;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -32,7 +35,7 @@ import org.rocksdb.RocksDBException;
 
 /**
  * The corrupt SST files of one open database. What is known of them lives in memory: after a
- * restart, the next read, compaction or scrub finds them again. Thread-safe.
+ * restart, the caller has them verified again. Thread-safe.
  */
 final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener {
   /** The open database. Its native objects are used within the gate. */
@@ -51,6 +54,9 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
 
   /** Guarded by {@code this}, like the fields below. */
   private final Map<String, CorruptFile> corrupt = new TreeMap<>();
+
+  /** The corrupt files that could not be read, as opposed to those that returned wrong data. */
+  private final Set<String> unreadable = new HashSet<>();
 
   /** The sequence number at which each file was first given up. */
   private final Map<String, Long> abandonedAt = new HashMap<>();
@@ -101,18 +107,51 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
 
   /** Returns whether the file is corrupt. One that a compaction has deleted meanwhile is not. */
   private boolean check(String name) {
-    String reason;
-    try (Options options = source.fileOptions().get()) {
-      reason = FileCheck.verify(source.directory().resolve(name), options);
-    }
+    String reason = failureOf(name);
     LiveFileMetaData file = reason == null ? null : liveFiles().get(name);
     if (reason == null || file == null) {
       return false;
     }
     KeyRange range = new KeyRange(file.smallestKey(), Bytes.next(file.largestKey()));
     synchronized (this) {
-      corrupt.putIfAbsent(name, new CorruptFile(name, familyOf(file), range, reason));
+      boolean isNew =
+          corrupt.putIfAbsent(name, new CorruptFile(name, familyOf(file), range, reason)) == null;
+      if (!isReadError(name, reason)) {
+        unreadable.remove(name);
+      } else if (isNew) {
+        unreadable.add(name);
+      }
     }
+    return true;
+  }
+
+  private @Nullable String failureOf(String name) {
+    try (Options options = source.fileOptions().get()) {
+      return FileCheck.verify(source.directory().resolve(name), options);
+    }
+  }
+
+  private boolean isReadError(String name, String reason) {
+    return CorruptionReports.isLostData(reason)
+        || Files.notExists(source.directory().resolve(name));
+  }
+
+  @Override
+  public boolean recheck(CorruptFile file) {
+    String name = file.name();
+    return mayRecover(name) && call(() -> !check(name)) && clear(name);
+  }
+
+  private synchronized boolean mayRecover(String name) {
+    return unreadable.contains(name) && !abandonedAt.containsKey(name);
+  }
+
+  private synchronized boolean clear(String name) {
+    if (!mayRecover(name)) {
+      return false;
+    }
+    unreadable.remove(name);
+    corrupt.remove(name);
     return true;
   }
 
@@ -137,6 +176,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     if (!corrupt.isEmpty()) {
       corrupt.keySet().retainAll(liveFiles().keySet());
       abandonedAt.keySet().retainAll(corrupt.keySet());
+      unreadable.retainAll(corrupt.keySet());
     }
     for (Cf cf : List.copyOf(paused)) {
       if (abandonedAt.keySet().stream().map(corrupt::get).noneMatch(file -> file.cf() == cf)) {

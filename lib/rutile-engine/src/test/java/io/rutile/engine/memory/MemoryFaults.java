@@ -24,6 +24,7 @@ final class MemoryFaults implements FileIntegrity {
   private final Map<String, Fault> faults = new ConcurrentSkipListMap<>();
   private final Map<byte[], byte[]> badBlobs = new ConcurrentSkipListMap<>(Bytes.ORDER);
   private final Set<String> found = ConcurrentHashMap.newKeySet();
+  private final Set<String> recovered = ConcurrentHashMap.newKeySet();
   private final Consumer<CorruptFile> deleteRange;
   private volatile Runnable listener = () -> {};
   private int files;
@@ -34,6 +35,7 @@ final class MemoryFaults implements FileIntegrity {
 
   void inherit(MemoryFaults before) {
     faults.putAll(before.faults);
+    faults.keySet().removeAll(before.recovered);
     badBlobs.putAll(before.badBlobs);
     files = before.files;
   }
@@ -45,6 +47,12 @@ final class MemoryFaults implements FileIntegrity {
 
   void addBlob(byte[] key, byte[] value) {
     badBlobs.put(key, value);
+  }
+
+  /** The faults turn out to be read errors that have passed. */
+  void recover() {
+    recovered.addAll(faults.keySet());
+    badBlobs.clear();
   }
 
   /** A blob is identified by its key and value, and is gone once the key was deleted. */
@@ -86,6 +94,11 @@ final class MemoryFaults implements FileIntegrity {
     if (faults.containsKey(name) && found.add(name)) {
       listener.run();
     }
+  }
+
+  @Override
+  public boolean recheck(CorruptFile file) {
+    return recovered.remove(file.name()) && faults.remove(file.name()) != null;
   }
 
   @Override

@@ -98,6 +98,11 @@ public final class MemoryKvEngine implements KvEngine {
     faults.addBlob(key, Objects.requireNonNull(current.tree(Cf.DEFAULT).get(key)));
   }
 
+  /** Makes the corrupt files and blobs readable again; a file has to be checked again first. */
+  public void recoverFiles() {
+    faults.recover();
+  }
+
   @Override
   public FileIntegrity integrity() {
     return faults;

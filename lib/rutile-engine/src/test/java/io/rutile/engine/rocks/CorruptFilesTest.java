@@ -155,6 +155,39 @@ class CorruptFilesTest {
   }
 
   @Test
+  void aFileThatWasOnlyUnreadableIsClearedUnlessItWasGivenUp() throws IOException {
+    try (RocksKvEngine engine = open()) {
+      FileIntegrity integrity = engine.integrity();
+      Path file = writeFlushed(engine, "a");
+      Path away = Files.move(file, directory.resolve("away"));
+      integrity.verify(file.getFileName().toString());
+      assertThat(integrity.recheck(onlyCorruptFile(engine))).isFalse();
+      Files.move(away, file);
+      assertThat(integrity.recheck(onlyCorruptFile(engine))).isTrue();
+      assertThat(integrity.inspect()).isEmpty();
+
+      Files.move(file, away);
+      integrity.verify(file.getFileName().toString());
+      assertThat(integrity.drop(onlyCorruptFile(engine))).isEqualTo(Drop.AT_CLOSE);
+      Files.move(away, file);
+      assertThat(integrity.recheck(onlyCorruptFile(engine))).isFalse();
+    }
+  }
+
+  @Test
+  void aFileThatReturnedWrongDataStaysCorrupt() throws IOException {
+    try (RocksKvEngine engine = open()) {
+      Path file = writeFlushed(engine, "a");
+      flipMiddle(file);
+      engine.integrity().verify(file.getFileName().toString());
+      flipMiddle(file);
+
+      assertThat(engine.integrity().recheck(onlyCorruptFile(engine))).isFalse();
+      onlyCorruptFile(engine);
+    }
+  }
+
+  @Test
   void aCompactionThatMeetsACorruptBlobSaysSoAndWritesContinue() throws IOException {
     config =
         config.with(

@@ -49,7 +49,7 @@ public final class CorruptionReports {
   }
 
   /** Whether an I/O error says that a data file is missing or has a bad sector. */
-  static boolean isLostData(String message) {
+  public static boolean isLostData(String message) {
     return LOST.matcher(message).find() && DATA_FILE.matcher(message).find();
   }
 
