@@ -25,6 +25,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a store does about corrupt data. The test plays PD. */
 class CorruptionTest {
@@ -117,6 +119,17 @@ class CorruptionTest {
     assertThat(client.get("h")).isEqualTo("h");
     client.put("i", "new");
     assertThat(client.get("i")).isEqualTo("new");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void dataThatIsReadableAgainIsNoLongerReported(boolean blob) {
+    startAndReport(blob);
+
+    cluster.data(BAD).recoverFiles();
+
+    assertThat(cluster.runUntil(() -> reported().isEmpty(), 30 * SECOND)).isTrue();
+    assertThat(KEYS).allMatch(key -> stored(BAD, key));
   }
 
   @Test
@@ -225,6 +238,19 @@ class CorruptionTest {
     }
     cluster.runNanos(60 * SECOND); // the regions hibernate
     assertThat(KEYS).allMatch(this::leads);
+  }
+
+  /** The bad value is that of the second region. */
+  private void startAndReport(boolean blob) {
+    start(3, true);
+    if (blob) {
+      cluster.data(BAD).corruptBlob(bytes("zh"));
+    } else {
+      corruptFile("zh");
+    }
+    read("h");
+    cluster.runNanos(5 * SECOND);
+    assertThat(reported()).contains(region("h").getId());
   }
 
   private void corruptFile(String badKey) {

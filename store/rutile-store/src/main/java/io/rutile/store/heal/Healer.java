@@ -22,9 +22,11 @@ import io.rutile.store.region.RegionImage;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -46,6 +48,9 @@ import org.slf4j.LoggerFactory;
  *   <li>If there was no spare store, PD adds new peers here, with new IDs.
  * </ol>
  *
+ * <p>A read error may pass, so data that was only unreadable is read again at growing intervals,
+ * and its range is released if that succeeds.
+ *
  * <p>Invariants: the healer never removes a replica. It drops a file only if the stored region
  * states show no replica in the file's range, and no snapshot enters the range until the file is
  * gone. Nothing is persisted, so after a crash the corruption is simply found again.
@@ -55,6 +60,7 @@ import org.slf4j.LoggerFactory;
 public final class Healer implements Agent {
   private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long REREAD_MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /**
    * @param evacuate has the leader of a region offer it to the other voters
@@ -73,11 +79,16 @@ public final class Healer implements Agent {
 
   private record Recheck(long regionId, long disputedNanos) {}
 
+  private record Reread(long dueNanos, long delayNanos) {}
+
   private final Parts parts;
   private final KvEngine engine;
   private final Quarantine quarantine;
   private final HealMetrics metrics;
   private final List<Corruption> known = new ArrayList<>();
+
+  /** When each known corruption is next read again. */
+  private final Map<Corruption, Reread> rereads = new HashMap<>();
 
   /** Files that go when the engine is closed. */
   private final Set<String> awaitingClose = new HashSet<>();
@@ -129,6 +140,7 @@ public final class Healer implements Agent {
       if (due || known.size() > before) {
         evacuate();
         List.copyOf(known).forEach(this::removeIfUnused);
+        rereadOne(now);
       }
     } catch (EngineException e) {
       LOG.warn("failed to repair corrupt data; retrying", e);
@@ -171,7 +183,7 @@ public final class Healer implements Agent {
         release(old);
       }
     }
-    files.stream().filter(file -> !known.contains(file)).forEach(this::add);
+    files.forEach(this::add);
     if (engine.integrity().takeBlobSuspicion() && known.isEmpty() && !quarantine.hasSuspects()) {
       parts.directory().images().forEach(image -> quarantine.suspect(image.id(), ""));
     }
@@ -184,18 +196,59 @@ public final class Healer implements Agent {
     if (suspect == null
         || view == null
         || quarantine.covers(view.image())
-        || isExplained(suspect.getValue())
-        || ReplicaProbe.run(engine, view.image()) == null) {
+        || isExplained(suspect.getValue())) {
+      return;
+    }
+    probe(view.image());
+  }
+
+  private void probe(RegionImage image) {
+    KeyRange range = new KeyRange(image.start(), image.end());
+    if (ReplicaProbe.run(engine, range) == null) {
       return;
     }
     // Only a failure that repeats is worth a replica.
-    EngineException failure = ReplicaProbe.run(engine, view.image());
+    EngineException failure = ReplicaProbe.run(engine, range);
     inspectFiles();
     if (failure != null && !isExplained(String.valueOf(failure.getMessage()))) {
-      add(
-          new Corruption.Unreadable(
-              new KeyRange(view.image().start(), view.image().end()),
-              "region " + suspect.getKey() + ": " + failure.getMessage()));
+      add(new Corruption.Unreadable(range, "region " + image.id() + ": " + failure.getMessage()));
+    }
+  }
+
+  /** One at a time, since a failing disk may take long to answer. */
+  private void rereadOne(long now) {
+    for (Corruption corruption : known) {
+      Reread reread = Objects.requireNonNull(rereads.get(corruption));
+      if (now - reread.dueNanos() >= 0) {
+        scheduleReread(corruption, Math.min(2 * reread.delayNanos(), REREAD_MAX_NANOS));
+        if (readsAgain(corruption)) {
+          clear(corruption);
+        }
+        return;
+      }
+    }
+  }
+
+  private void scheduleReread(Corruption corruption, long delayNanos) {
+    rereads.put(corruption, new Reread(parts.clock().monotonicNanos() + delayNanos, delayNanos));
+  }
+
+  private boolean readsAgain(Corruption corruption) {
+    return switch (corruption) {
+      case Corruption.OfFile data -> engine.integrity().recheck(data.file());
+      case Corruption.OfMetadata metadata ->
+          !quarantine.isReopenNeeded() && engine.integrity().recheck(metadata.file());
+      case Corruption.Unreadable replica -> ReplicaProbe.run(engine, replica.range()) == null;
+      case Corruption.Outvoted _ -> false;
+    };
+  }
+
+  private void clear(Corruption corruption) {
+    forget(corruption);
+    LOG.atWarn().addKeyValue("cause", corruption.cause()).log("data is readable again; keeping it");
+    if (corruption instanceof Corruption.Unreadable) {
+      // The corrupt value may merely have been overwritten.
+      parts.background().accept(() -> compact(corruption.range()));
     }
   }
 
@@ -292,7 +345,11 @@ public final class Healer implements Agent {
   }
 
   private void add(Corruption corruption) {
+    if (known.contains(corruption)) {
+      return;
+    }
     known.add(corruption);
+    scheduleReread(corruption, RETRY_NANOS);
     quarantine.publish(known);
     metrics.onFound(corruption);
     LOG.atError()
@@ -301,9 +358,14 @@ public final class Healer implements Agent {
         .log("corruption confirmed; asking PD to replace the affected replicas");
   }
 
-  private void release(Corruption corruption) {
+  private void forget(Corruption corruption) {
     known.remove(corruption);
+    rereads.remove(corruption);
     quarantine.publish(known);
+  }
+
+  private void release(Corruption corruption) {
+    forget(corruption);
     metrics.onRemoved(corruption);
     LOG.atInfo().addKeyValue("cause", corruption.cause()).log("corrupt data removed");
   }

@@ -140,6 +140,10 @@ public final class Quarantine {
     reopen.complete(null);
   }
 
+  boolean isReopenNeeded() {
+    return reopen.isDone();
+  }
+
   void suspect(long regionId, String failure) {
     if (suspects.putIfAbsent(regionId, failure) == null) {
       wake();

@@ -1,12 +1,12 @@
 package io.rutile.store.heal;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.store.region.DataKeys;
-import io.rutile.store.region.RegionImage;
 import org.jspecify.annotations.Nullable;
 
 /** Reads all of a replica to see whether that is possible. Blocks on disk. Stateless. */
@@ -16,9 +16,9 @@ final class ReplicaProbe {
   private ReplicaProbe() {}
 
   /** The corruption that the read met; null if there is none. */
-  static @Nullable EngineException run(EngineReader engine, RegionImage image) {
-    byte[] start = DataKeys.of(image.start());
-    byte[] end = DataKeys.endOf(image.end());
+  static @Nullable EngineException run(EngineReader engine, KeyRange range) {
+    byte[] start = DataKeys.of(range.start());
+    byte[] end = DataKeys.endOf(range.end());
     for (Cf cf : Cf.data()) {
       try (EngineIterator entries = engine.iterator(cf, start, end, ONCE)) {
         // Each move loads the value, from a blob file too.
