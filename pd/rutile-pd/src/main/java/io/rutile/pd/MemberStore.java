@@ -112,6 +112,7 @@ record MemberStore(
                 options(setup, log, new KnownMembers(directory(), transport)), setup.founding());
         identity.attach(() -> clusterId(store));
         transport.attach(store);
+        MemberRebuild.onStarted(directory());
         return new MemberStore(setup, identity, transport, store);
       } catch (RuntimeException e) {
         transport.close();

@@ -146,6 +146,31 @@ class MemberRebuildTest {
     }
   }
 
+  @Test
+  @Tag("night")
+  void aRemovedMemberRejoinsOnlyIfItAskedForItsRemoval() throws IOException {
+    try (PdGroup group = PdGroup.start(directory, 3)) {
+      PdServer follower = group.follower();
+      String name = follower.name();
+      group.stop(name);
+      truncate(files(name).resolve("identity"));
+      // The start fails where it first writes the identity, which is after the removal.
+      Path obstacle = Files.createDirectory(files(name).resolve("identity.new"));
+      assertThatThrownBy(() -> group.start(name)).hasMessageContaining("cannot write");
+      assertThat(members(group)).hasSize(2);
+      Files.delete(obstacle);
+
+      Path request = files(name).resolve("removing");
+      Path hidden = Files.move(request, directory.resolve("hidden"));
+      assertThatThrownBy(() -> group.start(name)).hasMessageContaining("has no such member");
+      Files.move(hidden, request);
+
+      assertThat(group.start(name).memberId()).isNotEqualTo(follower.memberId());
+      awaitVoters(group);
+      assertThat(request).doesNotExist();
+    }
+  }
+
   private Path files(String name) {
     return directory.resolve(name).resolve("pd");
   }

@@ -32,8 +32,9 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>The others remove the member. It takes no part in that, so the commit proves that they have
- *       a majority and every entry, and makes its lost votes irrelevant. Until then no file
- *       changes.
+ *       a majority and every entry, and makes its lost votes irrelevant. Until then its files stay
+ *       as they are. It first records the request in {@code removing}, so that a start after a
+ *       crash can tell this removal from one by an operator, which is final.
  *   <li>Its identity becomes {@link #RETIRED}, so that a start after a crash resumes here instead
  *       of founding a cluster. The old files move to {@code corrupt}, replacing any earlier ones.
  *   <li>It joins under a new ID, as a learner that gets its vote once it has caught up.
@@ -47,6 +48,7 @@ public final class MemberRebuild {
   static final long RETIRED = 0;
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberRebuild.class);
+  private static final String REMOVING_FILE = "removing";
   private static final Duration RETRY = Duration.ofMillis(300);
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
@@ -65,6 +67,7 @@ public final class MemberRebuild {
   private final ChannelOptions options;
   private final Clock clock;
   private final MessageFile<MemberIdentity> identityFile;
+  private final MessageFile<MemberIdentity> removingFile;
 
   /** Null if it cannot be read. */
   private final @Nullable MemberIdentity identity;
@@ -83,6 +86,10 @@ public final class MemberRebuild {
     this.clock = clock;
     this.identityFile = MemberSetup.identityFile(self.directory());
     this.identity = readable(identityFile).orElse(null);
+    this.removingFile =
+        new MessageFile<>(
+            self.directory().resolve(REMOVING_FILE), MessageFile.IDENTITY, MemberIdentity.parser());
+    this.removing = readable(removingFile).orElse(null);
     var snapshot = MemberFiles.snapshotFile(self.directory());
     this.known =
         identity != null && identity.getContactsCount() > 0
@@ -95,6 +102,15 @@ public final class MemberRebuild {
       return Optional.ofNullable(file.load());
     } catch (CorruptionException e) {
       return Optional.empty();
+    }
+  }
+
+  /** Forgets an interrupted rebuild, for a member that has started. */
+  public static void onStarted(Path directory) {
+    try {
+      Files.deleteIfExists(directory.resolve(REMOVING_FILE));
+    } catch (IOException e) {
+      LOG.warn("failed to delete the record of a PD member's rebuild", e);
     }
   }
 
@@ -171,7 +187,7 @@ public final class MemberRebuild {
     }
     Member listed = list.getMembersList().stream().filter(this::isSelf).findFirst().orElse(null);
     if (listed == null) {
-      if (removing == null) {
+      if (removing == null || !isRemoved(removing, list)) {
         throw refusal("the cluster at " + url + " has no such member");
       }
       return removing;
@@ -179,9 +195,21 @@ public final class MemberRebuild {
     if (listed.getPeerURLsList().stream().anyMatch(own -> answersAs(calls, own, listed))) {
       throw refusal("another process is running as " + self.name());
     }
-    removing = JoinClient.identity(groupId, listed, list.getMembersList());
+    MemberIdentity requested = JoinClient.identity(groupId, listed, list.getMembersList());
+    if (!requested.equals(removing)) {
+      removingFile.save(requested);
+      removing = requested;
+    }
     calls.remove(url, listed.getID());
-    return removing;
+    return requested;
+  }
+
+  /** Whether the request was for this member of this cluster, and has been committed. */
+  private boolean isRemoved(MemberIdentity requested, MemberListResponse list) {
+    long id = requested.getMemberId();
+    return requested.getGroupId() == list.getHeader().getClusterId()
+        && (identity == null || identity.getMemberId() == id)
+        && list.getMembersList().stream().noneMatch(member -> member.getID() == id);
   }
 
   private boolean isSelf(Member member) {
