@@ -90,6 +90,7 @@ public record StoreAssembly(
     for (RegionLocalState state : starts.stored()) {
       agents.load(state);
     }
+    agents.restoreQuarantine();
     agents.onReplication(
         new PdAnswers(options.clock())
             .await(() -> options.pd().putStore(options.meta().toBuilder().setId(storeId).build())));

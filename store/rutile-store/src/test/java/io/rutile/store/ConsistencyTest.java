@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,6 +69,37 @@ class ConsistencyTest {
 
       assertThat(reportingStores(cluster)).containsExactly(wrong);
       assertThat(new SimClient(cluster).get("a")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void aVerdictFollowsASplitAndOutlivesARestartButNotItsPeer() throws IOException {
+    try (SimCluster cluster = replicated(77)) {
+      damage(cluster, 2, "a", "wrong");
+      var _ = check(cluster, "a");
+      assertThat(cluster.runUntil(() -> !reportingStores(cluster).isEmpty(), 90 * SECOND)).isTrue();
+      split(cluster, "m");
+      cluster.runNanos(5 * SECOND);
+
+      cluster.stop(2);
+      cluster.start(2);
+      assertThat(cluster.store(2).quarantine().regionIds()).hasSize(2);
+
+      Path list = directory.resolve("snap-2").resolve("quarantine");
+      String stale = Files.readString(list);
+      cluster.runNanos(5 * SECOND);
+      for (RegionStatus replica : cluster.store(2).regions()) {
+        ReplicationTest.change(
+            cluster, replica.region().getId(), ConfChangeType.RemoveNode, replica.peer());
+        cluster.runNanos(2 * SECOND);
+      }
+      ReplicationTest.replicate(cluster, "a");
+      assertThat(list).doesNotExist();
+
+      cluster.stop(2);
+      Files.writeString(list, stale + "garbled\n");
+      cluster.start(2);
+      assertThat(cluster.store(2).quarantine().causes()).isEmpty();
     }
   }
 

@@ -19,6 +19,7 @@ import io.rutile.store.heal.ScrubStatus;
 import io.rutile.store.heal.Scrubber;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -130,6 +131,26 @@ class CorruptionTest {
 
     assertThat(cluster.runUntil(() -> reported().isEmpty(), 30 * SECOND)).isTrue();
     assertThat(KEYS).allMatch(key -> stored(BAD, key));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestartedStoreKnowsItsCorruptionBeforeItsFirstHeartbeat(boolean blob) {
+    startAndReport(blob);
+    List<Long> before = reported();
+
+    for (int restarts = 0; restarts < 2; restarts++) {
+      cluster.crash(BAD);
+      cluster.start(BAD);
+      assertThat(cluster.store(BAD).quarantine().regionIds()).isEqualTo(before);
+      cluster.runNanos(5 * SECOND);
+    }
+
+    cluster.data(BAD).recoverFiles();
+    restart();
+    assertThat(cluster.store(BAD).quarantine().causes()).isEmpty();
+    Path list = directory.resolve("snap-" + BAD).resolve("quarantine");
+    assertThat(cluster.runUntil(() -> Files.notExists(list), SECOND)).isTrue();
   }
 
   @Test

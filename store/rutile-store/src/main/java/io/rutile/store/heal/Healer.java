@@ -19,6 +19,7 @@ import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,7 +54,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariants: the healer never removes a replica. It drops a file only if the stored region
  * states show no replica in the file's range, and no snapshot enters the range until the file is
- * gone. Nothing is persisted, so after a crash the corruption is simply found again.
+ * gone. What it knows is {@linkplain QuarantineFile saved}, and {@linkplain #restore restored}
+ * before the first heartbeat, or PD would count a restarted store's replicas as sound.
  *
  * <p>Owned by: its own thread, which may block on disk.
  */
@@ -66,6 +68,7 @@ public final class Healer implements Agent {
    * @param evacuate has the leader of a region offer it to the other voters
    * @param background runs a compaction
    * @param compare has the replicas of a region compared, if this store leads it
+   * @param stateDir where the list of corrupt data is kept
    */
   public record Parts(
       KvEngine engine,
@@ -75,7 +78,8 @@ public final class Healer implements Agent {
       LongConsumer evacuate,
       Consumer<Runnable> background,
       LongConsumer compare,
-      Supplier<Duration> recheckDelay) {}
+      Supplier<Duration> recheckDelay,
+      Path stateDir) {}
 
   private record Recheck(long regionId, long disputedNanos) {}
 
@@ -85,6 +89,7 @@ public final class Healer implements Agent {
   private final KvEngine engine;
   private final Quarantine quarantine;
   private final HealMetrics metrics;
+  private final QuarantineFile saved;
   private final List<Corruption> known = new ArrayList<>();
 
   /** When each known corruption is next read again. */
@@ -101,8 +106,33 @@ public final class Healer implements Agent {
     this.engine = parts.engine();
     this.quarantine = parts.quarantine();
     this.metrics = new HealMetrics(registry, quarantine);
+    this.saved = new QuarantineFile(parts.stateDir());
     engine.integrity().onSuspicion(quarantine::wake);
     quarantine.wake(); // a compaction may have failed while the store was starting
+  }
+
+  /**
+   * Verifies again what was corrupt before the restart, and restores the verdicts, which only the
+   * other replicas could verify. Call it once the peers are loaded, before the first turn.
+   */
+  public void restore() {
+    if (!saved.load()) {
+      return;
+    }
+    FileIntegrity integrity = engine.integrity();
+    integrity.files().stream().filter(saved::lists).forEach(file -> integrity.verify(file.name()));
+    inspectFiles();
+    for (RegionImage image : parts.directory().overlapping(Bytes.EMPTY, Bytes.EMPTY)) {
+      if (saved.listsOutvoted(image)) {
+        add(
+            new Corruption.Outvoted(
+                new KeyRange(image.start(), image.end()),
+                "region " + image.id() + " differs from the majority of its replicas"));
+      }
+      if (saved.listsUnreadable(image)) {
+        probe(image);
+      }
+    }
   }
 
   @Override
@@ -146,6 +176,7 @@ public final class Healer implements Agent {
       LOG.warn("failed to repair corrupt data; retrying", e);
       failed = true;
     }
+    saved.save(known, parts.directory());
     if (known.isEmpty() && rechecks.isEmpty() && !quarantine.hasSuspects() && !failed) {
       nextNanos = Long.MAX_VALUE;
     } else if (due || nextNanos == Long.MAX_VALUE) {

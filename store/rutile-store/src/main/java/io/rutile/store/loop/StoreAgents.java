@@ -63,6 +63,7 @@ public final class StoreAgents implements AutoCloseable {
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final StoreReporter reporter;
   private final RecoveryPlans recovery;
+  private final Healer healer;
   private final Scrubber scrubber;
   private volatile boolean closed;
 
@@ -117,7 +118,8 @@ public final class StoreAgents implements AutoCloseable {
     standalone.add(context.liveness());
     standalone.addAll(context.workers().all());
     standalone.add(new HealthWatch(context, loopMailboxes, context.liveness()::setUnfit));
-    standalone.add(healer(metrics));
+    this.healer = healer(metrics);
+    standalone.add(healer);
     this.scrubber =
         new Scrubber(
             new Scrubber.Parts(
@@ -142,7 +144,8 @@ public final class StoreAgents implements AutoCloseable {
             context.workers()::scan,
             regionId ->
                 toLoop(new PeerCommand.CheckConsistency(regionId, true, new CompletableFuture<>())),
-            () -> context.config().scrub().recheckDelay()),
+            () -> context.config().scrub().recheckDelay(),
+            context.snapshotRegistry().directory()),
         metrics);
   }
 
@@ -257,6 +260,11 @@ public final class StoreAgents implements AutoCloseable {
     if (state.getRegion().getPeersCount() > 1) {
       context.health().set(StoreHealth.Condition.RETURNING);
     }
+  }
+
+  /** Quarantines what was corrupt before the restart. After the last {@link #load} only. */
+  public void restoreQuarantine() {
+    healer.restore();
   }
 
   private int loopIndex(long regionId) {

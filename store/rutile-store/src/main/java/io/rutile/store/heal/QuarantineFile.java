@@ -1,0 +1,119 @@
+package io.rutile.store.heal;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.rutile.base.file.AtomicFile;
+import io.rutile.engine.api.FileIntegrity;
+import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.region.RegionImage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the {@link Healer} has to remember across a restart. It is a text file, because an engine
+ * with a corrupt file may refuse writes, and it exists only while there is corruption:
+ *
+ * <pre>
+ * file NAME
+ * outvoted REGION_ID PEER_ID
+ * unreadable REGION_ID PEER_ID
+ * </pre>
+ *
+ * <p>It holds no keys, so it needs no encryption. A line counts only if it names a file or peer that
+ * the store has, so one that is stale or garbled does no harm.
+ *
+ * <p>Owned by: the healer.
+ */
+final class QuarantineFile {
+  private static final Logger LOG = LoggerFactory.getLogger(QuarantineFile.class);
+  private static final String NAME = "quarantine";
+  private static final String FILE = "file ";
+  private static final String OUTVOTED = "outvoted ";
+  private static final String UNREADABLE = "unreadable ";
+
+  private final Path path;
+  private Set<String> stored = Set.of();
+  private boolean failing;
+
+  QuarantineFile(Path directory) {
+    this.path = directory.resolve(NAME);
+  }
+
+  /** Returns whether the file lists anything. A store starts even if it cannot be read. */
+  boolean load() {
+    try {
+      stored = Set.copyOf(new String(Files.readAllBytes(path), US_ASCII).lines().toList());
+    } catch (NoSuchFileException e) {
+      return false;
+    } catch (IOException e) {
+      LOG.atError()
+          .addKeyValue("path", path)
+          .setCause(e)
+          .log("failed to read the list of corrupt data; scrub the store to find it again");
+    }
+    return !stored.isEmpty();
+  }
+
+  boolean lists(FileIntegrity.DataFile file) {
+    return stored.contains(FILE + file.name());
+  }
+
+  boolean listsOutvoted(RegionImage replica) {
+    return stored.contains(line(OUTVOTED, replica));
+  }
+
+  boolean listsUnreadable(RegionImage replica) {
+    return stored.contains(line(UNREADABLE, replica));
+  }
+
+  /** Writes only what has changed. A failure does not hold up the repair; the next call retries. */
+  void save(List<Corruption> known, RegionDirectory directory) {
+    Set<String> lines = new TreeSet<>();
+    for (Corruption corruption : known) {
+      lines.addAll(
+          switch (corruption) {
+            case Corruption.OfFile data -> List.of(FILE + data.file().name());
+            case Corruption.OfMetadata metadata -> List.of(FILE + metadata.file().name());
+            case Corruption.Outvoted _ -> lines(OUTVOTED, corruption, directory);
+            case Corruption.Unreadable _ -> lines(UNREADABLE, corruption, directory);
+          });
+    }
+    if (lines.equals(stored)) {
+      return;
+    }
+    try {
+      if (lines.isEmpty()) {
+        Files.deleteIfExists(path);
+      } else {
+        AtomicFile.replace(path, (String.join("\n", lines) + "\n").getBytes(US_ASCII));
+      }
+      stored = lines;
+      failing = false;
+    } catch (IOException e) {
+      if (!failing) {
+        LOG.atWarn()
+            .addKeyValue("path", path)
+            .setCause(e)
+            .log("failed to save the list of corrupt data; scrub the store if it restarts");
+      }
+      failing = true;
+    }
+  }
+
+  private static List<String> lines(String kind, Corruption corruption, RegionDirectory directory) {
+    return directory.overlapping(corruption.range().start(), corruption.range().end()).stream()
+        .map(replica -> line(kind, replica))
+        .toList();
+  }
+
+  private static String line(String kind, RegionImage replica) {
+    return kind + replica.id() + " " + replica.self().getId();
+  }
+}
