@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * unreadable REGION_ID PEER_ID
  * </pre>
  *
- * <p>It holds no keys, so it needs no encryption. A line counts only if it names a file or peer that
- * the store has, so one that is stale or garbled does no harm.
+ * <p>It holds no keys, so it needs no encryption. A line counts only if it names a file or peer
+ * that the store has, so one that is stale or garbled does no harm.
  *
  * <p>Owned by: the healer.
  */

@@ -145,8 +145,8 @@ final class Membership {
         mayCostRoom
             && before.isMajority(voter -> answered.contains(voter.getId()) && disks.hasRoom(voter));
     // A voter that is to leave may only be slower to answer than those that stay.
-    boolean undecided =
-        mayCostRoom && !costsRoom && replica.host().turnNanos() - pending.sentNanos() < ANSWER_NANOS;
+    long waitedNanos = replica.host().turnNanos() - pending.sentNanos();
+    boolean undecided = mayCostRoom && !costsRoom && waitedNanos < ANSWER_NANOS;
     if (undecided || !isAcknowledged(pending, answered)) {
       replica.listen();
       return;

@@ -113,7 +113,7 @@ public final class DamagedPeers {
     if (unfit != null) {
       return unfit;
     }
-    return isWellPlaced(store, damaged) ? null : "the placement rules or isolation level exclude it";
+    return isWellPlaced(store, damaged) ? null : "store labels do not allow the peer";
   }
 
   /** Such a store is out of Raft, so its peers serve nothing. It reports no disk. */
