@@ -44,7 +44,6 @@ public record PdServerConfig(
     long quotaBytes,
     PdConfig config) {
   /** All of it is in memory, with its history, and once more while a snapshot is installed. */
-
   public PdServerConfig {
     initialCluster = List.copyOf(initialCluster);
     join = List.copyOf(join);

@@ -412,8 +412,7 @@ final class MultiRaftStore implements Store {
   private boolean overflows(RaftMessage message) {
     return message.getMessage().getMsgType() == MessageType.MsgAppend
         && message.getMessage().getEntriesCount() > 0
-        && agents.loopOf(message.getRegionId()).bytes()
-            > store.config().loopBacklogBytes() / 2;
+        && agents.loopOf(message.getRegionId()).bytes() > store.config().loopBacklogBytes() / 2;
   }
 
   @Override

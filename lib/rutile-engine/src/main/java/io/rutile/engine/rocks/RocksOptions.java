@@ -176,8 +176,7 @@ final class RocksOptions implements AutoCloseable {
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
     database.setRateLimiter(writeRate.limiter());
-    database.setListeners(
-        List.of(own(reports), manifest, writeRate, own(new WalSync(directory))));
+    database.setListeners(List.of(own(reports), manifest, writeRate, own(new WalSync(directory))));
     BackgroundErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);

@@ -66,7 +66,9 @@ final class WalSync extends AbstractEventListener {
     try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, WalSync::isWal)) {
       found.forEach(files::add);
     }
-    files.sort(Comparator.comparingInt((Path file) -> file.toString().length()).thenComparing(file -> file));
+    files.sort(
+        Comparator.comparingInt((Path file) -> file.toString().length())
+            .thenComparing(file -> file));
     return files.reversed();
   }
 

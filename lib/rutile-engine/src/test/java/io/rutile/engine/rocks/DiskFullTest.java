@@ -209,7 +209,8 @@ class DiskFullTest {
       put(engine, 0);
       Path files = useUpInodes();
       Path filler = disk.resolve("ballast");
-      Files.write(filler, new byte[BALLAST_BYTES + (int) Files.getFileStore(disk).getUsableSpace()]);
+      Files.write(
+          filler, new byte[BALLAST_BYTES + (int) Files.getFileStore(disk).getUsableSpace()]);
       assertThatThrownBy(engine::flush)
           .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
 
@@ -408,11 +409,12 @@ class DiskFullTest {
 
   private Path useUpInodes() throws IOException {
     Path files = Files.createDirectory(disk.resolve("files"));
-    assertThatThrownBy(() -> {
-          for (int i = 0; i < INODES; i++) {
-            Files.createFile(files.resolve("file-" + i));
-          }
-        })
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < INODES; i++) {
+                Files.createFile(files.resolve("file-" + i));
+              }
+            })
         .isInstanceOf(IOException.class);
     return files;
   }

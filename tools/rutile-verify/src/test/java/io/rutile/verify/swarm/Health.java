@@ -65,7 +65,8 @@ final class Health {
   private boolean mayLackMajority(byte[] key, Set<Server> impaired) {
     return bed.regionOf(key)
         .map(info -> !hasSoundMajority(info.region(), impaired))
-        .orElseGet(() -> 2 * impaired.stream().filter(server -> !server.isPd).count() > Admin.REPLICAS);
+        .orElseGet(
+            () -> 2 * impaired.stream().filter(server -> !server.isPd).count() > Admin.REPLICAS);
   }
 
   private static boolean succeedsSoon(CompletableFuture<?> write) {
