@@ -38,8 +38,8 @@
     <module>pd/rutile-pd</module>
     <module>clients/rutile-client</module>
     <module>clients/rutile-java</module>
-    <module>clients/rutile-embedded</module>
-    <module>clients/rutile-test</module>
+    <module>tools/rutile-embedded</module>
+    <module>tools/rutile-test</module>
     <module>tools/rutile-bench</module>
     <module>tools/rutile-cli</module>
     <module>tools/rutile-verify</module>

@@ -31,14 +31,12 @@ class ModuleGroupsTest {
           "pd", Set.of("lib", "pd"),
           "tools", Set.of("lib", "clients", "store", "pd", "tools"));
 
-  /** Servers call each other through the client, and the embedded cluster runs both servers. */
+  /** Servers call each other through the client. */
   private static final Set<String> EXCEPTIONS =
       Set.of(
           "rutile-backup -> rutile-client",
           "rutile-server -> rutile-client",
-          "rutile-pd -> rutile-client",
-          "rutile-embedded -> rutile-pd",
-          "rutile-embedded -> rutile-server");
+          "rutile-pd -> rutile-client");
 
   @Test
   void everyModuleIsInAGroupAndInTheBuild() throws IOException {

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -27,7 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("night")
 class ExamplesTest {
   private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
-  private static final Path CLIENTS = ROOT.resolve("clients");
+  private static final Map<String, Path> LIBRARIES =
+      Map.of(
+          "rutile-java", ROOT.resolve("clients/rutile-java"),
+          "rutile-test", ROOT.resolve("tools/rutile-test"));
   private static final Path REPOSITORY = Path.of("target/examples-repository").toAbsolutePath();
   private static final String VERSION = System.getProperty("rutile.version");
 
@@ -40,13 +44,13 @@ class ExamplesTest {
         "needs the finished libraries: run ./mvnw -Pnight package");
     install("rutile-parent", ROOT.resolve("pom.xml"), ".pom");
     for (String library : List.of("rutile-java", "rutile-test")) {
-      install(library, CLIENTS.resolve(library).resolve("pom.xml"), ".pom");
+      install(library, LIBRARIES.get(library).resolve("pom.xml"), ".pom");
       install(library, built(library, ".jar"), ".jar");
     }
   }
 
   private static Path built(String library, String suffix) {
-    return CLIENTS.resolve(library).resolve("target").resolve(library + "-" + VERSION + suffix);
+    return LIBRARIES.get(library).resolve("target").resolve(library + "-" + VERSION + suffix);
   }
 
   private static void install(String artifact, Path file, String suffix) throws IOException {

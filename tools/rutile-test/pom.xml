@@ -38,7 +38,7 @@
     <resources>
       <resource>
         <targetPath>META-INF/rutile</targetPath>
-        <directory>../../tools/rutile-cli/src/main/dist/licenses</directory>
+        <directory>../rutile-cli/src/main/dist/licenses</directory>
       </resource>
     </resources>
     <plugins>
@@ -58,7 +58,7 @@
                 <argument>${project.basedir}/src/packaging/BundleServer.java</argument>
                 <argument>${project.build.directory}/${project.build.finalName}.jar</argument>
                 <argument>${project.build.directory}/server</argument>
-                <argument>${project.basedir}/../../tools/rutile-cli/target/rutile</argument>
+                <argument>${project.basedir}/../rutile-cli/target/rutile</argument>
                 <argument>${project.basedir}/src/packaging/jvm.options</argument>
               </arguments>
             </configuration>
