@@ -6,8 +6,12 @@ import io.rutile.engine.crypt.FileKeys;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -26,6 +30,19 @@ public final class EngineDirectory {
   /** Whether the directory holds an engine. */
   public static boolean exists(Path directory) {
     return Files.exists(directory.resolve(CURRENT));
+  }
+
+  /** The WAL files, newest first. */
+  static List<Path> walFiles(Path directory) throws IOException {
+    List<Path> files = new ArrayList<>();
+    try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, "[0-9]*.log")) {
+      found.forEach(files::add);
+    }
+    files.removeIf(file -> !DATA.matcher(file.getFileName().toString()).matches());
+    files.sort(
+        Comparator.comparingInt((Path file) -> file.toString().length())
+            .thenComparing(file -> file));
+    return files.reversed();
   }
 
   /** Whether a file of that name is encrypted in an encrypted store. RocksDB's info log is not. */

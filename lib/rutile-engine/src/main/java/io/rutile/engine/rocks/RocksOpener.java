@@ -28,6 +28,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.WALRecoveryMode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,7 +72,7 @@ final class RocksOpener {
         Directories.force(Objects.requireNonNull(path.toAbsolutePath().getParent()));
       }
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, path + ": " + Causes.describe(e, path), e);
+      throw ioFailure(path, e);
     }
     List<ColumnFamilyDescriptor> wanted = new ArrayList<>();
     for (Cf cf : Cf.values()) {
@@ -100,7 +101,7 @@ final class RocksOpener {
     try {
       WalSync.syncAll(path);
     } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, path + ": " + Causes.describe(e, path), e);
+      throw ioFailure(path, e);
     }
     options.database().setAvoidFlushDuringRecovery(true);
     return openFamilies(path, options, wanted);
@@ -113,8 +114,33 @@ final class RocksOpener {
       RocksDB database = RocksDB.open(options.database(), path.toString(), wanted, handles);
       return new Opened(database, handles.toArray(ColumnFamilyHandle[]::new));
     } catch (RocksDBException e) {
+      if (options.database().walRecoveryMode() == WALRecoveryMode.PointInTimeRecovery
+          && wasKilledWhileResuming(path, options, e)) {
+        options.database().setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
+        return openFamilies(path, options, wanted);
+      }
       throw openFailure(path, e);
     }
+  }
+
+  /**
+   * A write that finds the disk full can leave half a record in the WAL. RocksDB resumes by
+   * starting a new WAL and flushing each column family, and in between it takes that record for a
+   * loss. Ignoring an incomplete last record still detects bad checksums, and the MANIFEST has the
+   * synced length of the file.
+   */
+  private static boolean wasKilledWhileResuming(
+      Path path, RocksOptions options, RocksDBException failure) {
+    try {
+      return String.valueOf(failure.getMessage()).contains("beyond the point of corruption")
+          && Files.size(EngineDirectory.walFiles(path).getFirst()) <= (options.isEncrypted() ? FileKeys.PREFIX_BYTES : 0);
+    } catch (IOException e) {
+      throw ioFailure(path, e);
+    }
+  }
+
+  private static EngineException ioFailure(Path path, IOException e) {
+    return new EngineException(EngineException.Kind.IO, path + ": " + Causes.describe(e, path), e);
   }
 
   /** Corruption makes a store rebuild itself, so a read that may succeed next time is none. */

@@ -95,6 +95,10 @@ final class RocksOptions implements AutoCloseable {
     own(ExitHandler.trackEngine(keys != null));
   }
 
+  boolean isEncrypted() {
+    return environment != null;
+  }
+
   DBOptions database() {
     return database;
   }

@@ -3,12 +3,8 @@ package io.rutile.engine.rocks;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import org.rocksdb.AbstractEventListener;
 import org.rocksdb.MemTableInfo;
@@ -35,7 +31,7 @@ final class WalSync extends AbstractEventListener {
 
   /** For the files that a killed process left, if the next one keeps them instead of flushing. */
   static void syncAll(Path directory) throws IOException {
-    for (Path file : newestFirst(directory)) {
+    for (Path file : EngineDirectory.walFiles(directory)) {
       sync(file);
     }
   }
@@ -43,7 +39,7 @@ final class WalSync extends AbstractEventListener {
   @Override
   public void onMemTableSealed(MemTableInfo memtable) {
     try {
-      List<Path> files = newestFirst(directory);
+      List<Path> files = EngineDirectory.walFiles(directory);
       if (files.size() > 1) {
         sync(files.get(1));
       }
@@ -59,21 +55,5 @@ final class WalSync extends AbstractEventListener {
     try (FileChannel channel = FileChannel.open(file)) {
       channel.force(false);
     }
-  }
-
-  private static List<Path> newestFirst(Path directory) throws IOException {
-    List<Path> files = new ArrayList<>();
-    try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, WalSync::isWal)) {
-      found.forEach(files::add);
-    }
-    files.sort(
-        Comparator.comparingInt((Path file) -> file.toString().length())
-            .thenComparing(file -> file));
-    return files.reversed();
-  }
-
-  private static boolean isWal(Path file) {
-    String name = file.getFileName().toString();
-    return name.endsWith(".log") && name.matches("\\d+\\.log");
   }
 }

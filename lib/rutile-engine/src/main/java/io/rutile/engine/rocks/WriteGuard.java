@@ -2,9 +2,11 @@ package io.rutile.engine.rocks;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -18,14 +20,14 @@ import org.rocksdb.WriteOptions;
  * <ul>
  *   <li>It failed to start a WAL file, which takes space at once on XFS or if it is encrypted. So
  *       no flush is requested on a full disk.
- *   <li>A writer waits in a write stall, at the head of the queue that the recovery needs. So a
- *       stalled write fails instead, and {@link RocksCalls} retries it.
+ *   <li>A writer waits in a write stop, at the head of the queue that the recovery needs. So a
+ *       stopped write fails instead, and {@link RocksCalls} retries it.
  *   <li>A WAL file was synced during the recovery from a failed append. So a synced write stands in
  *       for the sync until a write succeeds.
  * </ul>
  *
- * <p>The first and the last remain races. If RocksDB still refuses writes long after it could have
- * resumed, they fail with an I/O error, on which a store exits. Thread-safe.
+ * <p>Each remains a narrow race. If RocksDB still refuses writes long after it could have resumed,
+ * they fail with an I/O error, on which a store exits. Thread-safe.
  */
 final class WriteGuard implements AutoCloseable {
   /** RocksDB tries to resume every five seconds. */
@@ -39,6 +41,8 @@ final class WriteGuard implements AutoCloseable {
   private final boolean encrypted;
   private final LongSupplier maxMemtableBytes;
   private final Clock clock;
+  private final WriteOptions delayable = new WriteOptions();
+  private final WriteOptions delayableSynced = new WriteOptions().setSync(true);
   private final WriteOptions unsynced = new WriteOptions().setNoSlowdown(true);
   private final WriteOptions synced = new WriteOptions().setNoSlowdown(true).setSync(true);
 
@@ -81,7 +85,16 @@ final class WriteGuard implements AutoCloseable {
   }
 
   private void write(WriteBatch changes, boolean sync) throws RocksDBException {
-    database.write(sync ? synced : unsynced, changes);
+    try {
+      database.write(sync ? synced : unsynced, changes);
+    } catch (RocksDBException e) {
+      if (!RocksErrors.isIncomplete(e)
+          || database.getLongProperty("rocksdb.is-write-stopped") != 0) {
+        throw e;
+      }
+      // A slowdown charges refused attempts too, so a large batch passes only by waiting inside.
+      database.write(sync ? delayableSynced : delayable, changes);
+    }
     if (appendFailed || resumable) {
       appendFailed = false;
       resumable = false;
@@ -170,7 +183,6 @@ final class WriteGuard implements AutoCloseable {
 
   @Override
   public void close() {
-    unsynced.close();
-    synced.close();
+    NativeObjects.closeAll(List.of(delayable, delayableSynced, unsynced, synced));
   }
 }

@@ -311,6 +311,44 @@ class CorruptFilesTest {
         .hasMessageContaining("WAL");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void halfARecordInAPartlyFlushedWalIsIgnored(boolean encrypted) throws IOException {
+    keys = encrypted ? newKeys() : null;
+    try (RocksKvEngine engine = open();
+        WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(Cf.DEFAULT, key("a", 0), key("a", 0));
+      batch.put(Cf.LOCK, key("a", 0), key("a", 0));
+      engine.write(batch, true);
+      engine.flush(Cf.DEFAULT);
+    }
+    Path wal = Collections.min(files(".log"));
+    byte[] whole = Files.readAllBytes(wal);
+    Files.write(wal, Arrays.copyOf(whole, whole.length - 3));
+    assertThatThrownBy(() -> open().close())
+        .as("the loss of synced bytes")
+        .matches(EngineException::isCorruption);
+
+    // Less than a record's header, whatever it decrypts to.
+    Files.write(wal, Arrays.copyOf(whole, whole.length + 3));
+    try (RocksKvEngine engine = open()) {
+      assertThat(engine.get(Cf.LOCK, key("a", 0))).isEqualTo(key("a", 0));
+    }
+  }
+
+  @Test
+  void aCurrentFileThatCannotBeExaminedIsNotMissing() throws IOException {
+    try (RocksKvEngine engine = open()) {
+      writeFlushed(engine, "a");
+    }
+    Path current = db().resolve("CURRENT");
+    Files.delete(current);
+    Files.createSymbolicLink(current, current); // every access fails, even for root
+
+    assertThatThrownBy(() -> open().close())
+        .hasFieldOrPropertyWithValue("kind", EngineException.Kind.IO);
+  }
+
   private Path db() {
     return directory.resolve("db");
   }
