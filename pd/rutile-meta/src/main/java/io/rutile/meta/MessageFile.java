@@ -55,7 +55,7 @@ public final class MessageFile<M extends MessageLite> {
    * @throws CorruptionException naming the file when it is not what was written
    */
   public @Nullable M load() {
-    if (!Files.exists(file)) {
+    if (!Directories.mayExist(file)) {
       return null;
     }
     verify();

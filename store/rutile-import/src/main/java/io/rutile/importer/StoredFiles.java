@@ -2,6 +2,7 @@ package io.rutile.importer;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.file.Directories;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
@@ -12,7 +13,6 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.observe.ImportedFiles;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -98,7 +98,7 @@ public final class StoredFiles implements ImportedFiles {
 
   private boolean isWhole(KvEngine engine, SSTMeta file) {
     Path path = folder.file(file);
-    if (!Files.exists(path)) {
+    if (!Directories.mayExist(path)) {
       return false;
     }
     try (SstReader reader = engine.openSst(path)) {

@@ -1,6 +1,7 @@
 package io.rutile.base.config;
 
 import io.rutile.base.file.AtomicFile;
+import io.rutile.base.file.Directories;
 import io.rutile.base.text.Causes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ public final class ConfigFile {
    */
   public static void set(Path file, Map<String, String> values, Consumer<String> check) {
     try {
-      String text = Files.exists(file) ? Files.readString(file) : "";
+      String text = Directories.mayExist(file) ? Files.readString(file) : "";
       String edited = edit(file.toString(), text, values);
       check.accept(edited);
       AtomicFile.replace(file, draft -> Files.writeString(draft, edited));

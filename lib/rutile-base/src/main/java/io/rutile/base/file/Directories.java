@@ -14,6 +14,14 @@ import java.util.stream.Stream;
 public final class Directories {
   private Directories() {}
 
+  /**
+   * False only if the file is known to be absent. {@link Files#exists} is also false after an I/O
+   * error, which must not pass for a lost file or a first start. Using the file reports the error.
+   */
+  public static boolean mayExist(Path file) {
+    return !Files.notExists(file);
+  }
+
   /** Makes the names of the directory's files durable. */
   public static void force(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {

@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.file.Directories;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
@@ -29,7 +30,7 @@ public final class EngineDirectory {
 
   /** Whether the directory holds an engine. */
   public static boolean exists(Path directory) {
-    return Files.exists(directory.resolve(CURRENT));
+    return Directories.mayExist(directory.resolve(CURRENT));
   }
 
   /** The WAL files, newest first. */

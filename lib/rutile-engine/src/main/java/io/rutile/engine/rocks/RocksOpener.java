@@ -177,7 +177,7 @@ final class RocksOpener {
 
   private static void requireOwnFormat(Path path) throws IOException {
     Path file = path.resolve(FORMAT_FILE);
-    if (!Files.exists(file)) {
+    if (!Directories.mayExist(file)) {
       throw refused(
           path, "the RocksDB directory was not created by Rutile (no " + FORMAT_FILE + " file)");
     }

@@ -2,6 +2,7 @@ package io.rutile.pd.member;
 
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
+import io.rutile.base.file.Directories;
 import io.rutile.base.text.Causes;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.meta.MessageFile;
@@ -60,7 +61,7 @@ public final class MemberFiles {
    */
   public static void requireComplete(Path directory) {
     MemberIdentity identity = MemberSetup.identityFile(directory).load();
-    boolean hasSnapshot = Files.exists(snapshot(directory));
+    boolean hasSnapshot = Directories.mayExist(snapshot(directory));
     boolean hasLog = SegmentRaftLog.exists(raftLog(directory));
     if (identity == null) {
       if (hasSnapshot || hasLog) {

@@ -226,12 +226,12 @@ public final class MemberRebuild {
   }
 
   private void retire(MemberIdentity retired, Path aside) throws IOException {
-    if (Files.exists(aside)) {
+    if (Directories.mayExist(aside)) {
       Directories.delete(aside);
     }
     Files.createDirectories(aside);
     Path old = self.directory().resolve(MemberSetup.IDENTITY_FILE);
-    if (Files.exists(old)) {
+    if (Directories.mayExist(old)) {
       Files.copy(old, aside.resolve(MemberSetup.IDENTITY_FILE));
     }
     identityFile.save(retired);
@@ -241,7 +241,7 @@ public final class MemberRebuild {
     Files.createDirectories(aside);
     for (Path file :
         List.of(MemberFiles.snapshot(self.directory()), MemberFiles.raftLog(self.directory()))) {
-      if (Files.exists(file)) {
+      if (Directories.mayExist(file)) {
         Files.move(file, aside.resolve(file.getFileName()));
       }
     }

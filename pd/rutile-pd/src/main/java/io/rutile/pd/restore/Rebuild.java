@@ -3,6 +3,7 @@ package io.rutile.pd.restore;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.file.Directories;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.pd.meta.MetaPaths;
@@ -11,7 +12,6 @@ import io.rutile.proto.metapb.Store;
 import io.rutile.rpc.access.AccessPolicy;
 import io.rutile.rpc.metadata.MetadataCopy;
 import io.rutile.rpc.metadata.MetadataKeys;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ public final class Rebuild {
    */
   public static void run(Path directory, List<String> seeds, StoreCopies stores, Clock clock) {
     Inheritance inheritance = new Inheritance(directory);
-    if (Files.exists(directory.resolve("identity"))) {
+    if (Directories.mayExist(directory.resolve("identity"))) {
       if (!inheritance.exists()) {
         throw refused(directory + " holds a PD member's data; use an empty data directory");
       }

@@ -1,10 +1,10 @@
 package io.rutile.pd.takeover;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.file.Directories;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.proto.metapb.Region;
 import io.rutile.rpc.channel.ChannelOptions;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -37,7 +37,7 @@ public final class TakeOver {
   public static void run(
       Path directory, ChannelOptions options, List<String> oldUrls, String url, Clock clock) {
     Inheritance inheritance = new Inheritance(directory);
-    if (Files.exists(directory.resolve("identity"))) {
+    if (Directories.mayExist(directory.resolve("identity"))) {
       if (inheritance.exists()) {
         LOG.info("skipping takeover: the cluster has already been taken over");
         return;

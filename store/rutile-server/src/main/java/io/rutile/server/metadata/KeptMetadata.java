@@ -3,6 +3,7 @@ package io.rutile.server.metadata;
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.AtomicFile;
+import io.rutile.base.file.Directories;
 import io.rutile.proto.accesspb.Policy;
 import io.rutile.rpc.metadata.LeaderHistory;
 import io.rutile.rpc.metadata.MetadataCopy;
@@ -60,7 +61,7 @@ public final class KeptMetadata {
   public static KeptMetadata load(Path dataDirectory, Clock clock) {
     KeptMetadata kept = new KeptMetadata(dataDirectory.resolve(FILE), clock);
     try {
-      if (Files.exists(kept.file)) {
+      if (Directories.mayExist(kept.file)) {
         kept.restore(MetadataCopy.parse(Files.readAllBytes(kept.file)));
       }
     } catch (IOException e) {
