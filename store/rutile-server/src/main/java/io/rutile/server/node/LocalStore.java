@@ -52,7 +52,7 @@ public final class LocalStore {
   }
 
   /**
-   * Keeps stores from changing how this process exits. The caller must close them before it does.
+   * Keeps stores from changing how this process exits, unless one is still open at shutdown.
    */
   public static void leaveExitToHost() {
     ExitHandler.leaveToHost();
