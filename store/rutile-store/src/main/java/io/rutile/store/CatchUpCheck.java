@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * <p>A region is ignored while most of its stores are down, so that stores can be started one after
  * another. Store liveness cannot decide that, since it also reports a store as down that still
  * dials this one's old IP address.
+ *
+ * <p>A store with corrupt data has not caught up, since PD may remove its replicas at any time. The
+ * repair also voids what a check has confirmed, so a new check must then take its place.
  */
 public final class CatchUpCheck {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpCheck.class);
@@ -49,6 +52,7 @@ public final class CatchUpCheck {
   private final Store store;
   private final Clock clock;
   private final LongFunction<CompletionStage<Boolean>> probe;
+  private final long quarantineVersion;
   private final Set<Long> confirmed = new HashSet<>();
   private final Map<Long, CompletableFuture<Void>> reads = new HashMap<>();
   private final Map<Long, CompletableFuture<Boolean>> probes = new HashMap<>();
@@ -64,18 +68,24 @@ public final class CatchUpCheck {
     this.store = store;
     this.clock = clock;
     this.probe = probe;
+    this.quarantineVersion = store.quarantine().version();
   }
 
   /** Any thread. */
   public boolean isCaughtUp() {
-    return caughtUp;
+    return caughtUp && store.quarantine().isEmpty() && !isOutdated();
   }
 
-  /** Never blocks. Returns whether to call it again; if not, the store has caught up for good. */
+  /** Whether corruption has been found or released since this check began. Any thread. */
+  public boolean isOutdated() {
+    return store.quarantine().version() != quarantineVersion;
+  }
+
+  /** Never blocks. Returns whether to call it again; if not, the store has caught up. */
   public boolean poll(Missing missing) {
     long now = clock.monotonicNanos();
     collectAnswers(now);
-    if (store.health().condition() != Condition.FIT) {
+    if (store.health().condition() != Condition.FIT || !store.quarantine().isEmpty()) {
       caughtUp = false;
       progressNanos = now;
       return true;

@@ -3,7 +3,10 @@ package io.rutile.store;
 import static io.rutile.store.SimClient.SECOND;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.Cf;
 import io.rutile.store.CatchUpCheck.Missing;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
@@ -92,6 +95,28 @@ class CatchUpCheckTest {
   }
 
   @Test
+  void notWhileItHasCorruptDataNorByAnEarlierCheckAfterwards() {
+    CatchUpCheck before = check(follower);
+    assertThat(catchesUp(before, 60)).isTrue();
+    var range = new KeyRange(SimClient.bytes("za"), SimClient.bytes("zb"));
+    cluster.data(follower).corruptFile(Cf.DEFAULT, range, range);
+    Throwable failure =
+        catchThrowable(() -> cluster.engine(follower).get(Cf.DEFAULT, range.start()));
+    var _ = cluster.store(follower).onReadFailure(region(follower).region().getId(), failure);
+    assertThat(cluster.runUntil(before::isOutdated, 5 * SECOND)).isTrue();
+    assertThat(before.isCaughtUp()).isFalse();
+
+    cluster.stop(follower);
+    CatchUpCheck during = restart(follower);
+    assertThat(catchesUp(during, 320)).as("restarted, and past the stall timeout").isFalse();
+
+    cluster.data(follower).recoverFiles();
+    assertThat(cluster.runUntil(during::isOutdated, 600 * SECOND)).isTrue();
+    assertThat(catchesUp(during, 5)).isFalse();
+    assertThat(catchesUp(check(follower), 5)).isTrue();
+  }
+
+  @Test
   void storesCanStartOneAfterAnother() {
     cluster.runNanos(SECOND);
     for (int i = 0; i < 3; i++) {
@@ -119,6 +144,10 @@ class CatchUpCheckTest {
 
   private CatchUpCheck restart(int store) {
     cluster.start(store);
+    return check(store);
+  }
+
+  private CatchUpCheck check(int store) {
     return new CatchUpCheck(
         cluster.store(store),
         cluster.clock(),

@@ -13,13 +13,19 @@ import io.rutile.store.CatchUpCheck.Missing;
 import io.rutile.store.Store;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
-/** Drives a {@link CatchUpCheck} until it is done. Owned by: a thread of its own. */
+/**
+ * Drives a {@link CatchUpCheck} until it is done, and starts another whenever corruption outdates
+ * it. Owned by: a thread of its own.
+ */
 final class CatchUpPolling implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpPolling.class);
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -27,17 +33,19 @@ final class CatchUpPolling implements AutoCloseable {
   /** PD looks at every region to answer. */
   private static final int POLLS_PER_PD_REQUEST = 4;
 
-  private final CatchUpCheck check;
+  /** Until PD has answered, a replica may be missing. */
+  private static final Missing UNKNOWN = new Missing(1, 0);
+
+  private final Supplier<CatchUpCheck> newCheck;
   private final PdClient pd;
   private final @Nullable TlsIdentity tls;
   private final String page;
   private final Clock clock;
   private final LogThrottle failures;
   private final Thread thread;
+  private volatile CatchUpCheck check;
   private volatile boolean closed;
-
-  /** Until PD has answered, a replica may be missing. */
-  private Missing missing = new Missing(1, 0);
+  private Missing missing = UNKNOWN;
 
   CatchUpPolling(Store store, ClusterMembership member, Wire wire, Clock clock) {
     this.pd = member.pd();
@@ -49,14 +57,13 @@ final class CatchUpPolling implements AutoCloseable {
     var calls = new GrpcLeaderChecks(wire.channels(), addresses);
     var ping = CheckLeaderRequest.getDefaultInstance();
     // The address is looked up first, so that an outage of PD does not count as one of the store.
-    this.check =
-        new CatchUpCheck(
-            store,
-            clock,
-            id ->
-                addresses
-                    .of(id)
-                    .thenCompose(_ -> calls.ask(id, ping).handle((_, failure) -> failure == null)));
+    LongFunction<CompletionStage<Boolean>> probe =
+        id ->
+            addresses
+                .of(id)
+                .thenCompose(_ -> calls.ask(id, ping).handle((_, failure) -> failure == null));
+    this.newCheck = () -> new CatchUpCheck(store, clock, probe);
+    this.check = newCheck.get();
     this.thread = Thread.ofPlatform().daemon().name("catch-up").start(this::run);
   }
 
@@ -66,11 +73,18 @@ final class CatchUpPolling implements AutoCloseable {
   }
 
   private void run() {
+    boolean pending = true;
     for (long polls = 0; !closed; polls++) {
-      if (polls % POLLS_PER_PD_REQUEST == 0 && !missing.equals(Missing.NONE)) {
+      if (check.isOutdated()) {
+        check = newCheck.get();
+        missing = UNKNOWN;
+        pending = true;
+      }
+      if (pending && polls % POLLS_PER_PD_REQUEST == 0 && !missing.equals(Missing.NONE)) {
         askPd();
       }
-      if (!check.poll(missing) || !clock.awaitMonotonic(clock.monotonicNanos() + INTERVAL_NANOS)) {
+      pending = pending && check.poll(missing);
+      if (!clock.awaitMonotonic(clock.monotonicNanos() + INTERVAL_NANOS)) {
         return;
       }
     }

@@ -164,6 +164,7 @@ final class StorePorts {
     });
     var catchUp = context.opened(new CatchUpPolling(store, member, wire, clock));
     readiness.require("raft_peers_caught_up", catchUp::isCaughtUp);
+    readiness.require("data_intact", store.quarantine()::isEmpty);
     readiness.require("store_healthy", () -> store.failure().isEmpty());
     readiness.require("store_serving", () -> true);
   }

@@ -33,6 +33,7 @@ public final class Quarantine {
   private final Queue<Long> disputed = new ConcurrentLinkedQueue<>();
   private final AtomicLong differences = new AtomicLong();
   private final AtomicLong repeatedDifferences = new AtomicLong();
+  private final AtomicLong version = new AtomicLong();
   private volatile List<Corruption> known = List.of();
 
   public Quarantine(RegionDirectory directory) {
@@ -118,6 +119,15 @@ public final class Quarantine {
     }
   }
 
+  public boolean isEmpty() {
+    return known.isEmpty();
+  }
+
+  /** Grows just before corruption is added or released. */
+  public long version() {
+    return version.get();
+  }
+
   /** What is corrupt, a line each. */
   public List<String> causes() {
     return known.stream().map(Corruption::cause).toList();
@@ -168,6 +178,7 @@ public final class Quarantine {
   }
 
   void publish(List<Corruption> current) {
+    version.incrementAndGet();
     directory.setQuarantined(ranges(current));
     known = List.copyOf(current);
   }
