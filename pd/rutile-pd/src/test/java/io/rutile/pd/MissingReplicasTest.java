@@ -74,6 +74,30 @@ class MissingReplicasTest {
     assertThat(missing(4)).isEqualTo(NONE);
   }
 
+  @Test
+  void noStoreWaitsForAPausedChecker() {
+    report(voter(1), voter(2));
+    pd.post("/pd/api/v1/checker/replica", "{\"delay\": 3600}");
+    assertThat(missing(3)).as("placement rules are on").isEqualTo(ONE);
+    pd.post("/pd/api/v1/checker/rule", "{\"delay\": 3600}");
+    assertThat(missing(3)).isEqualTo(NONE);
+    pd.post("/pd/api/v1/checker/rule", "{\"delay\": 0}");
+    assertThat(missing(3)).isEqualTo(ONE);
+    pd.post("/pd/api/v1/config", "{\"enable-placement-rules\": \"false\"}");
+    assertThat(missing(3)).isEqualTo(NONE);
+  }
+
+  @Test
+  void aSurplusVoterCountsOnlyIfOneIsOnADestroyedStore() {
+    report(voter(1), voter(2), voter(3), voter(4));
+    assertThat(missing(1)).isEqualTo(NONE);
+    pd.send("DELETE", "/pd/api/v1/store/3?force=true", "");
+    assertThat(missing(1)).isEqualTo(ONE);
+    report(voter(1), voter(2), voter(4));
+    pd.post("/pd/api/v1/config", "{\"max-replicas\": 1}");
+    assertThat(missing(1)).isEqualTo(NONE);
+  }
+
   private static Peer voter(long store) {
     return peer(store, PeerRole.Voter);
   }

@@ -6,6 +6,7 @@ import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreSettings;
+import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.pd.schedule.checker.MissingReplicas;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.rpc.http.HttpException;
@@ -203,7 +204,13 @@ public final class StoreRoutes {
     StoreInfo store = session.cluster().store(id(request));
     Map<String, Object> json = Json.store(store, image);
     if (request.query().containsKey("missing-replicas")) {
-      var missing = MissingReplicas.of(store, image, session.cluster().placement().current());
+      CheckerKind adder =
+          image.config().replication().enablePlacementRules()
+              ? CheckerKind.RULE
+              : CheckerKind.REPLICA;
+      boolean paused = session.cluster().schedule(coordinator -> coordinator.isPaused(adder));
+      var missing =
+          MissingReplicas.of(store, image, session.cluster().placement().current(), paused);
       json.put(
           "missing_replicas",
           Map.of("repairable", missing.repairable(), "without_quorum", missing.withoutQuorum()));

@@ -27,10 +27,15 @@ import java.util.List;
 public record MissingReplicas(int repairable, int withoutQuorum) {
   public static final MissingReplicas NONE = new MissingReplicas(0, 0);
 
-  public static MissingReplicas of(StoreInfo store, ClusterImage image, RuleSet placement) {
+  /**
+   * @param checkerPaused whether the checker that adds missing peers is paused
+   */
+  public static MissingReplicas of(
+      StoreInfo store, ClusterImage image, RuleSet placement, boolean checkerPaused) {
     ScheduleConfig schedule = image.config().schedule();
     if (!store.isUp()
         || store.isLowSpace(schedule.lowSpaceRatio(), image.regions().onStore(store.id()))
+        || checkerPaused
         || !placesReplicas(schedule)) {
       return NONE;
     }
@@ -70,7 +75,7 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
       return false;
     }
     if (intact.stream().anyMatch(voter -> voter.id() == store.id())) {
-      // Until the voter that it replaces is removed, that one still counts toward the quorum.
+      // A surplus here includes a destroyed voter, which counts toward the quorum until removed.
       return voters.size() > wanted;
     }
     for (RuleFit fit : RegionFitter.fit(rules, region, image).ruleFits()) {
