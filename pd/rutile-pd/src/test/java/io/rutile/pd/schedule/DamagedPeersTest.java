@@ -116,6 +116,30 @@ class DamagedPeersTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  void replicasAreKeptWhileARemainingVoterIsLowOnSpace(boolean rules) {
+    start(3, rules);
+    sim.freeBytes = id -> id == 3 ? 1L << 30 : sim.capacityBytes;
+    sim.reportStore(3);
+    assertKept();
+
+    sim.freeBytes = _ -> sim.capacityBytes;
+    sim.runSeconds(120);
+    assertRepaired();
+  }
+
+  @Test
+  void aStoreThatCannotStartLosesItsReplicasEvenIfAnotherIsLowOnSpace() {
+    start(3, true);
+    sim.freeBytes = id -> id == 3 ? 1L << 30 : sim.capacityBytes;
+    sim.reportStore(3);
+    sim.rebuilding.add(2L);
+    damage(2, 1, 2, 3);
+    sim.runSeconds(120);
+    assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() == 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
   void replicasAreKeptWhileTheCheckerIsPaused(boolean rules) {
     start(3, rules);
     CheckerKind checker = rules ? CheckerKind.RULE : CheckerKind.REPLICA;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * own store can take the new one. That needs a sound majority of the region's voters: connected,
  * caught up and not corrupt. A store takes no new peer until all replicas in the corrupt file have
  * left, so these removals begin only when all of them can, and PD {@linkplain #obstacle would add
- * them back}.
+ * them back}. That includes free space on the remaining voters, without which a leader refuses.
  *
  * <p>Used by the cluster loop.
  */
@@ -91,7 +91,7 @@ public final class DamagedPeers {
     return new Removals(operators, firstObstacle);
   }
 
-  /** Why the region would stay short of a peer after the removal; null if it would not. */
+  /** Why the removal or the new peer after it might not come about; null if both would. */
   private @Nullable String obstacle(StoreInfo store, Damaged damaged, boolean checkerPaused) {
     RegionInfo region = damaged.region();
     if (isRebuilding(store) || isSurplus(region, damaged.peer())) {
@@ -113,7 +113,21 @@ public final class DamagedPeers {
     if (unfit != null) {
       return unfit;
     }
+    if (!RegionInfo.isLearner(damaged.peer()) && !leavesQuorumWithSpace(damaged)) {
+      return "too many of the remaining voters are low on space";
+    }
     return isWellPlaced(store, damaged) ? null : "store labels do not allow the peer";
+  }
+
+  /** Stores do not report their reserve, so the low-space ratio stands in for it. */
+  private boolean leavesQuorumWithSpace(Damaged damaged) {
+    double ratio = planning.schedule().lowSpaceRatio();
+    List<Peer> voters = damaged.region().voters();
+    long withSpace =
+        others(voters, damaged.peer()).stream()
+            .filter(store -> !store.isLowSpace(ratio, image.regions().onStore(store.id())))
+            .count();
+    return withSpace > (voters.size() - 1) / 2;
   }
 
   /** Such a store is out of Raft, so its peers serve nothing. It reports no disk. */
