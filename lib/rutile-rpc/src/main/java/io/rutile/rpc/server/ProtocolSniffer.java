@@ -117,17 +117,17 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
     if (event == null) {
       throw new IllegalStateException("received data before protocol negotiation started");
     }
+    Attributes.Builder attributes =
+        InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
+            .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress());
     SSLSession session = session(ctx);
     if (session != null) {
-      Attributes attributes =
-          InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
-              .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session)
-              .build();
+      attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session);
       event =
           InternalProtocolNegotiationEvent.withSecurity(
-              InternalProtocolNegotiationEvent.withAttributes(event, attributes),
-              new InternalChannelz.Security(new InternalChannelz.Tls(session)));
+              event, new InternalChannelz.Security(new InternalChannelz.Tls(session)));
     }
+    event = InternalProtocolNegotiationEvent.withAttributes(event, attributes.build());
     ctx.pipeline()
         .addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
     beforeGrpc.forEach(handler -> ctx.pipeline().addAfter(ctx.name(), null, handler));
