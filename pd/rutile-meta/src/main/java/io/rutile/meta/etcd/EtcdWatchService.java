@@ -1,19 +1,31 @@
 package io.rutile.meta.etcd;
 
+import io.grpc.BindableService;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryBudget.Share;
-import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.etcdserverpb.WatchGrpc;
 import io.rutile.proto.etcdserverpb.WatchRequest;
 import io.rutile.proto.etcdserverpb.WatchResponse;
+import java.util.Objects;
 
 /** The service {@code etcdserverpb.Watch}: one {@link WatchStream} for each call. */
-public final class EtcdWatchService extends WatchGrpc.WatchImplBase {
+public final class EtcdWatchService implements BindableService, WatchGrpc.AsyncService {
+  private static final Context.Key<Object> CONNECTION = Context.key("etcd-watch-connection");
+
   private final EtcdNode node;
   private final Timers timers;
-  private final MemoryQuota watches = new MemoryQuota(Share.PD_WATCHES.bytes());
+  private final WatchQuota quota = new WatchQuota(Share.PD_WATCHES.bytes());
 
   /**
    * @param timers for what is told to watches on which nothing happens
@@ -25,6 +37,24 @@ public final class EtcdWatchService extends WatchGrpc.WatchImplBase {
 
   @Override
   public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> out) {
-    return new WatchStream(node, timers, watches, (ServerCallStreamObserver<WatchResponse>) out);
+    Object connection = Objects.requireNonNull(CONNECTION.get());
+    return new WatchStream(
+        node, timers, quota, connection, (ServerCallStreamObserver<WatchResponse>) out);
+  }
+
+  @Override
+  public ServerServiceDefinition bindService() {
+    return ServerInterceptors.intercept(WatchGrpc.bindService(this), new ConnectionOfCall());
+  }
+
+  /** Identifies a call's connection by the client's address and port. */
+  private static final class ConnectionOfCall implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+      Context context = Context.current().withValue(CONNECTION, address);
+      return Contexts.interceptCall(context, call, headers, next);
+    }
   }
 }

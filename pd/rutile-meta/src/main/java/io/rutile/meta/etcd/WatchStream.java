@@ -6,7 +6,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.error.Async;
-import io.rutile.base.memory.MemoryQuota;
 import io.rutile.meta.KeyRanges;
 import io.rutile.meta.WatchHandle;
 import io.rutile.meta.WatchListener;
@@ -48,7 +47,8 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private final EtcdNode node;
   private final Timers timers;
-  private final MemoryQuota quota;
+  private final WatchQuota quota;
+  private final Object connection;
   private final Map<Long, Watch> watches = new HashMap<>();
   private final ResponseQueue<WatchResponse> queue;
   private long nextId;
@@ -57,11 +57,13 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   WatchStream(
       EtcdNode node,
       Timers timers,
-      MemoryQuota quota,
+      WatchQuota quota,
+      Object connection,
       ServerCallStreamObserver<WatchResponse> out) {
     this.node = node;
     this.timers = timers;
     this.quota = quota;
+    this.connection = connection;
     this.queue = new ResponseQueue<>(out, TOO_SLOW);
     queue.whenClosed(this::end);
   }
@@ -96,17 +98,18 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       refuse("mvcc: watcher range is empty");
       return;
     }
-    if (quota.isUsedUp()) {
+    long bytes = WATCH_BYTES + request.getSerializedSize();
+    if (!quota.tryAcquire(connection, bytes)) {
       refuse("etcdserver: too many watches; cancel some, or increase PD's heap");
       return;
     }
+    Watch watch = new Watch(id, bytes, request);
+    watches.put(id, watch);
     long now = node.store().revision();
     send(response(id, now).setCreated(true));
     if (ended) {
       return;
     }
-    Watch watch = new Watch(id, request);
-    watches.put(id, watch);
     long from = request.getStartRevision() > 0 ? request.getStartRevision() : now + 1;
     watch.handle = node.store().watch(new WatchSpec(key, end, from, request.getPrevKv()), watch);
     if (request.getProgressNotify()) {
@@ -179,10 +182,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     private Timers.@Nullable Timeout progressTimer;
     private boolean quiet = true;
 
-    Watch(long id, WatchCreateRequest request) {
+    Watch(long id, long bytes, WatchCreateRequest request) {
       this.id = id;
-      this.bytes = WATCH_BYTES + request.getSerializedSize();
-      quota.charge(bytes);
+      this.bytes = bytes;
       this.puts = !request.getFiltersList().contains(FilterType.NOPUT);
       this.deletions = !request.getFiltersList().contains(FilterType.NODELETE);
     }
@@ -236,7 +238,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
 
     private void stop() {
-      quota.release(bytes);
+      quota.release(connection, bytes);
       if (handle != null) {
         handle.close();
       }
