@@ -16,11 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param essentialBytes the part of that which running servers depend on: leases, their keys, and
  *     the keys through which TiDB and its tools coordinate
  * @param dataBytes the length of the live keys and values
+ * @param parsedBytes an allowance for the objects that the leader parses from live values, which
+ *     the other figures leave out
  */
-public record Footprint(long totalBytes, long liveBytes, long essentialBytes, long dataBytes) {
-  static final Footprint NONE = new Footprint(0, 0, 0, 0);
+public record Footprint(
+    long totalBytes, long liveBytes, long essentialBytes, long dataBytes, long parsedBytes) {
+  static final Footprint NONE = new Footprint(0, 0, 0, 0, 0);
 
-  public static final Footprint LEASE = new Footprint(256, 256, 256, 0);
+  public static final Footprint LEASE = new Footprint(256, 256, 256, 0, 0);
 
   private static final ByteString TIDB = ByteString.copyFromUtf8("/tidb/");
   private static final ByteString TOPOLOGY = ByteString.copyFromUtf8("/topology/");
@@ -28,13 +31,13 @@ public record Footprint(long totalBytes, long liveBytes, long essentialBytes, lo
   /** Of a key with this newest version, which takes {@code totalBytes} with its history. */
   static Footprint of(@Nullable KeyValue newest, long totalBytes) {
     if (newest == null) {
-      return new Footprint(totalBytes, 0, 0, 0);
+      return new Footprint(totalBytes, 0, 0, 0, 0);
     }
     ByteString key = newest.getKey();
     long live = KeyHistory.KEY_BYTES + KeyHistory.weight(newest);
     boolean essential = newest.getLease() != 0 || key.startsWith(TIDB) || key.startsWith(TOPOLOGY);
-    return new Footprint(
-        totalBytes, live, essential ? live : 0, (long) key.size() + newest.getValue().size());
+    long data = (long) key.size() + newest.getValue().size();
+    return new Footprint(totalBytes, live, essential ? live : 0, data, ParsedCopies.bytes(newest));
   }
 
   /** The most that a transaction adds to the state, whichever of its branches run. */
@@ -60,7 +63,18 @@ public record Footprint(long totalBytes, long liveBytes, long essentialBytes, lo
     Footprint before = of(old, 0);
     long live = Math.max(0, after.liveBytes - before.liveBytes);
     long data = Math.max(0, after.dataBytes - before.dataBytes);
-    return new Footprint(total, live, after.essentialBytes > 0 ? live : 0, data);
+    long parsed = Math.max(0, after.parsedBytes - before.parsedBytes);
+    return new Footprint(total, live, after.essentialBytes > 0 ? live : 0, data, parsed);
+  }
+
+  /** The heap that only a deletion frees. */
+  public long retainedBytes() {
+    return liveBytes + parsedBytes;
+  }
+
+  /** The heap that a compaction can free. */
+  public long historyBytes() {
+    return totalBytes - liveBytes;
   }
 
   public Footprint plus(Footprint other) {
@@ -72,7 +86,8 @@ public record Footprint(long totalBytes, long liveBytes, long essentialBytes, lo
         totalBytes + times * other.totalBytes,
         liveBytes + times * other.liveBytes,
         essentialBytes + times * other.essentialBytes,
-        dataBytes + times * other.dataBytes);
+        dataBytes + times * other.dataBytes,
+        parsedBytes + times * other.parsedBytes);
   }
 
   Footprint minus(Footprint other) {

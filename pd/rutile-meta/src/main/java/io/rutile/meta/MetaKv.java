@@ -23,28 +23,58 @@ import org.jspecify.annotations.Nullable;
 /**
  * The blocking face of {@link MetaStore} for PD's own parts, with text keys. Every method may wait
  * for a commit: callers are virtual threads, never the store's or the cluster loop's.
+ *
+ * <p>Writes count as PD's own bookkeeping, which the {@link SpaceQuota} never refuses. Data that a
+ * client supplies must be written through {@link #limited} or {@link #limitedAbove}.
  */
 public final class MetaKv {
   /** How long a commit may take before its outcome counts as unknown. */
   private static final long COMMIT_TIMEOUT_MILLIS = 8_000;
 
+  /** For {@link #limitedAbove}: room for any ordinary document that has a fixed key. */
+  public static final long DOCUMENT_BYTES = 64 << 10;
+
   private final MetaStore store;
+  private final @Nullable SpaceQuota quota;
+
+  /** The size of the largest request that the quota cannot refuse. */
+  private final long exemptBytes;
 
   /** The only term in which this one writes, 0 for any. */
   private final long term;
 
+  /** Without a quota. */
   public MetaKv(MetaStore store) {
-    this(store, 0);
+    this(store, null, Long.MAX_VALUE, 0);
   }
 
-  private MetaKv(MetaStore store, long term) {
+  public MetaKv(MetaStore store, SpaceQuota quota) {
+    this(store, quota, Long.MAX_VALUE, 0);
+  }
+
+  private MetaKv(MetaStore store, @Nullable SpaceQuota quota, long exemptBytes, long term) {
     this.store = store;
+    this.quota = quota;
+    this.exemptBytes = exemptBytes;
     this.term = term;
   }
 
   /** The same store for one leadership: its writes are refused outside of that term. */
   public MetaKv inTerm(long leaderTerm) {
-    return new MetaKv(store, leaderTerm);
+    return new MetaKv(store, quota, exemptBytes, leaderTerm);
+  }
+
+  /** The same store for a client's data: writes that add to it are refused when it is full. */
+  public MetaKv limited() {
+    return limitedAbove(0);
+  }
+
+  /**
+   * As {@link #limited}, but only for requests over {@code requestBytes}. For the few records that
+   * a full cluster must still be able to write, and that a client could inflate.
+   */
+  public MetaKv limitedAbove(long requestBytes) {
+    return new MetaKv(store, quota, requestBytes, term);
   }
 
   public MetaStore store() {
@@ -98,6 +128,14 @@ public final class MetaKv {
         .getKvsList();
   }
 
+  /** The number of keys that start with {@code prefix}. */
+  public long count(String prefix) {
+    ByteString start = key(prefix);
+    RangeRequest.Builder range =
+        RangeRequest.newBuilder().setKey(start).setRangeEnd(KeyRanges.prefixEnd(start));
+    return store.range(range.setCountOnly(true).build()).getCount();
+  }
+
   public void put(String path, byte[] value) {
     commit(TxnRequest.newBuilder().addSuccess(putOp(path, value)).build());
   }
@@ -133,7 +171,11 @@ public final class MetaKv {
 
   /** Runs the transaction. */
   public TxnResponse run(TxnRequest request) {
-    return await(store.txn(request, term));
+    if (quota == null) {
+      return await(store.txn(request, term));
+    }
+    boolean exempt = request.getSerializedSize() <= exemptBytes;
+    return await(exempt ? quota.exemptTxn(request, term) : quota.txn(request, term));
   }
 
   public static RequestOp putOp(String path, byte[] value) {

@@ -13,6 +13,10 @@ public final class MetaStoreException extends RutileException {
     UNKNOWN_OUTCOME("PD:etcd:ErrEtcdTimeout", ErrorCategory.RETRY_LATER),
     /** Another membership change or a leader transfer is in progress: nothing was written. */
     BUSY("PD:member:ErrEtcdMember", ErrorCategory.RETRY_LATER),
+    /** Too many writes are waiting to commit: nothing was written. */
+    TOO_MANY_REQUESTS("PD:etcd:ErrEtcdTooManyRequests", ErrorCategory.RETRY_LATER),
+    /** The write would exceed the {@link SpaceQuota}: nothing was written. */
+    NO_SPACE("PD:etcd:ErrEtcdNoSpace", ErrorCategory.CALLER),
     COMPACTED("PD:etcd:ErrEtcdCompacted", ErrorCategory.CALLER),
     FUTURE_REVISION("PD:etcd:ErrEtcdFutureRev", ErrorCategory.CALLER),
     LEASE_NOT_FOUND("PD:etcd:ErrEtcdLeaseNotFound", ErrorCategory.CALLER),

@@ -121,7 +121,7 @@ public final class RaftMetaStore implements MetaStore {
   public Footprint growth(TxnRequest request) {
     Footprint puts = Footprint.growth(loop.machine().state(), request);
     long rest = Math.max(0, request.getSerializedSize() - puts.totalBytes());
-    return puts.plus(new Footprint(rest, 0, 0, 0));
+    return puts.plus(new Footprint(rest, 0, 0, 0, 0));
   }
 
   /** The growth of the transactions that are waiting to be applied. */

@@ -13,6 +13,7 @@ import io.rutile.base.thread.Fatal;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.RaftMetaStore;
+import io.rutile.meta.SpaceQuota;
 import io.rutile.meta.etcd.EtcdAuthService;
 import io.rutile.meta.etcd.EtcdClusterService;
 import io.rutile.meta.etcd.EtcdKvService;
@@ -22,7 +23,6 @@ import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
 import io.rutile.meta.etcd.LeaderCalls;
 import io.rutile.meta.etcd.PeerMemberList;
-import io.rutile.meta.etcd.SpaceQuota;
 import io.rutile.meta.peer.MemberChannels;
 import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.access.AccessException;
@@ -186,9 +186,9 @@ public final class PdServer implements AutoCloseable {
       this.check = IdentityCheck.ofMember(member.identity()::clusterId, memberId);
       this.store = opened(member.store());
       EtcdLayout.markAsMember(config.dataDir());
-      this.meta = new MetaKv(store);
-      loadAccessPolicy();
       SpaceQuota quota = new SpaceQuota(store, config.quotaBytes(), Share.PD_METADATA.bytes());
+      this.meta = new MetaKv(store, quota);
+      loadAccessPolicy();
       EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), quota);
       peerServer.addService(new PeerService(store, member.identity()));
       peerServer.addService(new PeerMemberList(new EtcdClusterService(etcd, clock)));
@@ -321,7 +321,7 @@ public final class PdServer implements AutoCloseable {
 
   private OnePortServer listen(
       HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
-    Gate gate = new Gate(cycle, etcd);
+    Gate gate = new Gate(cycle);
     MemoryQuota inFlight = new MemoryQuota(Share.REQUESTS.bytes());
     return OnePortServer.builder()
         .address(address.host(), Math.max(0, address.port()))

@@ -15,7 +15,6 @@ import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.ResponseOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 
 /** The service {@code etcdserverpb.KV}. Calls wait, each on a virtual thread. */
@@ -91,13 +90,7 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
   }
 
   private TxnResponse commit(TxnRequest request) {
-    return MetaKv.await(admit(request));
-  }
-
-  /** Synchronized, so that each check counts all the writes admitted before it. */
-  private synchronized CompletionStage<TxnResponse> admit(TxnRequest request) {
-    node.requireRoom(request);
-    return node.store().txn(request);
+    return MetaKv.await(node.quota().txn(request, 0));
   }
 
   @Override

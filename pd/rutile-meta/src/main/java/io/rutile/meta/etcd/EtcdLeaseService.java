@@ -2,7 +2,6 @@ package io.rutile.meta.etcd;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.rutile.meta.Footprint;
 import io.rutile.meta.LeaseView;
 import io.rutile.meta.MetaKv;
 import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
@@ -51,13 +50,12 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
                 .withDescription("etcdserver: too large lease TTL")
                 .asRuntimeException();
           }
-          node.quota().admit(Footprint.LEASE);
           LeaseGrantRequest complete =
               request.toBuilder()
                   .setID(request.getID() == 0 ? freshId() : request.getID())
                   .setTTL(Math.max(request.getTTL(), TTL_SECONDS_MIN))
                   .build();
-          LeaseGrantResponse granted = MetaKv.await(node.store().grantLease(complete));
+          LeaseGrantResponse granted = MetaKv.await(node.quota().grantLease(complete));
           return granted.toBuilder().setHeader(node.header(granted.getHeader())).build();
         });
   }

@@ -6,8 +6,8 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.RaftMetaStore;
+import io.rutile.meta.SpaceQuota;
 import io.rutile.proto.etcdserverpb.ResponseHeader;
-import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.rpc.server.UnaryReply;
 import java.util.concurrent.CompletionException;
@@ -32,11 +32,6 @@ public final class EtcdNode {
     this.memberId = memberId;
     this.groupId = groupId;
     this.quota = quota;
-  }
-
-  /** Makes room for a client's write, or refuses it. */
-  public void requireRoom(TxnRequest write) {
-    quota.admit(store.growth(write));
   }
 
   public SpaceQuota quota() {
@@ -112,6 +107,7 @@ public final class EtcdNode {
             switch (refused.kind()) {
               case NOT_LEADER, UNKNOWN_OUTCOME, BUSY, CLOSED -> Status.Code.UNAVAILABLE;
               case COMPACTED, FUTURE_REVISION -> Status.Code.OUT_OF_RANGE;
+              case TOO_MANY_REQUESTS, NO_SPACE -> Status.Code.RESOURCE_EXHAUSTED;
               case LEASE_NOT_FOUND -> Status.Code.NOT_FOUND;
               case LEASE_EXISTS, MEMBER -> Status.Code.FAILED_PRECONDITION;
               case INVALID, KEY_NOT_FOUND -> Status.Code.INVALID_ARGUMENT;

@@ -48,6 +48,9 @@ public final class Cluster implements AutoCloseable {
   /** How often a store's heartbeat time is made durable. */
   private static final long PERSIST_NANOS = 300_000_000_000L;
 
+  /** A store record beyond this size holds more labels than a full PD has to accept. */
+  private static final long STORE_RECORD_BYTES = 8 << 10;
+
   private final Clock clock;
   private final MetaKv meta;
   private final MetaPaths paths;
@@ -88,7 +91,7 @@ public final class Cluster implements AutoCloseable {
     this.labeler = labeler;
     this.schedulers = new SchedulerTable(meta, paths, this::onLoop);
     this.schedulers.initial().forEach(scheduling::install);
-    this.stores = new StoreRegistry(clock, meta, paths, loop);
+    this.stores = new StoreRegistry(clock, meta.limitedAbove(STORE_RECORD_BYTES), paths, loop);
     this.seeds = new SeedRegions(meta, paths);
     this.minResolvedTs = new MinResolvedTs(meta, paths.minResolvedTs());
     this.hotRecorder = new HotRecorder(clock, this, hotHistory);

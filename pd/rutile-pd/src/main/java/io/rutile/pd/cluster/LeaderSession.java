@@ -135,7 +135,7 @@ public final class LeaderSession implements AutoCloseable {
       }
     }
     if (!missing.isEmpty()) {
-      running.labeler().change(missing, List.of());
+      running.labeler().putOwn(missing);
     }
   }
 
@@ -152,7 +152,7 @@ public final class LeaderSession implements AutoCloseable {
   public KeyspaceMeta createKeyspace(String name, Map<String, String> items) {
     Cluster running = cluster();
     KeyspaceMeta created = keyspaces.create(name, items);
-    running.labeler().change(List.of(KeyspaceBoundaries.rule(created.getId())), List.of());
+    running.labeler().putOwn(List.of(KeyspaceBoundaries.rule(created.getId())));
     return created;
   }
 

@@ -141,7 +141,7 @@ public final class ConfigStore {
       ConfigItems.resolve(changes).keySet().forEach(temporary::checkFree);
       PdConfig changed = current.with(changes);
       guard.accept(current, changed);
-      meta.put(paths.config(), stored(changed));
+      meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.config(), stored(changed));
       current = changed;
       listener.accept(inForce());
     } finally {
@@ -196,7 +196,7 @@ public final class ConfigStore {
 
   private void setTemporary(TemporaryConfig changed) {
     changed.over(current);
-    meta.put(paths.temporaryConfig(), changed.toJson());
+    meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.temporaryConfig(), changed.toJson());
     temporary = changed;
     listener.accept(inForce());
   }

@@ -37,6 +37,11 @@ public final class GcStates {
   /** The older name under which backup holds the whole cluster. */
   private static final String NATIVE_BR = "native_br";
 
+  /** BR and TiCDC need barriers even when PD is full: it accepts this many, of this size. */
+  private static final int EXEMPT_BARRIERS_MAX = 2048;
+
+  private static final int EXEMPT_BARRIER_BYTES = 1024;
+
   private static final JsonMapper JSON = JsonMapper.shared();
 
   private final Clock clock;
@@ -161,8 +166,7 @@ public final class GcStates {
         GcBarrier other = present.getOrDefault(barrier.id(), barrier);
         long ts = Long.compareUnsigned(other.ts(), barrier.ts()) < 0 ? other.ts() : barrier.ts();
         long expiry = Math.max(barrier.expiresAtSeconds(), other.expiresAtSeconds());
-        meta.put(
-            to.barrierPrefix(paths) + barrier.id(), text(new GcBarrier(barrier.id(), ts, expiry)));
+        saveBarrier(to.barrierPrefix(paths), new GcBarrier(barrier.id(), ts, expiry));
       }
     }
   }
@@ -480,8 +484,17 @@ public final class GcStates {
     long now = nowSeconds();
     long end = ttlSeconds > Long.MAX_VALUE - now ? Long.MAX_VALUE : now + ttlSeconds;
     GcBarrier barrier = new GcBarrier(id, ts, end);
-    meta.put(prefix + id, text(barrier));
+    saveBarrier(prefix, barrier);
     return barrier;
+  }
+
+  private void saveBarrier(String prefix, GcBarrier barrier) {
+    String path = prefix + barrier.id();
+    boolean needed =
+        meta.pair(path) != null
+            || meta.count(paths.gcPrefix()) + meta.count(paths.keyspaceBarrierPrefix())
+                < EXEMPT_BARRIERS_MAX;
+    meta.limitedAbove(needed ? EXEMPT_BARRIER_BYTES : 0).put(path, text(barrier));
   }
 
   /** Removes a hold; what it was, null when there was none. */

@@ -54,7 +54,7 @@ public final class Keyspaces {
   /** Makes sure that the default keyspace exists. */
   public void bootstrap() {
     if (byId(0) == null) {
-      save(newMeta(0, DEFAULT_NAME, Map.of()), true);
+      save(meta, newMeta(0, DEFAULT_NAME, Map.of()), true);
     }
   }
 
@@ -70,7 +70,7 @@ public final class Keyspaces {
         .build();
   }
 
-  private void save(KeyspaceMeta keyspace, boolean fresh) {
+  private void save(MetaKv target, KeyspaceMeta keyspace, boolean fresh) {
     String metaPath = metaPath(keyspace.getId());
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     if (fresh) {
@@ -80,7 +80,7 @@ public final class Keyspaces {
           .addSuccess(MetaKv.putOp(idPath, MetaKv.number(keyspace.getId())));
     }
     txn.addSuccess(MetaKv.putOp(metaPath, keyspace.toByteArray()));
-    if (!meta.commit(txn.build())) {
+    if (!target.commit(txn.build())) {
       throw new ClusterException(
           ErrorType.DUPLICATED_ENTRY, "keyspace already exists: " + keyspace.getName());
     }
@@ -111,7 +111,7 @@ public final class Keyspaces {
       }
       meta.put(paths.keyspaceAllocId(), MetaKv.number(id));
       KeyspaceMeta created = newMeta((int) id, name, config);
-      save(created, true);
+      save(meta.limited(), created, true);
       return created;
     } finally {
       lock.unlock();
@@ -138,14 +138,14 @@ public final class Keyspaces {
       KeyspaceMeta known = byId(lost.getId());
       if (known == null && byName(lost.getName()) == null) {
         skipTo(lost.getId());
-        save(lost, true);
+        save(meta, lost, true);
       } else if (known == null || !known.getName().equals(lost.getName())) {
         LOG.atError()
             .addKeyValue("keyspace", lost.getName())
             .addKeyValue("keyspace_id", lost.getId())
             .log("failed to restore a keyspace: a newer one has taken its name or its ID and data");
       } else if (lost.getStateChangedAt() > known.getStateChangedAt()) {
-        save(lost, false);
+        save(meta, lost, false);
       }
     } finally {
       lock.unlock();
@@ -218,7 +218,7 @@ public final class Keyspaces {
       }
       KeyspaceMeta changed =
           now.toBuilder().setState(state).setStateChangedAt(clock.wallMillis() / 1000).build();
-      save(changed, false);
+      save(meta, changed, false);
       return changed;
     } finally {
       lock.unlock();
@@ -257,7 +257,7 @@ public final class Keyspaces {
       if (hasOwnGc(changed.build()) != hasOwnGc(before)) {
         beforeGcSwitch.accept(before);
       }
-      save(changed.build(), false);
+      save(meta.limited(), changed.build(), false);
       return changed.build();
     } finally {
       lock.unlock();

@@ -62,7 +62,8 @@ public final class ControllerSettings {
       }
     });
     settings.put(PRICES, prices);
-    meta.put(KEY, JsonMapper.shared().writeValueAsBytes(settings));
+    meta.limitedAbove(MetaKv.DOCUMENT_BYTES)
+        .put(KEY, JsonMapper.shared().writeValueAsBytes(settings));
   }
 
   private static double price(String name, Object value) {

@@ -199,7 +199,7 @@ public final class SchedulerTable {
           }
         }
       });
-      learnt.forEach(this::save);
+      learnt.forEach((name, next) -> save(meta, name, next));
     } finally {
       lock.unlock();
     }
@@ -230,9 +230,15 @@ public final class SchedulerTable {
     }
   }
 
+  /** Only range schedulers are unlimited in number, so a full PD can still evict leaders. */
   private void save(String name, Map<String, Object> wanted) {
+    boolean perRange = name.startsWith(ScatterRangeScheduler.name(""));
+    save(perRange ? meta.limited() : meta.limitedAbove(MetaKv.DOCUMENT_BYTES), name, wanted);
+  }
+
+  private void save(MetaKv target, String name, Map<String, Object> wanted) {
     Scheduler scheduler = SchedulerFactory.create(name, wanted);
-    meta.put(paths.schedulerPrefix() + name, JSON.writeValueAsBytes(wanted));
+    target.put(paths.schedulerPrefix() + name, JSON.writeValueAsBytes(wanted));
     settings.put(name, wanted);
     onLoop.accept(coordinator -> coordinator.install(scheduler));
   }

@@ -5,7 +5,6 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.error.RutileException;
 import io.rutile.meta.MetaStoreException;
-import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.gc.GcException;
@@ -13,7 +12,6 @@ import io.rutile.pd.member.LeaderCycle;
 import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.pd.tso.TsoException;
 import io.rutile.pd.tso.TsoMetrics;
-import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.pdpb.Error;
 import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.proto.pdpb.RequestHeader;
@@ -35,16 +33,9 @@ public final class Gate {
   private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
 
   private final LeaderCycle cycle;
-  private final EtcdNode etcd;
 
-  public Gate(LeaderCycle cycle, EtcdNode etcd) {
+  public Gate(LeaderCycle cycle) {
     this.cycle = cycle;
-    this.etcd = etcd;
-  }
-
-  /** Refuses a client's own data once the replicated store has reached its quota. */
-  void requireRoom(TxnRequest write) {
-    etcd.requireRoom(write);
   }
 
   /**
@@ -202,6 +193,8 @@ public final class Gate {
           Status.UNAVAILABLE.withDescription(message(failure)).asRuntimeException();
       case COMPACTED, FUTURE_REVISION ->
           Status.OUT_OF_RANGE.withDescription(message(failure)).asRuntimeException();
+      case TOO_MANY_REQUESTS, NO_SPACE ->
+          Status.RESOURCE_EXHAUSTED.withDescription(failure.getMessage()).asRuntimeException();
       case LEASE_NOT_FOUND ->
           Status.NOT_FOUND.withDescription(message(failure)).asRuntimeException();
       case LEASE_EXISTS, MEMBER ->

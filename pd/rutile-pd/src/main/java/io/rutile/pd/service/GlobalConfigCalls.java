@@ -63,9 +63,7 @@ final class GlobalConfigCalls {
       txn.addSuccess(
           item.getKind() == EventType.DELETE ? MetaKv.deleteOp(path) : MetaKv.putOp(path, value));
     }
-    TxnRequest write = txn.build();
-    gate.requireRoom(write);
-    session.meta().commit(write);
+    session.meta().limited().commit(txn.build());
     return StoreGlobalConfigResponse.getDefaultInstance();
   }
 

@@ -158,9 +158,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
   }
 
   private TxnResponse commit(LeaderSession session, RequestOp.Builder op) {
-    TxnRequest write = TxnRequest.newBuilder().addSuccess(op).build();
-    gate.requireRoom(write);
-    return session.meta().run(write);
+    return session.meta().limited().run(TxnRequest.newBuilder().addSuccess(op).build());
   }
 
   /** Streams changes until the client goes away. */

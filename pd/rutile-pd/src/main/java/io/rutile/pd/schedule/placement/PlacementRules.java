@@ -59,7 +59,7 @@ public final class PlacementRules {
     if (current.rules().isEmpty()) {
       Draft draft = new Draft();
       draft.put(PlacementRule.ofConfig(config));
-      draft.commit();
+      draft.commit(meta);
     }
   }
 
@@ -159,10 +159,10 @@ public final class PlacementRules {
       return ids;
     }
 
-    private void commit() {
+    private void commit(MetaKv target) {
       RuleSet changed = RuleSet.of(rules.values(), groups);
       if (writes.getSuccessCount() > 0) {
-        meta.commit(writes.build());
+        target.commit(writes.build());
       }
       current = changed;
     }
@@ -216,7 +216,7 @@ public final class PlacementRules {
     try {
       Draft draft = new Draft();
       change.apply(draft);
-      draft.commit();
+      draft.commit(meta.limited());
     } finally {
       lock.unlock();
     }

@@ -51,6 +51,15 @@ public final class RegionLabeler {
 
   /** Puts some rules and removes others, all or nothing. */
   public void change(Collection<RegionLabelRule> put, Collection<String> delete) {
+    change(meta.limited(), put, delete);
+  }
+
+  /** Puts rules that PD itself needs, even when its space is full. */
+  public void putOwn(Collection<RegionLabelRule> put) {
+    change(meta, put, List.of());
+  }
+
+  private void change(MetaKv target, Collection<RegionLabelRule> put, Collection<String> delete) {
     lock.lock();
     try {
       Map<String, RegionLabelRule> rules = new LinkedHashMap<>();
@@ -69,7 +78,7 @@ public final class RegionLabeler {
                 JSON.writeValueAsBytes(RuleJson.label(rule))));
       }
       if (writes.getSuccessCount() > 0) {
-        meta.commit(writes.build());
+        target.commit(writes.build());
       }
       current = new RegionLabels(rules.values());
     } finally {
@@ -86,11 +95,9 @@ public final class RegionLabeler {
         List<RegionLabelRule.Label> left =
             rule.labels().stream().filter(label -> label.expiresMillis() > now).toList();
         if (left.isEmpty()) {
-          change(List.of(), List.of(rule.id()));
+          change(meta, List.of(), List.of(rule.id()));
         } else if (left.size() < rule.labels().size()) {
-          change(
-              List.of(new RegionLabelRule(rule.id(), rule.index(), left, rule.ranges())),
-              List.of());
+          putOwn(List.of(new RegionLabelRule(rule.id(), rule.index(), left, rule.ranges())));
         }
       }
     } finally {

@@ -1,29 +1,28 @@
-package io.rutile.meta.etcd;
+package io.rutile.meta;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.StatusRuntimeException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.memory.MemoryRaftLog;
-import io.rutile.meta.Footprint;
-import io.rutile.meta.Founding;
-import io.rutile.meta.MetaKv;
-import io.rutile.meta.MetaStoreOptions;
-import io.rutile.meta.PeerTransport;
-import io.rutile.meta.RaftMetaStore;
+import io.rutile.pd.meta.MetaPaths;
 import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
 import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.rpc.access.AccessPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Phaser;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -77,7 +76,7 @@ class SpaceQuotaTest {
       try {
         write(put(key, size));
         sizes.put(key, size);
-      } catch (StatusRuntimeException e) {
+      } catch (MetaStoreException e) {
         assertThat(e).hasMessageContaining(FULL);
         assertThat(size).isGreaterThan(sizes.getOrDefault(key, -1));
         assertThat(store.footprint().liveBytes()).isGreaterThan(HEAP_LIMIT - 2_500);
@@ -112,8 +111,7 @@ class SpaceQuotaTest {
     write(put("/app/0", 4_000));
     write(put("/tidb/ddl/global_schema_version", 2));
     write(put("/tidb/ddl/global_schema_version", 3));
-    quota.admit(Footprint.LEASE);
-    MetaKv.await(store.grantLease(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build()));
+    MetaKv.await(quota.grantLease(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build()));
     RequestOp.Builder election = put("/app/leader", 10).toBuilder();
     election.getRequestPutBuilder().setLease(7);
     write(election.build());
@@ -141,9 +139,62 @@ class SpaceQuotaTest {
         .hasMessageContaining(FULL);
   }
 
+  @Test
+  void bookkeepingCompactsHistoryAndIsNeverRefused() {
+    MetaKv meta = new MetaKv(store, quota);
+    for (int i = 0; i < 40; i++) {
+      meta.put("/pd/1/timestamp", new byte[4_000]);
+    }
+    assertThat(store.footprint().totalBytes()).isLessThan(HEAP_LIMIT + 5_000);
+
+    meta.put("/pd/1/large", new byte[(int) HEAP_LIMIT]);
+    meta.limitedAbove(100).put("/pd/1/small", "1");
+    assertThatThrownBy(() -> meta.limitedAbove(100).put("/pd/1/small", new byte[100]))
+        .hasMessageContaining(FULL);
+    assertThatThrownBy(() -> meta.limited().put("/app/a", "1")).hasMessageContaining(FULL);
+  }
+
+  @Test
+  void concurrentWritersDoNotOvershoot() {
+    MetaKv meta = new MetaKv(store, quota).limited();
+    List<Future<?>> puts = new ArrayList<>();
+    Phaser start = new Phaser(16);
+    try (var writers = Executors.newFixedThreadPool(16)) {
+      for (int i = 0; i < 16; i++) {
+        String key = "/app/" + i;
+        puts.add(
+            writers.submit(() -> {
+              start.arriveAndAwaitAdvance();
+              meta.put(key, new byte[40_000]);
+            }));
+      }
+    }
+    assertThat(puts).filteredOn(put -> put.state() == Future.State.SUCCESS).hasSize(1);
+  }
+
+  @Test
+  void parsedCopiesCountUntilTheirKeyIsDeleted() {
+    MetaPaths paths = new MetaPaths(Long.MIN_VALUE);
+    for (String key :
+        List.of(
+            paths.regionLabelPrefix() + "a",
+            paths.rule("g", "a"),
+            paths.ruleGroup("g"),
+            paths.schedulerPrefix() + "a",
+            paths.config(),
+            paths.temporaryConfig(),
+            paths.store(1),
+            AccessPolicy.KEY)) {
+      write(put(key, 5_000));
+      assertThat(quota.usedBytes()).as(key).isGreaterThan(40_000);
+      assertThatThrownBy(() -> write(put(key, 10_000))).hasMessageContaining(FULL);
+      write(MetaKv.deleteOp(key));
+      assertThat(quota.usedBytes()).isZero();
+    }
+  }
+
   private void write(RequestOp operation) {
-    quota.admit(store.growth(txn(operation)));
-    MetaKv.await(store.txn(txn(operation)));
+    MetaKv.await(quota.txn(txn(operation), 0));
   }
 
   private static RequestOp put(String key, int valueBytes) {

@@ -1,0 +1,37 @@
+package io.rutile.meta;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.mvccpb.KeyValue;
+import java.util.regex.Pattern;
+
+/**
+ * Estimates the heap that the leader needs to keep a stored value in parsed form. Every member
+ * counts it, since any of them may come to lead.
+ */
+final class ParsedCopies {
+  /** A list of short labels takes about six times its JSON; long strings take much less. */
+  private static final int BYTES_PER_STORED_BYTE = 7;
+
+  private static final ByteString PD = ByteString.copyFromUtf8("/pd/");
+  private static final ByteString ACCESS_POLICY = ByteString.copyFromUtf8("/rutile/access/policy");
+
+  private static final Pattern PARSED =
+      Pattern.compile(
+          "/pd/\\d+/(config|raft/s/|region_label/|rule_group/|rules/|scheduler_config/)");
+
+  private static final int PREFIX_BYTES_MAX = 64;
+
+  private ParsedCopies() {}
+
+  static long bytes(KeyValue pair) {
+    return isParsed(pair.getKey()) ? (long) BYTES_PER_STORED_BYTE * pair.getValue().size() : 0;
+  }
+
+  private static boolean isParsed(ByteString key) {
+    if (!key.startsWith(PD)) {
+      return key.equals(ACCESS_POLICY);
+    }
+    String prefix = key.substring(0, Math.min(key.size(), PREFIX_BYTES_MAX)).toStringUtf8();
+    return PARSED.matcher(prefix).lookingAt();
+  }
+}

@@ -1,0 +1,141 @@
+package io.rutile.meta;
+
+import io.rutile.base.memory.MemoryBudget.Share;
+import io.rutile.meta.MetaStoreException.Kind;
+import io.rutile.proto.etcdserverpb.CompactionRequest;
+import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
+import io.rutile.proto.etcdserverpb.LeaseGrantResponse;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.etcdserverpb.TxnResponse;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps what clients write within the heap, and refuses as little as it can. Every write passes
+ * through here, but PD's own bookkeeping is never refused.
+ *
+ * <p>History never causes a refusal: when it fills the space, its older half is compacted early.
+ * When live data fills the space, only writes that add to it are refused. Two small reserves keep a
+ * full cluster running: one for history, and one for {@linkplain Footprint essential} data.
+ *
+ * <p>Safe for use by any thread that may block.
+ */
+public final class SpaceQuota {
+  private static final Logger LOG = LoggerFactory.getLogger(SpaceQuota.class);
+
+  /** A write is copied several times on its way through the log. */
+  private static final long PENDING_BYTES_MAX = Share.REQUESTS.bytes() / 8;
+
+  private final RaftMetaStore store;
+  private final long dataLimit;
+  private final long heapLimit;
+  private final long reserve;
+
+  /** Held from a check to its proposal, so that each check counts the writes admitted before it. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  /**
+   * @param quotaBytes limits the length of the live keys and values; 0 for no limit of its own
+   * @param heapLimit limits the heap that they take, with their history
+   */
+  public SpaceQuota(RaftMetaStore store, long quotaBytes, long heapLimit) {
+    this.store = store;
+    this.dataLimit = quotaBytes == 0 ? heapLimit : Math.min(quotaBytes, heapLimit);
+    this.heapLimit = heapLimit;
+    this.reserve = heapLimit / 32;
+  }
+
+  public long limitBytes() {
+    return dataLimit;
+  }
+
+  /** Reaches {@link #limitBytes} when the live data reaches either limit. */
+  public long usedBytes() {
+    Footprint stored = store.footprint();
+    double heapShare = 1.0 * stored.retainedBytes() / heapLimit;
+    return Math.max(stored.dataBytes(), (long) (heapShare * dataLimit));
+  }
+
+  /**
+   * Makes room for a client's write and proposes it.
+   *
+   * @param term see {@link MetaStore#txn(TxnRequest, long)}; 0 for any
+   * @throws MetaStoreException when there is no room
+   */
+  public CompletionStage<TxnResponse> txn(TxnRequest request, long term) {
+    return admit(() -> store.growth(request), () -> store.txn(request, term));
+  }
+
+  /**
+   * @throws MetaStoreException when there is no room for another lease
+   */
+  public CompletionStage<LeaseGrantResponse> grantLease(LeaseGrantRequest request) {
+    return admit(() -> Footprint.LEASE, () -> store.grantLease(request));
+  }
+
+  /** Proposes a write that is never refused, and does not queue behind clients for the lock. */
+  CompletionStage<TxnResponse> exemptTxn(TxnRequest request, long term) {
+    if (hasTooMuchHistory() && lock.tryLock()) {
+      try {
+        trimHistory();
+      } finally {
+        lock.unlock();
+      }
+    }
+    return store.txn(request, term);
+  }
+
+  private <T> T admit(Supplier<Footprint> growth, Supplier<T> propose) {
+    lock.lock();
+    try {
+      trimHistory();
+      Footprint pending = store.pending();
+      if (pending.totalBytes() > PENDING_BYTES_MAX) {
+        throw new MetaStoreException(Kind.TOO_MANY_REQUESTS, "etcdserver: too many requests");
+      }
+      Footprint write = growth.get();
+      if (!fits(write, store.footprint().plus(pending).plus(write))) {
+        throw new MetaStoreException(Kind.NO_SPACE, "etcdserver: mvcc: database space exceeded");
+      }
+      return propose.get();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private boolean fits(Footprint write, Footprint after) {
+    // A small request can rewrite large values, and the old ones stay until it has been applied.
+    if (write.totalBytes() > PENDING_BYTES_MAX
+        && after.retainedBytes() - write.liveBytes() + write.totalBytes() > heapLimit) {
+      return false;
+    }
+    return write.liveBytes() == 0
+        || (after.retainedBytes() <= heapLimit && after.dataBytes() <= dataLimit)
+        || (write.liveBytes() == write.essentialBytes() && after.essentialBytes() <= reserve);
+  }
+
+  private boolean hasTooMuchHistory() {
+    Footprint stored = store.footprint();
+    return stored.historyBytes() > Math.max(heapLimit - stored.retainedBytes(), reserve);
+  }
+
+  private void trimHistory() {
+    while (hasTooMuchHistory() && store.compactRevision() < store.revision()) {
+      compact(Math.ceilDiv(store.compactRevision() + store.revision(), 2));
+    }
+  }
+
+  private void compact(long revision) {
+    try {
+      MetaKv.await(store.compact(CompactionRequest.newBuilder().setRevision(revision).build()));
+      LOG.atInfo().addKeyValue("revision", revision).log("compacted history early to free memory");
+    } catch (MetaStoreException e) {
+      if (e.kind() != Kind.COMPACTED) { // another compaction was faster
+        throw e;
+      }
+    }
+  }
+}

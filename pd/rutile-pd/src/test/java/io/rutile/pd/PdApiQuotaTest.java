@@ -1,0 +1,155 @@
+package io.rutile.pd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.ManagedChannel;
+import io.rutile.base.memory.MemoryBudget.Share;
+import io.rutile.meta.MetaKv;
+import io.rutile.pd.config.PdFile;
+import io.rutile.proto.etcdserverpb.WatchGrpc;
+import io.rutile.proto.etcdserverpb.WatchRequest;
+import io.rutile.proto.pdpb.BootstrapRequest;
+import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.pdpb.RequestHeader;
+import io.rutile.proto.pdpb.UpdateServiceGCSafePointRequest;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The quotas as clients of PD's own API, its metrics and its watches meet them. */
+class PdApiQuotaTest {
+  private static final String FULL = "database space exceeded";
+  private static final String LABEL = "/pd/api/v1/config/region-label/rule";
+  private static final String LARGE = "x".repeat(100_000);
+
+  private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private PdServer pd;
+  private PDGrpc.PDBlockingStub stub;
+  private RequestHeader header;
+
+  @BeforeEach
+  void start(@TempDir Path directory) {
+    Map<String, String> items =
+        Map.of(
+            "name", "pd",
+            "data-dir", directory.toString(),
+            "client-urls", "http://127.0.0.1:0",
+            "peer-urls", "http://127.0.0.1:0",
+            "quota-backend-bytes", "1MB");
+    pd = PdServer.start(PdServerConfig.of(PdFile.load(null, items, "host")));
+    stub = PDGrpc.newBlockingStub(channels.channel(pd.clientUrl()));
+    header = RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
+    BootstrapRequest.Builder bootstrap = BootstrapRequest.newBuilder().setHeader(header);
+    bootstrap.getStoreBuilder().setId(1).setAddress("mock://1").setVersion("8.5.0");
+    bootstrap.getRegionBuilder().setId(2).addPeersBuilder().setId(3).setStoreId(1);
+    assertThat(stub.bootstrap(bootstrap.build()).getHeader().hasError()).isFalse();
+  }
+
+  @AfterEach
+  void stop() {
+    http.close();
+    channels.close();
+    pd.close();
+  }
+
+  @Test
+  void aFullPdRefusesGrowthAndKeepsItsBookkeeping() throws Exception {
+    int rules = 0;
+    while (rules < 20 && putLabel("r" + rules).statusCode() == 200) {
+      rules++;
+    }
+    assertThat(rules).isEqualTo(10);
+    assertFull(putLabel("another"));
+    assertFull(
+        send(
+            "POST",
+            "/pd/api/v1/config/rule",
+            "{'group_id':'g','id':'%s','role':'learner','count':1}".formatted(LARGE)));
+    assertFull(
+        send("POST", "/pd/api/v2/keyspaces", "{'name':'k','config':{'a':'%s'}}".formatted(LARGE)));
+    assertFull(send("POST", "/pd/api/v1/store/1/label", "{'zone':'%s'}".formatted(LARGE)));
+    assertThatThrownBy(() -> holdGc(LARGE)).hasMessageContaining(FULL);
+
+    holdGc("ticdc");
+    assertThat(putLabel("r0").statusCode()).isEqualTo(200);
+    assertThat(send("DELETE", LABEL + "/r0", "").statusCode()).isEqualTo(200);
+    assertThat(putLabel("another").statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void theTotalSizeCountsHistoryAndTheSizeInUseDoesNot() throws Exception {
+    for (int i = 0; i < 5; i++) {
+      putLabel("r");
+    }
+    assertThat(metric("etcd_mvcc_db_total_size_in_bytes")).isBetween(500_000.0, 600_000.0);
+    assertThat(metric("etcd_mvcc_db_total_size_in_use_in_bytes")).isBetween(100_000.0, 200_000.0);
+  }
+
+  @Test
+  void theStreamsOfOneConnectionShareHalfOfTheWatchQuota() throws Exception {
+    ManagedChannel greedy = channels.channel(pd.clientUrl(), 1);
+    String key = "k".repeat(1 << 20);
+    long most = Share.PD_WATCHES.bytes() / 2 / key.length();
+    int accepted = 0;
+    while (accepted <= most && watch(greedy, key)) {
+      accepted++;
+    }
+    assertThat((long) accepted).isBetween(most - 1, most);
+    assertThat(watch(channels.channel(pd.clientUrl(), 2), key)).isTrue();
+  }
+
+  private static boolean watch(ManagedChannel channel, String key) throws Exception {
+    WatchRequest.Builder request = WatchRequest.newBuilder();
+    request.getCreateRequestBuilder().setKey(MetaKv.key(key));
+    var call = WatchGrpc.newBlockingV2Stub(channel).watch();
+    call.write(request.build());
+    return !call.read().getCanceled();
+  }
+
+  private void holdGc(String service) {
+    var request =
+        UpdateServiceGCSafePointRequest.newBuilder()
+            .setHeader(header)
+            .setServiceId(MetaKv.key(service))
+            .setTTL(600)
+            .setSafePoint(1);
+    assertThat(stub.updateServiceGCSafePoint(request.build()).getHeader().hasError()).isFalse();
+  }
+
+  private double metric(String name) throws Exception {
+    String metrics = send("GET", "/metrics", "").body();
+    String line = metrics.lines().filter(l -> l.startsWith(name + " ")).findAny().orElseThrow();
+    return Double.parseDouble(line.substring(name.length()));
+  }
+
+  private HttpResponse<String> putLabel(String id) throws Exception {
+    String rule =
+        "{'id':'%s','labels':[{'key':'k','value':'%s'}],'rule_type':'key-range',"
+            + "'data':[{'start_key':'','end_key':''}]}";
+    return send("POST", LABEL, rule.formatted(id, LARGE));
+  }
+
+  private HttpResponse<String> send(String method, String path, String json) throws Exception {
+    return http.send(
+        HttpRequest.newBuilder(URI.create(pd.clientUrl() + path))
+            .method(method, HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
+            .build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  private static void assertFull(HttpResponse<String> response) {
+    assertThat(response.body()).contains(FULL);
+  }
+}
