@@ -47,7 +47,9 @@ final class KeyFile {
   /** Empty when there is no such file. */
   Optional<Sealed> sealed() {
     try {
-      return Directories.mayExist(file) ? Optional.of(parse(Files.readAllBytes(file))) : Optional.empty();
+      return Directories.mayExist(file)
+          ? Optional.of(parse(Files.readAllBytes(file)))
+          : Optional.empty();
     } catch (IOException e) {
       throw new EngineException(EngineException.Kind.IO, file + ": " + Causes.describe(e, file), e);
     }

@@ -133,7 +133,8 @@ final class RocksOpener {
       Path path, RocksOptions options, RocksDBException failure) {
     try {
       return String.valueOf(failure.getMessage()).contains("beyond the point of corruption")
-          && Files.size(EngineDirectory.walFiles(path).getFirst()) <= (options.isEncrypted() ? FileKeys.PREFIX_BYTES : 0);
+          && Files.size(EngineDirectory.walFiles(path).getFirst())
+              <= (options.isEncrypted() ? FileKeys.PREFIX_BYTES : 0);
     } catch (IOException e) {
       throw ioFailure(path, e);
     }
