@@ -123,9 +123,7 @@ final class PeerSnapshots {
 
   void onBuilt(@Nullable Snapshot snapshot) {
     building = false;
-    if (built != null) {
-      dropBuilt(built);
-    }
+    dropUnsent();
     built = snapshot;
     builtNanos = replica.host().turnNanos();
     if (snapshot != null && replica.node().isLeader()) {
@@ -136,12 +134,17 @@ final class PeerSnapshots {
 
   /** Lets go of a snapshot that nobody came for, since its receiver or the leadership is gone. */
   void tidy() {
-    Snapshot unsent = built;
     long age = replica.host().turnNanos() - builtNanos;
     boolean stale = age >= replica.store().config().snapshots().gcTimeout().toNanos();
-    if (unsent != null && (stale || !replica.node().isLeader())) {
+    if (stale || !replica.node().isLeader()) {
+      dropUnsent();
+    }
+  }
+
+  void dropUnsent() {
+    if (built != null) {
+      dropBuilt(built);
       built = null;
-      dropBuilt(unsent);
     }
   }
 
@@ -276,9 +279,6 @@ final class PeerSnapshots {
   }
 
   void close() {
-    if (built != null) {
-      dropBuilt(built);
-      built = null;
-    }
+    dropUnsent();
   }
 }

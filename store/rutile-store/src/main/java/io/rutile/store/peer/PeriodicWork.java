@@ -70,6 +70,7 @@ final class PeriodicWork {
 
   /** A tick of a sleeping peer: a leader goes on reporting. */
   void tickAsleep() {
+    snapshots.dropUnsent();
     ticks++;
     if (!replica.node().isLeader()) {
       return;

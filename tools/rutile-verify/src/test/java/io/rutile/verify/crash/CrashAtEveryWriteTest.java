@@ -27,6 +27,12 @@ class CrashAtEveryWriteTest {
     sweep(Operation.REMOVE_REPLICA, Outage.KILL);
   }
 
+  /** With this seed, the leader builds a snapshot that it never sends. */
+  @Test
+  void aHibernatingLeaderKeepsNoSnapshot() {
+    assertThat(crashAt(2614809514L, Operation.ADD_REPLICA, 13, Outage.BLACKOUT)).isTrue();
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"KILL", "POWER_CUT", "POWER_CUT_LOSING_ENGINE_WRITES"})
   void keyRotationSurvivesACrashAtEveryWrite(Outage outage, @TempDir Path secrets) {
@@ -58,7 +64,7 @@ class CrashAtEveryWriteTest {
 
   private void sweep(Operation operation, Outage... outages) {
     int point = 1;
-    while (crashAt(operation, point, outages[Math.floorMod(seed + point, outages.length)])) {
+    while (crashAt(seed, operation, point, outages[Math.floorMod(seed + point, outages.length)])) {
       point++;
     }
     System.out.printf("RESULT crash %s %s points=%d%n", operation, outages[0], point - 1);
@@ -66,7 +72,7 @@ class CrashAtEveryWriteTest {
   }
 
   /** Returns whether the operation reached the point. */
-  private boolean crashAt(Operation operation, int point, Outage outage) {
+  private static boolean crashAt(long seed, Operation operation, int point, Outage outage) {
     CrashRun run = new CrashRun(seed, point, outage);
     try {
       Operator operator = new Operator(run);
