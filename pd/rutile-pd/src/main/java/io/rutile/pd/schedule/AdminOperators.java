@@ -111,7 +111,7 @@ public final class AdminOperators {
     List<Operator> removals = new ArrayList<>();
     for (DamagedPeers.Damaged one : damaged.on(store)) {
       Operator removal =
-          plan(planning, one.region(), "remove-damaged-peer").remove(storeId).build();
+          plan(planning, one.region(), DamagedPeers.REMOVAL).remove(storeId).build();
       if (removal == null || !damaged.mayForceRemoval(one)) {
         throw new Refusal(
             Texts.format(

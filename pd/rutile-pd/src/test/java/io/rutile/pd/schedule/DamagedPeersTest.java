@@ -83,6 +83,30 @@ class DamagedPeersTest {
   }
 
   @Test
+  void aRemovalStopsWhenThePeerIsReadableAgain() {
+    start(3, true);
+    List<Peer> before = sim.regions.get(1L).getPeersList();
+    damage(2, 1);
+    sim.reportStore(2);
+    sim.loop.turn();
+    assertThat(sim.regions.get(1L).getPeers(1).getRole()).isEqualTo(PeerRole.Learner);
+
+    sim.damaged.clear();
+    sim.reportStore(2);
+    sim.runSeconds(120);
+
+    assertThat(sim.regions.get(1L).getPeersList()).isEqualTo(before);
+  }
+
+  @Test
+  void replicasAreKeptWhileAnotherStoreIsStopping() {
+    start(3, true);
+    sim.stopping.add(3L);
+    sim.runSeconds(20);
+    assertKept();
+  }
+
+  @Test
   void aScaleInKeepsAnIntactReplicaWhileMostOthersAreCorrupt() {
     start(4, true);
     sim.setOffline(3);

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Used by the cluster loop.
  */
 public final class DamagedPeers {
+  /** The description of an operator that removes a corrupt peer without replacing it. */
+  public static final String REMOVAL = "remove-damaged-peer";
+
   private final Planning planning;
   private final ClusterImage image;
 
@@ -85,7 +88,7 @@ public final class DamagedPeers {
             .filter(
                 one -> RegionInfo.isLearner(one.peer()) || (allCanLeave && !isBusy(one.region())))
             .filter(one -> !isBeingRemoved(one))
-            .map(one -> plan("remove-damaged-peer", one.region()).remove(store.id()).build())
+            .map(one -> plan(REMOVAL, one.region()).remove(store.id()).build())
             .filter(Objects::nonNull)
             .toList();
     return new Removals(operators, firstObstacle);
@@ -166,6 +169,19 @@ public final class DamagedPeers {
         && sound > region.voters().size() / 2
         && (RegionInfo.isLearner(damaged.peer())
             || spare(region, damaged.peer()).equals(Choice.NONE));
+  }
+
+  /** Whether the operator would remove a peer that this store no longer reports as corrupt. */
+  public static boolean isObsolete(Operator operator, StoreInfo store, ClusterImage image) {
+    if (!operator.description().equals(REMOVAL)
+        || store.damagedRegions().contains(operator.regionId())) {
+      return false;
+    }
+    RegionInfo region = image.regions().region(operator.regionId());
+    Peer peer = region == null ? null : region.peerOnStore(store.id());
+    return peer != null
+        && operator.openSteps().stream()
+            .anyMatch(step -> step.retiredPeers().contains(peer.getId()));
   }
 
   private boolean isBeingRemoved(Damaged damaged) {
@@ -281,6 +297,7 @@ public final class DamagedPeers {
     StoreInfo store = image.store(peer.getStoreId());
     return store != null
         && store.hasReported()
+        && !store.stats().getIsStopping()
         && image.works(region, peer)
         && !image.isDamaged(region, peer);
   }
