@@ -116,6 +116,9 @@ final class RocksOpener {
     } catch (RocksDBException e) {
       if (options.database().walRecoveryMode() == WALRecoveryMode.PointInTimeRecovery
           && wasKilledWhileResuming(path, options, e)) {
+        LOG.atWarn()
+            .addKeyValue("path", path)
+            .log("ignoring an incomplete last record in the WAL, as a full disk leaves it");
         options.database().setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
         return openFamilies(path, options, wanted);
       }
@@ -124,17 +127,15 @@ final class RocksOpener {
   }
 
   /**
-   * A write that finds the disk full can leave half a record in the WAL. RocksDB resumes by
+   * A large write that finds the disk full leaves half a record in the WAL. RocksDB resumes by
    * starting a new WAL and flushing each column family, and in between it takes that record for a
-   * loss. Ignoring an incomplete last record still detects bad checksums, and the MANIFEST has the
-   * synced length of the file.
+   * loss. The mode that ignores it would also ignore a corrupt length, hence the second condition.
    */
   private static boolean wasKilledWhileResuming(
       Path path, RocksOptions options, RocksDBException failure) {
     try {
       return String.valueOf(failure.getMessage()).contains("beyond the point of corruption")
-          && Files.size(EngineDirectory.walFiles(path).getFirst())
-              <= (options.isEncrypted() ? FileKeys.PREFIX_BYTES : 0);
+          && WalTail.endsWithinRecord(path, options.files());
     } catch (IOException e) {
       throw ioFailure(path, e);
     }

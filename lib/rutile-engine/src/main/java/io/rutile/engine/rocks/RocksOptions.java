@@ -52,6 +52,12 @@ final class RocksOptions implements AutoCloseable {
 
   private static final double FILTER_SHARE_OF_MEMTABLE = 0.01;
 
+  /**
+   * Writes must not {@linkplain WriteGuard wait inside RocksDB}, and a slowdown would refuse a large
+   * batch for as long as it lasts. So RocksDB only stops writes, and flow control slows them.
+   */
+  private static final long NO_SLOWDOWN_BYTES_PER_SECOND = 1L << 46;
+
   private static final long INFO_LOG_BYTES = 16L << 20;
   private static final long INFO_LOG_FILES = 4;
 
@@ -60,6 +66,7 @@ final class RocksOptions implements AutoCloseable {
 
   private final ArrayDeque<AutoCloseable> owned = new ArrayDeque<>();
   private final Map<Cf, ColumnFamilyOptions> families = new EnumMap<>(Cf.class);
+  private final DataFiles files;
   private final ManifestMark manifest;
   private final DBOptions database;
   private final Cache blockCache;
@@ -78,6 +85,7 @@ final class RocksOptions implements AutoCloseable {
       Map<Cf, CompactionFilter> filters,
       @Nullable FileKeys keys,
       DataFiles files) {
+    this.files = files;
     manifest = own(new ManifestMark(directory, files));
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
     blockCache =
@@ -95,8 +103,8 @@ final class RocksOptions implements AutoCloseable {
     own(ExitHandler.trackEngine(keys != null));
   }
 
-  boolean isEncrypted() {
-    return environment != null;
+  DataFiles files() {
+    return files;
   }
 
   DBOptions database() {
@@ -172,6 +180,7 @@ final class RocksOptions implements AutoCloseable {
         .setWalTtlSeconds(WalArchive.TTL_SECONDS)
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setEnablePipelinedWrite(false)
+        .setDelayedWriteRate(NO_SLOWDOWN_BYTES_PER_SECOND)
         // Otherwise closing an iterator, on an event loop too, may delete obsolete files.
         .setAvoidUnnecessaryBlockingIO(true)
         .setInfoLogLevel(InfoLogLevel.INFO_LEVEL)

@@ -2,11 +2,9 @@ package io.rutile.engine.rocks;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.EngineException;
-import io.rutile.engine.rocks.ffi.NativeObjects;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.LongSupplier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -26,7 +24,7 @@ import org.rocksdb.WriteOptions;
  *       for the sync until a write succeeds.
  * </ul>
  *
- * <p>Each remains a narrow race. If RocksDB still refuses writes long after it could have resumed,
+ * <p>The first and the last remain races. If RocksDB still refuses writes long after it could have resumed,
  * they fail with an I/O error, on which a store exits. Thread-safe.
  */
 final class WriteGuard implements AutoCloseable {
@@ -41,8 +39,6 @@ final class WriteGuard implements AutoCloseable {
   private final boolean encrypted;
   private final LongSupplier maxMemtableBytes;
   private final Clock clock;
-  private final WriteOptions delayable = new WriteOptions();
-  private final WriteOptions delayableSynced = new WriteOptions().setSync(true);
   private final WriteOptions unsynced = new WriteOptions().setNoSlowdown(true);
   private final WriteOptions synced = new WriteOptions().setNoSlowdown(true).setSync(true);
 
@@ -85,16 +81,7 @@ final class WriteGuard implements AutoCloseable {
   }
 
   private void write(WriteBatch changes, boolean sync) throws RocksDBException {
-    try {
-      database.write(sync ? synced : unsynced, changes);
-    } catch (RocksDBException e) {
-      if (!RocksErrors.isIncomplete(e)
-          || database.getLongProperty("rocksdb.is-write-stopped") != 0) {
-        throw e;
-      }
-      // A slowdown charges refused attempts too, so a large batch passes only by waiting inside.
-      database.write(sync ? delayableSynced : delayable, changes);
-    }
+    database.write(sync ? synced : unsynced, changes);
     if (appendFailed || resumable) {
       appendFailed = false;
       resumable = false;
@@ -183,6 +170,7 @@ final class WriteGuard implements AutoCloseable {
 
   @Override
   public void close() {
-    NativeObjects.closeAll(List.of(delayable, delayableSynced, unsynced, synced));
+    unsynced.close();
+    synced.close();
   }
 }

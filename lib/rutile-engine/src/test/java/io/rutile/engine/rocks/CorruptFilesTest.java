@@ -315,24 +315,51 @@ class CorruptFilesTest {
   @ValueSource(booleans = {false, true})
   void halfARecordInAPartlyFlushedWalIsIgnored(boolean encrypted) throws IOException {
     keys = encrypted ? newKeys() : null;
-    try (RocksKvEngine engine = open();
-        WriteBatch batch = engine.newWriteBatch()) {
-      batch.put(Cf.DEFAULT, key("a", 0), key("a", 0));
-      batch.put(Cf.LOCK, key("a", 0), key("a", 0));
-      engine.write(batch, true);
-      engine.flush(Cf.DEFAULT);
-    }
-    Path wal = Collections.min(files(".log"));
+    Path wal = writePartlyFlushed();
     byte[] whole = Files.readAllBytes(wal);
     Files.write(wal, Arrays.copyOf(whole, whole.length - 3));
     assertThatThrownBy(() -> open().close())
         .as("the loss of synced bytes")
         .matches(EngineException::isCorruption);
 
-    // Less than a record's header, whatever it decrypts to.
-    Files.write(wal, Arrays.copyOf(whole, whole.length + 3));
+    Path twin = directory.resolve("twin");
+    try (RocksKvEngine engine = RocksKvEngine.open(twin, config, Map.of(), keys);
+        WriteBatch large = engine.newWriteBatch()) {
+      writeTwoFamilies(engine);
+      large.put(Cf.LOCK, key("b", 0), new byte[200_000]);
+      engine.write(large, true);
+    }
+    Files.write(wal, Arrays.copyOf(Files.readAllBytes(twin.resolve(wal.getFileName())), 80_000));
     try (RocksKvEngine engine = open()) {
       assertThat(engine.get(Cf.LOCK, key("a", 0))).isEqualTo(key("a", 0));
+      assertThat(engine.get(Cf.LOCK, key("b", 0))).isNull();
+    }
+  }
+
+  @Test
+  void aCorruptLengthInAPartlyFlushedWalIsNotHalfARecord() throws IOException {
+    Path wal = writePartlyFlushed();
+    byte[] bytes = Files.readAllBytes(wal);
+    bytes[5] ^= 0x10; // the first record now seems to run past the end of the file
+    Files.write(wal, bytes);
+
+    assertThatThrownBy(() -> open().close()).matches(EngineException::isCorruption);
+  }
+
+  /** Returns the WAL that the lock CF still needs. The one after it is empty. */
+  private Path writePartlyFlushed() throws IOException {
+    try (RocksKvEngine engine = open()) {
+      writeTwoFamilies(engine);
+      engine.flush(Cf.DEFAULT);
+    }
+    return Collections.min(files(".log"));
+  }
+
+  private static void writeTwoFamilies(RocksKvEngine engine) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(Cf.DEFAULT, key("a", 0), key("a", 0));
+      batch.put(Cf.LOCK, key("a", 0), key("a", 0));
+      engine.write(batch, true);
     }
   }
 
