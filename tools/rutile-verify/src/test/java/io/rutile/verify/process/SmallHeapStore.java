@@ -10,6 +10,8 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.debugpb.DebugGrpc;
+import io.rutile.proto.debugpb.ModifyTikvConfigRequest;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.Op;
@@ -40,6 +42,13 @@ final class SmallHeapStore implements AutoCloseable {
     this.playground = Playground.start(directory, Map.of("RUTILE_HEAP", "512m"));
     this.pd =
         GrpcPdClient.connect(channels, List.of(playground.pdEndpoint()), Clock.system(), PATIENCE);
+    // A split by load would halve a range that a test expects to be too large.
+    DebugGrpc.newBlockingStub(channel())
+        .modifyTikvConfig(
+            ModifyTikvConfigRequest.newBuilder()
+                .setConfigName("split.qps-threshold")
+                .setConfigValue("0")
+                .build());
   }
 
   ManagedChannel channel() {
