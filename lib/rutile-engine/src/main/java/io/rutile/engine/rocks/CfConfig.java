@@ -55,7 +55,8 @@ public record CfConfig(
         int level0CompactionTrigger,
     @Setting(
             key = "level0-slowdown-writes-trigger",
-            about = "Number of L0 files at which writes are slowed down.",
+            about =
+                "Number of L0 files at which RocksDB reports a slowdown; only flow control throttles.",
             byDefault = "20",
             min = "1",
             online = true)
@@ -69,7 +70,7 @@ public record CfConfig(
         int level0StopTrigger,
     @Setting(
             key = "soft-pending-compaction-bytes-limit",
-            about = "Pending compaction bytes at which writes are slowed down.",
+            about = "Pending compaction bytes at which RocksDB reports a slowdown.",
             byDefault = "192GB",
             bytes = true,
             online = true)

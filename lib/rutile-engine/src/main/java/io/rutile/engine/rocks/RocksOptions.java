@@ -53,8 +53,8 @@ final class RocksOptions implements AutoCloseable {
   private static final double FILTER_SHARE_OF_MEMTABLE = 0.01;
 
   /**
-   * Writes must not {@linkplain WriteGuard wait inside RocksDB}, and a slowdown would refuse a large
-   * batch for as long as it lasts. So RocksDB only stops writes, and flow control slows them.
+   * Writes must not {@linkplain WriteGuard wait inside RocksDB}, and a slowdown would refuse a
+   * large batch for as long as it lasts. So RocksDB only stops writes, and flow control slows them.
    */
   private static final long NO_SLOWDOWN_BYTES_PER_SECOND = 1L << 46;
 

@@ -24,8 +24,8 @@ import org.rocksdb.WriteOptions;
  *       for the sync until a write succeeds.
  * </ul>
  *
- * <p>The first and the last remain races. If RocksDB still refuses writes long after it could have resumed,
- * they fail with an I/O error, on which a store exits. Thread-safe.
+ * <p>The first and the last remain races. If RocksDB still refuses writes long after it could have
+ * resumed, they fail with an I/O error, on which a store exits. Thread-safe.
  */
 final class WriteGuard implements AutoCloseable {
   /** RocksDB tries to resume every five seconds. */
