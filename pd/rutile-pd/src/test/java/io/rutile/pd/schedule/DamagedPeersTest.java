@@ -55,6 +55,11 @@ class DamagedPeersTest {
     assertThat(force(3)).contains("no corrupt replicas");
     assertThat(force(9)).contains("not found");
 
+    sim.stopping.add(1L);
+    sim.runSeconds(20);
+    assertThat(force(2)).contains("nothing was removed");
+
+    sim.stopping.clear();
     sim.dead.add(1L);
     sim.runSeconds(30);
     assertThat(force(2)).contains("nothing was removed");

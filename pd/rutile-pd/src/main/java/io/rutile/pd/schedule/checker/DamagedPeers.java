@@ -194,7 +194,7 @@ public final class DamagedPeers {
     RegionInfo region = damaged.region();
     List<Peer> others =
         region.voters().stream()
-            .filter(peer -> !peer.equals(damaged.peer()) && image.works(region, peer))
+            .filter(peer -> !peer.equals(damaged.peer()) && staysUp(region, peer))
             .toList();
     return isSettled(region)
         && others.size() > region.voters().size() / 2
@@ -297,8 +297,12 @@ public final class DamagedPeers {
     StoreInfo store = image.store(peer.getStoreId());
     return store != null
         && store.hasReported()
-        && !store.stats().getIsStopping()
-        && image.works(region, peer)
+        && staysUp(region, peer)
         && !image.isDamaged(region, peer);
+  }
+
+  private boolean staysUp(RegionInfo region, Peer peer) {
+    StoreInfo store = image.store(peer.getStoreId());
+    return store != null && !store.stats().getIsStopping() && image.works(region, peer);
   }
 }
