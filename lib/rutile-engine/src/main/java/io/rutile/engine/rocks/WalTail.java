@@ -19,20 +19,36 @@ final class WalTail {
   private WalTail() {}
 
   /**
-   * Whether the last block of the last WAL with data is the middle of a record. No complete WAL
-   * ends so, and corruption would have to produce both that type and the length of a whole block.
+   * Whether the last WAL with data ends in the middle of a record, and all older ones are complete.
+   * Corruption would have to produce both that fragment type and the length of a whole block.
    */
   static boolean endsWithinRecord(Path directory, DataFiles files) throws IOException {
+    boolean found = false;
     for (Path wal : EngineDirectory.walFiles(directory)) {
-      byte[] block = lastBlock(wal, files);
-      if (block.length > 0) {
-        ByteBuffer header = ByteBuffer.wrap(block).order(ByteOrder.LITTLE_ENDIAN);
-        return block.length >= HEADER_BYTES
-            && header.get(TYPE_OFFSET) == MIDDLE_FRAGMENT
-            && header.getShort(LENGTH_OFFSET) == BLOCK_BYTES - HEADER_BYTES;
+      ByteBuffer block = ByteBuffer.wrap(lastBlock(wal, files)).order(ByteOrder.LITTLE_ENDIAN);
+      if (block.limit() > 0) {
+        if (!(found ? isComplete(block) : isMiddleFragment(block))) {
+          return false;
+        }
+        found = true;
       }
     }
-    return false;
+    return found;
+  }
+
+  private static boolean isMiddleFragment(ByteBuffer block) {
+    return block.limit() >= HEADER_BYTES
+        && block.get(TYPE_OFFSET) == MIDDLE_FRAGMENT
+        && block.getShort(LENGTH_OFFSET) == BLOCK_BYTES - HEADER_BYTES;
+  }
+
+  /** Whether the fragments' lengths add up to the end of the file. RocksDB checks the rest. */
+  private static boolean isComplete(ByteBuffer block) {
+    int at = 0;
+    while (at + HEADER_BYTES <= block.limit()) {
+      at += HEADER_BYTES + Short.toUnsignedInt(block.getShort(at + LENGTH_OFFSET));
+    }
+    return at == block.limit();
   }
 
   private static byte[] lastBlock(Path wal, DataFiles files) throws IOException {

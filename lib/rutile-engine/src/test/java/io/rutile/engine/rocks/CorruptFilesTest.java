@@ -346,6 +346,24 @@ class CorruptFilesTest {
     assertThatThrownBy(() -> open().close()).matches(EngineException::isCorruption);
   }
 
+  @Test
+  void halfARecordDoesNotExcuseAnOlderWal() throws IOException {
+    Path older = writePartlyFlushed();
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("twin"), config);
+        WriteBatch large = engine.newWriteBatch()) {
+      large.put(Cf.LOCK, key("b", 0), new byte[200_000]);
+      engine.write(large, true);
+    }
+    byte[] half = Files.readAllBytes(directory.resolve("twin").resolve(older.getFileName()));
+    Files.write(Collections.max(files(".log")), Arrays.copyOf(half, 80_000));
+    assertThat(WalTail.endsWithinRecord(db(), DataFiles.PLAIN)).isTrue();
+
+    byte[] bytes = Files.readAllBytes(older);
+    bytes[5] ^= 0x10;
+    Files.write(older, bytes);
+    assertThat(WalTail.endsWithinRecord(db(), DataFiles.PLAIN)).isFalse();
+  }
+
   /** Returns the WAL that the lock CF still needs. The one after it is empty. */
   private Path writePartlyFlushed() throws IOException {
     try (RocksKvEngine engine = open()) {
