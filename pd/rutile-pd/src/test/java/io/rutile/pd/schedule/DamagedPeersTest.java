@@ -112,6 +112,18 @@ class DamagedPeersTest {
   }
 
   @Test
+  void aRepairReplacesAManualMerge() {
+    start(3, true);
+    sim.mergesStall = true;
+    assertThat(AdminOperators.start(sim.scheduling, sim.image(), new AdminOperators.Merge(1, 2)))
+        .isNull();
+
+    damage(2, 1, 2);
+    sim.runSeconds(120);
+    assertRepaired();
+  }
+
+  @Test
   void aScaleInKeepsAnIntactReplicaWhileMostOthersAreCorrupt() {
     start(4, true);
     sim.setOffline(3);

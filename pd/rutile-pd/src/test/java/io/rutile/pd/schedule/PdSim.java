@@ -120,6 +120,9 @@ final class PdSim {
 
   private final Map<Long, Merging> merging = new TreeMap<>();
 
+  /** As if a peer lagged too far behind. */
+  boolean mergesStall;
+
   /** Orders to merge that made no sense to the store. */
   int refusedMerges;
 
@@ -358,7 +361,7 @@ final class PdSim {
       leaders.put(region.getId(), order.getTransferLeader().getPeer().getStoreId());
     } else if (order.hasChangePeerV2()) {
       change(region, order);
-    } else if (order.hasMerge()) {
+    } else if (order.hasMerge() && !mergesStall) {
       merge(region, order.getMerge().getTarget());
     }
   }

@@ -7,6 +7,7 @@ import io.rutile.pd.schedule.checker.PeerPlaces.Choice;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
+import io.rutile.pd.schedule.operator.OperatorStep;
 import io.rutile.pd.schedule.placement.Locations;
 import io.rutile.pd.schedule.placement.PlacementRule;
 import io.rutile.pd.schedule.placement.RegionFit;
@@ -287,10 +288,15 @@ public final class DamagedPeers {
     return region.leader() != null && !region.inJointState();
   }
 
-  /** Other operators give way, since one may be waiting for the corrupt peer to become leader. */
+  /**
+   * Other operators give way, since one may be waiting for the corrupt peer to become leader. So
+   * does a manual merge, which waits for every peer to catch up.
+   */
   private boolean isBusy(RegionInfo region) {
     Operator running = planning.operators().operator(region.id());
-    return running != null && running.kind().isUrgent();
+    return running != null
+        && running.kind().isUrgent()
+        && !(running.steps().getLast() instanceof OperatorStep.MergeRegion);
   }
 
   private boolean isSound(RegionInfo region, Peer peer) {
