@@ -2,7 +2,9 @@ package io.rutile.engine.rocks;
 
 import io.rutile.base.text.Causes;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.rocks.ffi.EncryptedEnvironment;
 import io.rutile.engine.rocks.ffi.NativeObjects;
@@ -49,8 +51,10 @@ public final class FileCheck {
     List<Path> files = sstFilesIn(directory);
     try (Options options = EncryptedEnvironment.options(environment)) {
       try {
+        RecoveryLogs.requireReadable(
+            directory, keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys));
         files = listedFiles(directory, environment);
-      } catch (RocksDBException e) {
+      } catch (RocksDBException | IOException | EngineException e) {
         damaged.put(directory.resolve(EngineDirectory.CURRENT), String.valueOf(e.getMessage()));
       }
       for (Path file : files) {

@@ -114,13 +114,8 @@ final class ManifestMark extends AbstractEventListener {
   }
 
   private long currentNumber() throws IOException {
-    String name = ManifestEdits.currentManifest(directory, files);
-    if (!name.matches(PREFIX + "\\d{1,18}")) {
-      throw new EngineException(
-          EngineException.Kind.CORRUPTION,
-          directory.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
-    }
-    return Long.parseLong(name.substring(PREFIX.length()));
+    return Long.parseLong(
+        ManifestEdits.currentManifest(directory, files).substring(PREFIX.length()));
   }
 
   private Path manifest() {

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -47,8 +46,6 @@ final class RocksOpener {
 
   private static final String FORMAT = "rutile-engine 1\n";
 
-  private static final Pattern MISSING_MANIFEST = Pattern.compile("MANIFEST-\\d+: No such file");
-
   private RocksOpener() {}
 
   /** An open database and its families by the ordinal of {@link Cf}. */
@@ -56,6 +53,7 @@ final class RocksOpener {
 
   static Opened open(Path path, RocksOptions options, @Nullable FileKeys keys) {
     boolean exists = EngineDirectory.exists(path);
+    boolean halfRecords = false;
     try {
       Files.createDirectories(path);
       if (exists) {
@@ -64,6 +62,7 @@ final class RocksOpener {
           TornWrites.repair(path, keys);
         }
         options.manifest().check();
+        halfRecords = RecoveryLogs.prepare(path, options.files()).hasOnlyHalfRecords();
         requireOwnFamilies(path, options);
       } else {
         EngineDirectory.requireNoData(path);
@@ -80,7 +79,7 @@ final class RocksOpener {
     }
     Opened opened;
     try {
-      opened = openFamilies(path, options, wanted);
+      opened = openFamilies(path, options, wanted, halfRecords);
     } catch (EngineException e) {
       if (e.kind() != EngineException.Kind.NO_SPACE) {
         throw e;
@@ -89,55 +88,46 @@ final class RocksOpener {
           .addKeyValue("path", path)
           .addKeyValue("err", e.getMessage())
           .log("disk full; opening the engine without flushing the replayed WAL");
-      opened = openWithoutFlush(path, options, wanted);
+      keepWal(path, options);
+      opened = openFamilies(path, options, wanted, halfRecords);
     }
     requireNumbers(path, opened);
     options.manifest().advance();
     return opened;
   }
 
-  private static Opened openWithoutFlush(
-      Path path, RocksOptions options, List<ColumnFamilyDescriptor> wanted) {
+  private static void keepWal(Path path, RocksOptions options) {
     try {
       WalSync.syncAll(path);
     } catch (IOException e) {
       throw ioFailure(path, e);
     }
     options.database().setAvoidFlushDuringRecovery(true);
-    return openFamilies(path, options, wanted);
   }
 
+  /**
+   * A write that finds the disk full leaves half a record in the WAL. RocksDB resumes by starting a
+   * new WAL and flushing each column family, and a recovery in between takes that record for a loss.
+   *
+   * @param halfRecords whether nothing else is wrong with the WAL, since the recovery mode that
+   *     ignores such a record would also ignore a corrupt length
+   */
   private static Opened openFamilies(
-      Path path, RocksOptions options, List<ColumnFamilyDescriptor> wanted) {
+      Path path, RocksOptions options, List<ColumnFamilyDescriptor> wanted, boolean halfRecords) {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
       RocksDB database = RocksDB.open(options.database(), path.toString(), wanted, handles);
       return new Opened(database, handles.toArray(ColumnFamilyHandle[]::new));
     } catch (RocksDBException e) {
-      if (options.database().walRecoveryMode() == WALRecoveryMode.PointInTimeRecovery
-          && wasKilledWhileResuming(path, options, e)) {
-        LOG.atWarn()
-            .addKeyValue("path", path)
-            .log("ignoring an incomplete last record in the WAL, as a full disk leaves it");
-        options.database().setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
-        return openFamilies(path, options, wanted);
+      if (!halfRecords
+          || !String.valueOf(e.getMessage()).contains("beyond the point of corruption")) {
+        throw openFailure(path, e);
       }
-      throw openFailure(path, e);
-    }
-  }
-
-  /**
-   * A large write that finds the disk full leaves half a record in the WAL. RocksDB resumes by
-   * starting a new WAL and flushing each column family, and in between it takes that record for a
-   * loss. The mode that ignores it would also ignore a corrupt length, hence the second condition.
-   */
-  private static boolean wasKilledWhileResuming(
-      Path path, RocksOptions options, RocksDBException failure) {
-    try {
-      return String.valueOf(failure.getMessage()).contains("beyond the point of corruption")
-          && WalTail.endsWithinRecord(path, options.files());
-    } catch (IOException e) {
-      throw ioFailure(path, e);
+      LOG.atWarn()
+          .addKeyValue("path", path)
+          .log("ignoring an incomplete last record in the WAL, as a full disk leaves it");
+      options.database().setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
+      return openFamilies(path, options, wanted, false);
     }
   }
 
@@ -149,12 +139,6 @@ final class RocksOpener {
   static EngineException openFailure(Path path, RocksDBException e) {
     String what = path + ": failed to open the engine";
     String message = String.valueOf(e.getMessage());
-    if (MISSING_MANIFEST.matcher(message).find()) {
-      return new EngineException(
-          EngineException.Kind.CORRUPTION,
-          path.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST",
-          e);
-    }
     boolean unreadable =
         (message.contains("Input/output error") || message.contains("IO error"))
             && !message.contains("No such file or directory");

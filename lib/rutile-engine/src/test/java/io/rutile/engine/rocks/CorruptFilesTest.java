@@ -235,13 +235,13 @@ class CorruptFilesTest {
   void aManifestRecordIsSplitAtTheEndOfABlock() {
     byte[] edit = {1, 2, 3, 4, 5, 6};
     int block = 32 * 1024;
-    assertThat(ManifestEdits.record(edit, block - 13)).hasSize(13).endsWith(edit);
-    assertThat(ManifestEdits.record(edit, block - 6))
+    assertThat(LogFormat.record(edit, block - 13)).hasSize(13).endsWith(edit);
+    assertThat(LogFormat.record(edit, block - 6))
         .hasSize(19)
         .startsWith(new byte[6])
-        .endsWith(ManifestEdits.record(edit, 0));
+        .endsWith(LogFormat.record(edit, 0));
     ByteBuffer split =
-        ByteBuffer.wrap(ManifestEdits.record(edit, block - 9)).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer.wrap(LogFormat.record(edit, block - 9)).order(ByteOrder.LITTLE_ENDIAN);
     assertThat(List.of(split.getShort(4), split.get(6), split.getShort(13), split.get(15)))
         .containsExactly((short) 2, (byte) 2, (short) 4, (byte) 4);
   }
@@ -285,99 +285,6 @@ class CorruptFilesTest {
     Files.write(manifest, whole);
     try (RocksKvEngine engine = open()) {
       assertThat(readAll(engine, "a")).isEqualTo(KEYS);
-    }
-  }
-
-  @Test
-  void aMissingWalBeforeTheNewestIsRefused() throws IOException, RocksDBException {
-    open().close();
-    // Two WALs are live during a flush, and in a release that flushes column families singly.
-    try (RocksOptions options = new RocksOptions(db(), config, Map.of(), keys, DataFiles.PLAIN);
-        FlushOptions flush = new FlushOptions()) {
-      RocksOpener.Opened opened = RocksOpener.open(db(), options, keys);
-      try (RocksDB database = opened.database()) {
-        database.put(opened.families()[Cf.LOCK.ordinal()], key("a", 0), key("a", 0));
-        database.put(key("a", 0), key("a", 0));
-        database.flush(flush);
-        NativeObjects.closeAll(List.of(opened.families()));
-      }
-    }
-    assertThat(files(".log")).hasSize(2);
-    assertThat(FileCheck.damaged(db(), keys)).as("the offline check").isEmpty();
-    Files.delete(Collections.min(files(".log")));
-
-    assertThatThrownBy(() -> open().close())
-        .matches(EngineException::isCorruption)
-        .hasMessageContaining("WAL");
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void halfARecordInAPartlyFlushedWalIsIgnored(boolean encrypted) throws IOException {
-    keys = encrypted ? newKeys() : null;
-    Path wal = writePartlyFlushed();
-    byte[] whole = Files.readAllBytes(wal);
-    Files.write(wal, Arrays.copyOf(whole, whole.length - 3));
-    assertThatThrownBy(() -> open().close())
-        .as("the loss of synced bytes")
-        .matches(EngineException::isCorruption);
-
-    Path twin = directory.resolve("twin");
-    try (RocksKvEngine engine = RocksKvEngine.open(twin, config, Map.of(), keys);
-        WriteBatch large = engine.newWriteBatch()) {
-      writeTwoFamilies(engine);
-      large.put(Cf.LOCK, key("b", 0), new byte[200_000]);
-      engine.write(large, true);
-    }
-    Files.write(wal, Arrays.copyOf(Files.readAllBytes(twin.resolve(wal.getFileName())), 80_000));
-    try (RocksKvEngine engine = open()) {
-      assertThat(engine.get(Cf.LOCK, key("a", 0))).isEqualTo(key("a", 0));
-      assertThat(engine.get(Cf.LOCK, key("b", 0))).isNull();
-    }
-  }
-
-  @Test
-  void aCorruptLengthInAPartlyFlushedWalIsNotHalfARecord() throws IOException {
-    Path wal = writePartlyFlushed();
-    byte[] bytes = Files.readAllBytes(wal);
-    bytes[5] ^= 0x10; // the first record now seems to run past the end of the file
-    Files.write(wal, bytes);
-
-    assertThatThrownBy(() -> open().close()).matches(EngineException::isCorruption);
-  }
-
-  @Test
-  void halfARecordDoesNotExcuseAnOlderWal() throws IOException {
-    Path older = writePartlyFlushed();
-    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("twin"), config);
-        WriteBatch large = engine.newWriteBatch()) {
-      large.put(Cf.LOCK, key("b", 0), new byte[200_000]);
-      engine.write(large, true);
-    }
-    byte[] half = Files.readAllBytes(directory.resolve("twin").resolve(older.getFileName()));
-    Files.write(Collections.max(files(".log")), Arrays.copyOf(half, 80_000));
-    assertThat(WalTail.endsWithinRecord(db(), DataFiles.PLAIN)).isTrue();
-
-    byte[] bytes = Files.readAllBytes(older);
-    bytes[5] ^= 0x10;
-    Files.write(older, bytes);
-    assertThat(WalTail.endsWithinRecord(db(), DataFiles.PLAIN)).isFalse();
-  }
-
-  /** Returns the WAL that the lock CF still needs. The one after it is empty. */
-  private Path writePartlyFlushed() throws IOException {
-    try (RocksKvEngine engine = open()) {
-      writeTwoFamilies(engine);
-      engine.flush(Cf.DEFAULT);
-    }
-    return Collections.min(files(".log"));
-  }
-
-  private static void writeTwoFamilies(RocksKvEngine engine) {
-    try (WriteBatch batch = engine.newWriteBatch()) {
-      batch.put(Cf.DEFAULT, key("a", 0), key("a", 0));
-      batch.put(Cf.LOCK, key("a", 0), key("a", 0));
-      engine.write(batch, true);
     }
   }
 

@@ -1,0 +1,137 @@
+package io.rutile.engine.rocks;
+
+import static io.rutile.engine.rocks.LogFormat.BLOCK_BYTES;
+import static io.rutile.engine.rocks.LogFormat.FIRST;
+import static io.rutile.engine.rocks.LogFormat.FULL;
+import static io.rutile.engine.rocks.LogFormat.HEADER_BYTES;
+import static io.rutile.engine.rocks.LogFormat.LAST;
+import static io.rutile.engine.rocks.LogFormat.LENGTH_OFFSET;
+import static io.rutile.engine.rocks.LogFormat.MIDDLE;
+import static io.rutile.engine.rocks.LogFormat.TYPE_OFFSET;
+
+import io.rutile.engine.api.DataFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One pass over a WAL or MANIFEST. As in RocksDB's reader, an invalid fragment ends its block, and
+ * the pass continues with the next.
+ */
+final class LogScan {
+  /** A write that finds the disk full stops at the end of a file system block. */
+  private static final int MIN_DISK_BLOCK_BYTES = 1 << 10;
+
+  /** What follows the last of the leading valid records. */
+  enum End {
+    NOTHING,
+    /** The valid start of a record, as a full disk leaves it. */
+    HALF_RECORD,
+    /** Corruption, or a write that a crash tore. */
+    GARBAGE
+  }
+
+  /** The header of an invalid fragment, at an offset of the file on disk. */
+  record BadHeader(long offset, byte type, int length) {}
+
+  private final Path file;
+  private final List<BadHeader> badHeaders = new ArrayList<>();
+  private long prefixBytes;
+  private long diskBytes;
+  private End end = End.NOTHING;
+  private boolean hasRecord;
+  private boolean withinRecord;
+
+  private LogScan(Path file) {
+    this.file = file;
+  }
+
+  static LogScan of(Path file, DataFiles files) throws IOException {
+    LogScan scan = new LogScan(file);
+    scan.diskBytes = Files.size(file);
+    if (scan.diskBytes > 0) { // an empty file has no encryption prefix either
+      scan.prefixBytes = scan.diskBytes - files.size(file);
+      scan.read(files);
+    }
+    return scan;
+  }
+
+  Path file() {
+    return file;
+  }
+
+  /** The size on disk of the file without any contents. */
+  long emptyBytes() {
+    return prefixBytes;
+  }
+
+  End end() {
+    return end;
+  }
+
+  /** Whether the file has contents, but does not start with a valid record. */
+  boolean startsTorn() {
+    return !hasRecord && end != End.NOTHING;
+  }
+
+  List<BadHeader> badHeaders() {
+    return badHeaders;
+  }
+
+  private void read(DataFiles files) throws IOException {
+    ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    try (InputStream in = files.read(file)) {
+      for (long offset = prefixBytes; offset < diskBytes; offset += BLOCK_BYTES) {
+        readBlock(block.limit(in.readNBytes(block.array(), 0, BLOCK_BYTES)), offset);
+      }
+    }
+    if (withinRecord) {
+      endWith(End.HALF_RECORD);
+    }
+  }
+
+  private void readBlock(ByteBuffer block, long offset) {
+    int at = 0;
+    while (at + HEADER_BYTES <= block.limit()) {
+      byte type = block.get(at + TYPE_OFFSET);
+      int length = Short.toUnsignedInt(block.getShort(at + LENGTH_OFFSET));
+      int next = at + HEADER_BYTES + length;
+      boolean expected =
+          withinRecord ? type == MIDDLE || type == LAST : type == FULL || type == FIRST;
+      if (next > block.limit()
+          || block.getInt(at)
+              != LogFormat.checksum(type, block.array(), at + HEADER_BYTES, length)) {
+        badHeaders.add(new BadHeader(offset + at, type, length));
+        boolean cut = expected && next > block.limit() && next <= BLOCK_BYTES;
+        endWith(cut ? cutEnd() : End.GARBAGE);
+        return;
+      }
+      if (!expected) {
+        endWith(End.GARBAGE);
+      }
+      withinRecord = type == FIRST || type == MIDDLE;
+      hasRecord |= !withinRecord && end == End.NOTHING;
+      at = next;
+    }
+    // The end of a block that is too short for a header is padding.
+    if (at < block.limit() && at + HEADER_BYTES <= BLOCK_BYTES) {
+      endWith(cutEnd());
+    }
+  }
+
+  /** A corrupt length can point past the end of the file too, so the file's size decides. */
+  private End cutEnd() {
+    return diskBytes % MIN_DISK_BLOCK_BYTES == 0 ? End.HALF_RECORD : End.GARBAGE;
+  }
+
+  private void endWith(End found) {
+    if (end == End.NOTHING) {
+      end = found;
+    }
+  }
+}

@@ -1,0 +1,132 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.base.file.Directories;
+import io.rutile.engine.api.DataFiles;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.rocks.LogScan.BadHeader;
+import io.rutile.engine.rocks.LogScan.End;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Prepares the WAL and MANIFEST of a closed database for recovery. RocksDB must replay the WAL up
+ * to its first invalid byte, and refuse to open if a column family was flushed beyond that. Left
+ * alone, it fails at this in three ways:
+ *
+ * <ul>
+ *   <li>It takes a zeroed header for preallocated space, skips the rest of the block, and replays
+ *       what follows.
+ *   <li>It loops forever on a corrupt header whose type is that of a recycled file.
+ *   <li>It forgets where the WAL broke if a later file does not start with a valid record.
+ * </ul>
+ *
+ * <p>Such headers get a type that RocksDB reports as corrupt, and such a file is emptied if it is
+ * the newest. Nothing changes that RocksDB could have replayed.
+ */
+final class RecoveryLogs {
+  private static final Logger LOG = LoggerFactory.getLogger(RecoveryLogs.class);
+  private static final Set<Integer> RECYCLED_TYPES = Set.of(5, 6, 7, 8, 11, 131);
+  private static final byte UNKNOWN_TYPE = 127;
+
+  private final List<LogScan> wals;
+
+  private RecoveryLogs(List<LogScan> wals) {
+    this.wals = wals;
+  }
+
+  /**
+   * @throws EngineException of kind CORRUPTION if RocksDB could overlook a gap in the WAL
+   */
+  static RecoveryLogs prepare(Path directory, DataFiles files) throws IOException {
+    // Zeros in the MANIFEST may stay: ManifestMark vouches for all of it that matters.
+    retype(LogScan.of(manifest(directory, files), files), RecoveryLogs::looksRecycled);
+    List<LogScan> wals = new ArrayList<>();
+    for (Path file : EngineDirectory.walFiles(directory).reversed()) {
+      LogScan wal = LogScan.of(file, files);
+      retype(wal, header -> looksRecycled(header) || (header.type() == 0 && header.length() == 0));
+      wals.add(wal);
+    }
+    RecoveryLogs logs = new RecoveryLogs(wals);
+    logs.keepFirstBreakVisible();
+    return logs;
+  }
+
+  /** For a check that must change nothing: throws if RocksDB would never finish reading a file. */
+  static void requireReadable(Path directory, DataFiles files) throws IOException {
+    List<Path> logs = new ArrayList<>(EngineDirectory.walFiles(directory));
+    logs.add(manifest(directory, files));
+    for (Path log : logs) {
+      if (LogScan.of(log, files).badHeaders().stream().anyMatch(RecoveryLogs::looksRecycled)) {
+        throw new EngineException(
+            EngineException.Kind.CORRUPTION, log + ": a record is torn or corrupt");
+      }
+    }
+  }
+
+  private static Path manifest(Path directory, DataFiles files) throws IOException {
+    Path manifest = directory.resolve(ManifestEdits.currentManifest(directory, files));
+    if (!Directories.mayExist(manifest)) {
+      throw new EngineException(
+          EngineException.Kind.CORRUPTION,
+          directory.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
+    }
+    return manifest;
+  }
+
+  /** Whether all that is wrong with the WAL is what a full disk leaves. */
+  boolean hasOnlyHalfRecords() {
+    return wals.stream().noneMatch(wal -> wal.end() == End.GARBAGE)
+        && wals.stream().anyMatch(wal -> wal.end() == End.HALF_RECORD);
+  }
+
+  private void keepFirstBreakVisible() throws IOException {
+    List<LogScan> fromBreak = wals.stream().dropWhile(wal -> wal.end() != End.GARBAGE).toList();
+    for (int i = 1; i < fromBreak.size(); i++) {
+      LogScan later = fromBreak.get(i);
+      if (!later.startsTorn()) {
+        continue;
+      }
+      if (i < fromBreak.size() - 1) {
+        throw new EngineException(
+            EngineException.Kind.CORRUPTION,
+            "the WAL files " + fromBreak.getFirst().file() + " and " + later.file() + " are corrupt");
+      }
+      try (RandomAccessFile file = new RandomAccessFile(later.file().toFile(), "rw")) {
+        file.setLength(later.emptyBytes());
+        file.getFD().sync();
+      }
+      LOG.atWarn().addKeyValue("path", later.file()).log("emptied a WAL file with a torn start");
+    }
+  }
+
+  private static boolean looksRecycled(BadHeader header) {
+    return RECYCLED_TYPES.contains(Byte.toUnsignedInt(header.type()));
+  }
+
+  private static void retype(LogScan log, Predicate<BadHeader> misread) throws IOException {
+    List<BadHeader> headers = log.badHeaders().stream().filter(misread).toList();
+    if (headers.isEmpty()) {
+      return;
+    }
+    try (RandomAccessFile file = new RandomAccessFile(log.file().toFile(), "rw")) {
+      for (BadHeader header : headers) {
+        file.seek(header.offset() + LogFormat.TYPE_OFFSET);
+        int stored = file.read();
+        file.seek(header.offset() + LogFormat.TYPE_OFFSET);
+        // Counter mode lets a bit flipped in the ciphertext flip the same bit of the plaintext.
+        file.write(stored ^ header.type() ^ UNKNOWN_TYPE);
+      }
+    }
+    LOG.atWarn()
+        .addKeyValue("path", log.file())
+        .addKeyValue("offset", headers.getFirst().offset())
+        .log("marked a torn or corrupt log record as invalid");
+  }
+}
