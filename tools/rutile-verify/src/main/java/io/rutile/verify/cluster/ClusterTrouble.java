@@ -69,7 +69,7 @@ final class ClusterTrouble {
       if (random.nextInt(3) == 0) {
         mendSome();
       } else {
-        play(random.nextInt(23));
+        play(random.nextInt(24));
       }
       noteRegions();
     }
@@ -140,6 +140,7 @@ final class ClusterTrouble {
       case 13, 14 -> isolateWhoHandsOver(region);
       case 15, 16 -> merge(region);
       case 21, 22 -> hangDisk(cluster.indexOf(region.leaderStoreId()));
+      case 23 -> removePeer(region);
       default -> move(region);
     }
   }
@@ -406,6 +407,12 @@ final class ClusterTrouble {
           case 1 -> new AdminOperators.AddPeer(region.id(), to, true);
           default -> new AdminOperators.TransferPeer(region.id(), from, to);
         });
+  }
+
+  /** PD demotes a voter before it removes one; only an operator's order removes one at once. */
+  private void removePeer(RegionInfo region) {
+    long store = region.peers().get(random.nextInt(region.peers().size())).getStoreId();
+    placement.order(new AdminOperators.RemovePeer(region.id(), store));
   }
 
   private List<Long> freeStores(RegionInfo region) {
