@@ -73,7 +73,7 @@ public final class PlacementRules {
       RuleGroup group = RuleJson.group(parse(pair));
       groups.put(group.id(), group);
     }
-    return rules.isEmpty() ? RuleSet.EMPTY : RuleSet.of(rules, groups);
+    return rules.isEmpty() ? RuleSet.EMPTY : new RuleSet(rules, groups);
   }
 
   static Map<String, Object> parse(KeyValue pair) {

@@ -1,7 +1,5 @@
 package io.rutile.pd.schedule.placement;
 
-import io.rutile.base.bytes.Bytes;
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.core.RegionInfo;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,30 +25,13 @@ public final class RegionLabels {
   public static final RegionLabels EMPTY = new RegionLabels(List.of());
 
   private final Map<String, RegionLabelRule> byId = new LinkedHashMap<>();
-  private final KeyPieces<Map<String, String>> pieces;
+  private final RangeIndex<RegionLabelRule> index;
 
   RegionLabels(Collection<RegionLabelRule> rules) {
     List<RegionLabelRule> sorted = new ArrayList<>(rules);
     sorted.sort(Comparator.comparingInt(RegionLabelRule::index).thenComparing(RegionLabelRule::id));
     sorted.forEach(rule -> byId.put(rule.id(), rule));
-    List<byte[]> boundaries = new ArrayList<>();
-    for (RegionLabelRule rule : sorted) {
-      for (KeyRange range : rule.ranges()) {
-        boundaries.add(range.start());
-        boundaries.add(range.end());
-      }
-    }
-    this.pieces = new KeyPieces<>(boundaries, this::inForce);
-  }
-
-  private Map<String, String> inForce(byte[] key) {
-    Map<String, String> labels = new LinkedHashMap<>();
-    for (RegionLabelRule rule : byId.values()) {
-      if (rule.ranges().stream().anyMatch(r -> Bytes.inRange(key, r.start(), r.end()))) {
-        rule.labels().forEach(label -> labels.put(label.key(), label.value()));
-      }
-    }
-    return Map.copyOf(labels);
+    this.index = new RangeIndex<>(sorted, RegionLabelRule::ranges);
   }
 
   /** All rules, by index and id. */
@@ -64,17 +45,28 @@ public final class RegionLabels {
 
   /** Labels of a region; none while it lies across a boundary. */
   public Map<String, String> of(RegionInfo region) {
-    Map<String, String> labels = pieces.around(region.startKey(), region.endKey());
-    return labels == null ? Map.of() : labels;
+    Map<String, String> labels = new LinkedHashMap<>();
+    for (RegionLabelRule rule : index.around(region.startKey(), region.endKey())) {
+      rule.labels().forEach(label -> labels.put(label.key(), label.value()));
+    }
+    return labels;
   }
 
   /** Whether a label forbids this kind of touch: {@link #SCHEDULE} or {@link #MERGE}. */
   public boolean denies(RegionInfo region, String kind) {
-    return pieces.all().size() > 1 && DENY.equals(of(region).get(kind));
+    boolean denied = false;
+    for (RegionLabelRule rule : index.around(region.startKey(), region.endKey())) {
+      for (RegionLabelRule.Label label : rule.labels()) {
+        if (label.key().equals(kind)) {
+          denied = label.value().equals(DENY);
+        }
+      }
+    }
+    return denied;
   }
 
   /** Boundaries of labels strictly between two keys; an empty end is unbounded. */
   public List<byte[]> boundariesWithin(byte[] start, byte[] end) {
-    return pieces.boundariesWithin(start, end);
+    return index.boundariesWithin(start, end);
   }
 }

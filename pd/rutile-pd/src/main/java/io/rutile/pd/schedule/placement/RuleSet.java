@@ -1,6 +1,7 @@
 package io.rutile.pd.schedule.placement;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.config.ReplicationConfig;
 import io.rutile.pd.core.RegionInfo;
 import java.util.ArrayList;
@@ -15,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * All placement rules, and for each key range those that count there. Immutable.
  *
- * <p>The key space is cut at every start and end of a rule; within a piece the same rules count.
+ * <p>The key space is cut at every start and end of a rule; within a segment the same rules count.
  * They are sorted by group and index; a rule that overrides drops the earlier ones of its group, a
- * group that overrides drops all earlier groups. A region is judged only when it lies in one piece;
- * until the split checker has split it there, none are known for it.
+ * group that overrides drops all earlier groups. A region that crosses a boundary has no rules
+ * until the split checker has split it there.
  */
 public final class RuleSet {
   /** Without rules; every region is left alone. */
@@ -27,20 +28,17 @@ public final class RuleSet {
   private final Map<String, RuleGroup> groups;
   private final List<PlacementRule> rules;
   private final Map<PlacementRule.Key, PlacementRule> byKey = new HashMap<>();
-  private final KeyPieces<List<PlacementRule>> pieces;
+  private final RangeIndex<PlacementRule> index;
 
-  private RuleSet(Collection<PlacementRule> all, Map<String, RuleGroup> groups) {
+  /** Without a check, for rules that passed it when they were stored. */
+  RuleSet(Collection<PlacementRule> all, Map<String, RuleGroup> groups) {
     this.groups = new TreeMap<>(groups);
     List<PlacementRule> sorted = new ArrayList<>(all);
     sorted.sort(order());
     this.rules = List.copyOf(sorted);
     rules.forEach(rule -> byKey.put(rule.key(), rule));
-    List<byte[]> boundaries = new ArrayList<>();
-    for (PlacementRule rule : rules) {
-      boundaries.add(rule.startKey());
-      boundaries.add(rule.endKey());
-    }
-    this.pieces = new KeyPieces<>(boundaries, this::inForce);
+    this.index =
+        new RangeIndex<>(rules, rule -> List.of(new KeyRange(rule.startKey(), rule.endKey())));
   }
 
   /**
@@ -65,14 +63,11 @@ public final class RuleSet {
         .thenComparing(PlacementRule::id);
   }
 
-  private List<PlacementRule> inForce(byte[] key) {
+  private List<PlacementRule> inForce(List<PlacementRule> covering) {
     List<PlacementRule> counted = new ArrayList<>();
     List<PlacementRule> ofGroup = new ArrayList<>();
     String groupId = "";
-    for (PlacementRule rule : rules) {
-      if (!Bytes.inRange(key, rule.startKey(), rule.endKey())) {
-        continue;
-      }
+    for (PlacementRule rule : covering) {
       if (!rule.groupId().equals(groupId)) {
         counted.addAll(ofGroup);
         ofGroup.clear();
@@ -91,13 +86,15 @@ public final class RuleSet {
   }
 
   private void check() {
-    for (KeyPieces.Piece<List<PlacementRule>> piece : pieces.all()) {
-      String range = "range {" + Bytes.hex(piece.start()) + ", " + Bytes.hex(piece.end()) + "}";
-      if (piece.value().isEmpty()) {
+    for (int i = 0; i < index.segmentCount(); i++) {
+      KeyRange keys = index.segment(i);
+      List<PlacementRule> inForce = at(keys.start());
+      String range = "range {" + Bytes.hex(keys.start()) + ", " + Bytes.hex(keys.end()) + "}";
+      if (inForce.isEmpty()) {
         throw PlacementException.together("no rule for " + range);
       }
-      long leaders = piece.value().stream().filter(r -> r.role() == RuleRole.LEADER).count();
-      boolean votes = piece.value().stream().anyMatch(r -> r.role() == RuleRole.VOTER);
+      long leaders = inForce.stream().filter(r -> r.role() == RuleRole.LEADER).count();
+      boolean votes = inForce.stream().anyMatch(r -> r.role() == RuleRole.VOTER);
       if (leaders > 1) {
         throw PlacementException.together("multiple leader replicas for " + range);
       }
@@ -141,17 +138,16 @@ public final class RuleSet {
 
   /** Rules that count at a key. */
   public List<PlacementRule> at(byte[] key) {
-    return pieces.at(key);
+    return inForce(index.at(key));
   }
 
   /** Rules for a region; none while it reaches over a boundary of rules. */
   public List<PlacementRule> of(RegionInfo region) {
-    List<PlacementRule> inForce = pieces.around(region.startKey(), region.endKey());
-    return inForce == null ? List.of() : inForce;
+    return inForce(index.around(region.startKey(), region.endKey()));
   }
 
   /** Boundaries of rules strictly between two keys; an empty end is unbounded. */
   public List<byte[]> boundariesWithin(byte[] start, byte[] end) {
-    return pieces.boundariesWithin(start, end);
+    return index.boundariesWithin(start, end);
   }
 }
