@@ -294,10 +294,6 @@ final class MetaLoop implements AutoCloseable {
           keepAlive.done().completeExceptionally(MetaStoreException.notLeader());
         }
       }
-      case MetaTask.Delivered delivered -> delivered.done().complete(machine.state().revision());
-      case MetaTask.AddWatch add ->
-          machine.watches().add(add.spec(), add.listener(), machine.state());
-      case MetaTask.RemoveWatch remove -> machine.watches().remove(remove.listener());
       case MetaTask.AddLeadershipListener add -> {
         listeners.add(add.listener());
         add.listener().changed(leadership);
@@ -568,15 +564,12 @@ final class MetaLoop implements AutoCloseable {
         case MetaTask.ChangeMember change -> change.done().completeExceptionally(closed);
         case MetaTask.Barrier barrier -> barrier.done().completeExceptionally(closed);
         case MetaTask.KeepAlive keepAlive -> keepAlive.done().completeExceptionally(closed);
-        case MetaTask.Delivered delivered -> delivered.done().completeExceptionally(closed);
         case MetaTask.Install install -> install.done().completeExceptionally(closed);
         case MetaTask.RewriteSnapshot() -> {}
         case MetaTask.Step ignored -> {}
         case MetaTask.Unreachable ignored -> {}
         case MetaTask.Removed() -> {}
         case MetaTask.SnapshotSent ignored -> {}
-        case MetaTask.AddWatch ignored -> {}
-        case MetaTask.RemoveWatch ignored -> {}
         case MetaTask.AddLeadershipListener ignored -> {}
         case MetaTask.Transfer ignored -> {}
         case MetaTask.Wake() -> {}

@@ -14,11 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Everything that follows from the log: keys, leases, members, and who claimed to lead last.
  *
- * <p>Owned by: the store's thread; keys, leases, members and removals are readable by any thread.
+ * <p>Owned by: the store's thread; any thread may watch, and read keys, leases, members and
+ * removals.
  */
 final class MetaMachine {
   private final MvccState state;
-  private final WatchRegistry watches = new WatchRegistry();
+  private final WatchRegistry watches;
   private final TreeMap<Long, MemberRecord> members = new TreeMap<>();
   private final TreeSet<Long> removedMembers = new TreeSet<>();
   private volatile List<MemberRecord> publishedMembers = List.of();
@@ -30,6 +31,7 @@ final class MetaMachine {
 
   MetaMachine(Clock clock, MetaSnapshot base) {
     this.state = new MvccState(clock);
+    this.watches = new WatchRegistry(state);
     restore(base);
   }
 
@@ -155,7 +157,6 @@ final class MetaMachine {
 
   /** Replaces everything by a snapshot; watches get what they had not seen. */
   void restore(MetaSnapshot snapshot) {
-    long seen = state.revision();
     state.restore(snapshot);
     members.clear();
     for (MemberRecord member : snapshot.getMembersList()) {
@@ -168,6 +169,6 @@ final class MetaMachine {
     appliedTerm = snapshot.getAppliedTerm();
     leaderTerm = snapshot.getLeaderTerm();
     leaderId = snapshot.getLeaderId();
-    watches.catchUp(seen, state);
+    watches.restored();
   }
 }

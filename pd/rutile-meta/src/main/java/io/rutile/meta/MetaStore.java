@@ -59,7 +59,7 @@ public interface MetaStore extends AutoCloseable {
 
   /**
    * The revision up to which every watch here has been given what there was. Completes on the
-   * store's thread, before anything later is delivered.
+   * watch thread, before anything later is delivered.
    */
   CompletionStage<Long> deliveredRevision();
 

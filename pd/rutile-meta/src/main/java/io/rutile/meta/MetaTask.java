@@ -39,12 +39,6 @@ sealed interface MetaTask {
 
   record KeepAlive(long leaseId, CompletableFuture<Long> done) implements MetaTask {}
 
-  record Delivered(CompletableFuture<Long> done) implements MetaTask {}
-
-  record AddWatch(WatchSpec spec, WatchListener listener) implements MetaTask {}
-
-  record RemoveWatch(WatchListener listener) implements MetaTask {}
-
   record AddLeadershipListener(LeadershipListener listener) implements MetaTask {}
 
   /** Hands leadership to a member; 0 for the one that is best prepared. */

@@ -216,16 +216,25 @@ final class MvccState {
   }
 
   /**
-   * Passes on the range's changes from revision {@code from} on, in order, until the receiver
-   * returns false.
+   * Passes on the range's changes in the revisions {@code from} to {@code to}, in order, until the
+   * receiver returns false. Safe for use by any thread.
+   *
+   * @return false if a revision that was still to be passed on has been compacted
    */
-  void replay(WatchSpec spec, long from, Predicate<Change> receiver) {
+  boolean replay(WatchSpec spec, long from, long to, Predicate<Change> receiver) {
+    if (from < compactRevision) {
+      return false;
+    }
     ConcurrentNavigableMap<ByteString, KeyHistory> range =
         KeyRanges.isSingleKey(spec.rangeEnd())
             ? histories.subMap(spec.key(), true, spec.key(), true)
             : slice(spec.key(), spec.rangeEnd());
     List<KeyValue> versions = new ArrayList<>();
     range.values().forEach(history -> versions.addAll(history.since(from)));
+    if (from < compactRevision) {
+      return false;
+    }
+    versions.removeIf(version -> version.getModRevision() > to);
     versions.sort(Comparator.comparingLong(KeyValue::getModRevision));
     int next = 0;
     while (next < versions.size()) {
@@ -235,10 +244,14 @@ final class MvccState {
         KeyValue version = versions.get(next++);
         events.add(event(version, spec.previousValues() ? get(version.getKey(), at - 1) : null));
       }
+      if (spec.previousValues() && at < compactRevision) {
+        return false;
+      }
       if (!receiver.test(new Change(at, events))) {
-        return;
+        break;
       }
     }
+    return true;
   }
 
   static Event event(KeyValue version, @Nullable KeyValue previous) {

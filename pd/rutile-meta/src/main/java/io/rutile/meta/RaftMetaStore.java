@@ -176,9 +176,7 @@ public final class RaftMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Long> deliveredRevision() {
-    CompletableFuture<Long> done = new CompletableFuture<>();
-    loop.offer(new MetaTask.Delivered(done));
-    return done;
+    return loop.machine().watches().deliveredRevision();
   }
 
   /** Of the keys, their history and the leases. */
@@ -193,8 +191,7 @@ public final class RaftMetaStore implements MetaStore {
 
   @Override
   public WatchHandle watch(WatchSpec spec, WatchListener listener) {
-    loop.offer(new MetaTask.AddWatch(spec, listener));
-    return () -> loop.offer(new MetaTask.RemoveWatch(listener));
+    return loop.machine().watches().add(spec, listener);
   }
 
   @Override

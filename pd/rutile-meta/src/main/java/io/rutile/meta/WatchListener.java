@@ -4,7 +4,7 @@ import io.rutile.proto.mvccpb.Event;
 import java.util.List;
 
 /**
- * Receives events in revision order, all events of one revision in one call. Called on the store's
+ * Receives events in revision order, all events of one revision in one call. Called on the watch
  * thread: must not block.
  */
 public interface WatchListener {

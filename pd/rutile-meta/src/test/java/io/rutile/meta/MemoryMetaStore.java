@@ -26,13 +26,14 @@ public final class MemoryMetaStore implements MetaStore {
   private static final long MEMBER = 1;
 
   private final MvccState state;
-  private final WatchRegistry watches = new WatchRegistry();
+  private final WatchRegistry watches;
   private final List<LeadershipListener> listeners = new ArrayList<>();
   private MemberRecord member = MemberRecord.newBuilder().setId(MEMBER).build();
   private Leadership leadership = new Leadership(MEMBER, 1, true);
 
   public MemoryMetaStore(Clock clock) {
     this.state = new MvccState(clock);
+    this.watches = new WatchRegistry(state, Runnable::run);
   }
 
   /** Begins the next term, as after a change of the leader; returns it. */
@@ -128,8 +129,7 @@ public final class MemoryMetaStore implements MetaStore {
 
   @Override
   public WatchHandle watch(WatchSpec spec, WatchListener listener) {
-    watches.add(spec, listener, state);
-    return () -> watches.remove(listener);
+    return watches.add(spec, listener);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.rutile.meta;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.rutile.base.clock.ManualClock;
 import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
 import io.rutile.proto.etcdserverpb.PutRequest;
@@ -11,7 +10,6 @@ import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
-import io.rutile.proto.mvccpb.Event;
 import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.util.ArrayList;
@@ -162,31 +160,6 @@ class MvccStateTest {
         .isBetween(500L, 550L);
     state.restore(saved.build());
     assertThat(state.footprint().totalBytes()).isEqualTo(both);
-  }
-
-  @Test
-  void aWatchGetsItsPastAndThenTheFuture() {
-    WatchRegistry watches = new WatchRegistry();
-    put("p/1", "a");
-    long second = put("p/2", "b");
-    put("q", "c");
-    List<Long> seen = new ArrayList<>();
-    WatchListener listener =
-        new WatchListener() {
-          @Override
-          public boolean events(long revision, List<Event> events) {
-            return seen.add(revision);
-          }
-
-          @Override
-          public void compacted(long compactRevision) {
-            seen.add(-compactRevision);
-          }
-        };
-    watches.add(WatchSpec.prefix(ByteString.copyFromUtf8("p/"), second), listener, state);
-    state.txn(TxnRequest.newBuilder().addSuccess(MetaKv.deleteOp("p/1")).build(), watches::publish);
-
-    assertThat(seen).containsExactly(second, state.revision());
   }
 
   @Test

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The watches of one client stream. A watch is announced first and registered from the revision
  * that the announcement makes the next one, so that no event falls between the two.
  *
- * <p>Events come on the store's thread, requests on gRPC's; what cannot be written yet waits here.
+ * <p>Events come on the watch thread, requests on gRPC's; what cannot be written yet waits here.
  * A client that is too slow loses its stream and resumes from the last revision it saw. State is
  * guarded by {@code this}; nothing blocks under the lock.
  */
@@ -40,6 +40,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   /** The watch id that means all watches of the stream. */
   private static final long ALL = -1;
 
+  /** Further progress requests share the responses of those that are waiting for delivery. */
+  private static final int PENDING_PROGRESS_MAX = 64;
+
   /** The objects of a watch, beyond its keys. */
   private static final long WATCH_BYTES = 512;
 
@@ -52,6 +55,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private final Map<Long, Watch> watches = new HashMap<>();
   private final ResponseQueue<WatchResponse> queue;
   private long nextId;
+  private int pendingProgress;
   private boolean ended;
 
   WatchStream(
@@ -138,12 +142,17 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** Told by the store's thread, so that it comes after all events up to that revision. */
-  private void progress(long id) {
+  /** Told by the watch thread, so that it comes after all events up to that revision. */
+  private synchronized void progress(long id) {
+    if (id == ALL && pendingProgress >= PENDING_PROGRESS_MAX) {
+      return;
+    }
+    pendingProgress++;
     Async.thenAccept(
         node.store().deliveredRevision(),
         revision -> {
           synchronized (this) {
+            pendingProgress--;
             if (id == ALL || watches.containsKey(id)) {
               send(response(id, revision));
             }
@@ -172,7 +181,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   @Override
   public void onCompleted() {}
 
-  /** One watch; called by the store's thread. */
+  /** One watch; called by the watch thread. */
   private final class Watch implements WatchListener {
     private final long id;
     private final long bytes;

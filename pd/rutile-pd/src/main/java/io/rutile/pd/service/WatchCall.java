@@ -12,7 +12,7 @@ import io.rutile.proto.mvccpb.Event;
 import io.rutile.rpc.server.ResponseQueue;
 import java.util.List;
 
-/** Streams one watch of the replicated store to a client. Events arrive on the store's thread. */
+/** Streams one watch of the replicated store to a client. Events arrive on the watch thread. */
 final class WatchCall<R extends MessageLite> implements WatchListener {
   private static final Status TOO_SLOW =
       Status.UNAVAILABLE.withDescription("the watcher has fallen behind; resume the watch");

@@ -1,0 +1,137 @@
+package io.rutile.meta;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.clock.ManualClock;
+import io.rutile.base.testing.Seeds;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.mvccpb.Event;
+import io.rutile.proto.pdmetapb.MetaSnapshot;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class WatchRegistryTest {
+  private static final byte[] SMALL = new byte[1];
+  private static final byte[] OVERFLOWING = new byte[(int) WatchRegistry.BACKLOG_BYTES_MAX];
+
+  private final MvccState state = new MvccState(new ManualClock(0));
+  private final Queue<Runnable> rounds = new ArrayDeque<>();
+  private WatchRegistry watches = new WatchRegistry(state, rounds::add);
+
+  /** Records revisions, and a compaction as a negative one. */
+  private static class Recorder implements WatchListener {
+    final List<Long> seen = new ArrayList<>();
+
+    @Override
+    public boolean events(long revision, List<Event> events) {
+      return seen.add(revision);
+    }
+
+    @Override
+    public void compacted(long compactRevision) {
+      seen.add(-compactRevision);
+    }
+  }
+
+  @Seeds(20)
+  void everyWatchGetsEachRevisionOnceHoweverLateDeliveryRuns(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<Runnable> checks = new ArrayList<>();
+    put(SMALL);
+    for (int i = 0; i < 200; i++) {
+      switch (random.nextInt(12)) {
+        case 0 -> deliver();
+        case 1 -> put(OVERFLOWING);
+        case 2 -> {
+          long start = random.nextBoolean() ? 0 : random.nextLong(2, state.revision() + 5);
+          long first = start == 0 ? state.revision() + 1 : start;
+          Recorder recorder = watch(start, new Recorder());
+          checks.add(() -> assertThat(recorder.seen).isEqualTo(revisionsFrom(first)));
+        }
+        case 3 -> installSnapshotWithOneMoreWrite();
+        default -> put(SMALL);
+      }
+      assertThat(rounds).hasSizeLessThan(2);
+    }
+    deliver();
+    checks.forEach(Runnable::run);
+  }
+
+  @Test
+  void compactionEndsOnlyAWatchWhoseBacklogWasDropped() {
+    Recorder recorder = watch(0, new Recorder());
+    put(SMALL);
+    put(SMALL);
+    state.compact(3);
+    deliver();
+    put(OVERFLOWING);
+    put(SMALL);
+    state.compact(5);
+    deliver();
+    put(SMALL);
+    deliver();
+    assertThat(recorder.seen).containsExactly(2L, 3L, -5L);
+  }
+
+  @Test
+  void aSlowDeliveryDelaysProgressButNoWrite() throws Exception {
+    watches = new WatchRegistry(state);
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    Recorder slow =
+        new Recorder() {
+          @Override
+          public boolean events(long revision, List<Event> events) {
+            released.orTimeout(1, TimeUnit.MINUTES).join();
+            return super.events(revision, events);
+          }
+        };
+    watch(0, slow);
+    for (int i = 0; i < 100; i++) {
+      put(SMALL);
+    }
+    CompletableFuture<Long> progress = watches.deliveredRevision().toCompletableFuture();
+    assertThat(progress).isNotDone();
+
+    released.complete(null);
+    assertThat(progress.get(1, TimeUnit.MINUTES)).isEqualTo(state.revision());
+    assertThat(slow.seen).isEqualTo(revisionsFrom(2));
+  }
+
+  private List<Long> revisionsFrom(long first) {
+    return LongStream.rangeClosed(first, state.revision()).boxed().toList();
+  }
+
+  private Recorder watch(long start, Recorder recorder) {
+    watches.add(WatchSpec.prefix(MetaKv.key("k"), start), recorder);
+    return recorder;
+  }
+
+  private void installSnapshotWithOneMoreWrite() {
+    state.txn(write(SMALL), _ -> {});
+    MetaSnapshot.Builder snapshot = MetaSnapshot.newBuilder();
+    state.save(snapshot);
+    state.restore(snapshot.build());
+    watches.restored();
+  }
+
+  private void put(byte[] value) {
+    state.txn(write(value), watches::publish);
+  }
+
+  private static TxnRequest write(byte[] value) {
+    return TxnRequest.newBuilder().addSuccess(MetaKv.putOp("k", value)).build();
+  }
+
+  private void deliver() {
+    while (!rounds.isEmpty()) {
+      rounds.remove().run();
+    }
+  }
+}
