@@ -23,6 +23,7 @@ import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
 import io.rutile.meta.etcd.LeaderCalls;
 import io.rutile.meta.etcd.PeerMemberList;
+import io.rutile.meta.etcd.WatchQuota;
 import io.rutile.meta.peer.MemberChannels;
 import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.access.AccessException;
@@ -323,6 +324,7 @@ public final class PdServer implements AutoCloseable {
       HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
     Gate gate = new Gate(cycle);
     MemoryQuota inFlight = new MemoryQuota(Share.REQUESTS.bytes());
+    WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
     return OnePortServer.builder()
         .address(address.host(), Math.max(0, address.port()))
         .tls(tls)
@@ -333,6 +335,7 @@ public final class PdServer implements AutoCloseable {
         .routes(routes(members, etcd.quota()))
         .interceptor(check)
         .interceptor(new ResponseLimit(inFlight))
+        .interceptor(watches)
         .interceptor(new MemberForwarding(store, memberId, channels))
         .service(new PdService(gate, members))
         .onEventLoop(PDGrpc.getTsoMethod())
@@ -343,7 +346,7 @@ public final class PdServer implements AutoCloseable {
         .service(new EtcdClusterService(etcd, clock))
         .service(new EtcdKvService(etcd))
         .service(new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong()))
-        .service(new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress"))))
+        .service(new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches))
         .service(new EtcdMaintenanceService(etcd, clock))
         .service(new EtcdAuthService(etcd))
         .service(new DiagnosticsService(() -> Logging.file(), config.dataDir(), Runnable::run))

@@ -2,6 +2,7 @@ package io.rutile.pd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.rutile.base.memory.MemoryBudget.Share;
@@ -9,10 +10,13 @@ import io.rutile.meta.MetaKv;
 import io.rutile.pd.config.PdFile;
 import io.rutile.proto.etcdserverpb.WatchGrpc;
 import io.rutile.proto.etcdserverpb.WatchRequest;
+import io.rutile.proto.metastoragepb.MetaStorageGrpc;
+import io.rutile.proto.metastoragepb.PutRequest;
 import io.rutile.proto.pdpb.BootstrapRequest;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RequestHeader;
 import io.rutile.proto.pdpb.UpdateServiceGCSafePointRequest;
+import io.rutile.proto.pdpb.WatchGlobalConfigRequest;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.net.URI;
@@ -20,6 +24,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The quotas as clients of PD's own API, its metrics and its watches meet them. */
 class PdApiQuotaTest {
   private static final String FULL = "database space exceeded";
+  private static final String TOO_MANY = "too many watches";
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final String LABEL = "/pd/api/v1/config/region-label/rule";
   private static final String LARGE = "x".repeat(100_000);
 
@@ -108,6 +115,32 @@ class PdApiQuotaTest {
     }
     assertThat((long) accepted).isBetween(most - 1, most);
     assertThat(watch(channels.channel(pd.clientUrl(), 2), key)).isTrue();
+  }
+
+  @Test
+  void metaStorageAndGlobalConfigWatchesShareTheWatchQuota() throws Exception {
+    ManagedChannel channel = channels.channel(pd.clientUrl(), 1);
+    String key = "/global/config/" + "k".repeat(1 << 20);
+    var storage = MetaStorageGrpc.newBlockingV2Stub(channel);
+    var put = PutRequest.newBuilder().setKey(MetaKv.key("/global/config/a")).build();
+    long revision = storage.put(put).getHeader().getRevision();
+    var request =
+        io.rutile.proto.metastoragepb.WatchRequest.newBuilder()
+            .setKey(put.getKey())
+            .setRangeEnd(MetaKv.key(key))
+            .setStartRevision(revision)
+            .build();
+    var first = storage.watch(request);
+    assertThat(first.read().getEventsCount()).isOne();
+    await().pollInterval(Duration.ofMillis(1)).atMost(PATIENCE).until(() -> !watch(channel, key));
+
+    assertThatThrownBy(() -> storage.watch(request).read()).hasMessageContaining(TOO_MANY);
+    var config = WatchGlobalConfigRequest.newBuilder().setConfigPath(key).build();
+    assertThatThrownBy(() -> PDGrpc.newBlockingV2Stub(channel).watchGlobalConfig(config).read())
+        .hasMessageContaining(TOO_MANY);
+
+    first.cancel("no longer needed", null);
+    await().atMost(PATIENCE).until(() -> watch(channel, key));
   }
 
   private static boolean watch(ManagedChannel channel, String key) throws Exception {

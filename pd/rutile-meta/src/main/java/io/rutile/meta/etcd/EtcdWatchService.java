@@ -3,7 +3,6 @@ package io.rutile.meta.etcd;
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -13,7 +12,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Timers;
-import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.proto.etcdserverpb.WatchGrpc;
 import io.rutile.proto.etcdserverpb.WatchRequest;
 import io.rutile.proto.etcdserverpb.WatchResponse;
@@ -25,14 +23,15 @@ public final class EtcdWatchService implements BindableService, WatchGrpc.AsyncS
 
   private final EtcdNode node;
   private final Timers timers;
-  private final WatchQuota quota = new WatchQuota(Share.PD_WATCHES.bytes());
+  private final WatchQuota quota;
 
   /**
    * @param timers for what is told to watches on which nothing happens
    */
-  public EtcdWatchService(EtcdNode node, Timers timers) {
+  public EtcdWatchService(EtcdNode node, Timers timers, WatchQuota quota) {
     this.node = node;
     this.timers = timers;
+    this.quota = quota;
   }
 
   @Override
@@ -47,13 +46,11 @@ public final class EtcdWatchService implements BindableService, WatchGrpc.AsyncS
     return ServerInterceptors.intercept(WatchGrpc.bindService(this), new ConnectionOfCall());
   }
 
-  /** Identifies a call's connection by the client's address and port. */
   private static final class ConnectionOfCall implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-      Context context = Context.current().withValue(CONNECTION, address);
+      Context context = Context.current().withValue(CONNECTION, WatchQuota.connectionOf(call));
       return Contexts.interceptCall(context, call, headers, next);
     }
   }

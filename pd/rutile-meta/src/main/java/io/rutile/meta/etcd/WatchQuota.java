@@ -1,17 +1,37 @@
 package io.rutile.meta.etcd;
 
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 
 /**
- * The heap of all etcd watches. A connection may hold as much as it leaves free: one connection
- * gets at most half of the quota, and each further one half of the rest. Thread-safe.
+ * The heap of all watches. A connection may hold as much as it leaves free: one connection gets at
+ * most half of the quota, and each further one half of the rest. Thread-safe.
+ *
+ * <p>An etcd stream charges each of its watches. In PD's own protocols a call is one watch, which
+ * this interceptor charges.
  */
-final class WatchQuota {
+public final class WatchQuota implements ServerInterceptor {
+  /** The objects of a call and its watch, beyond its keys. */
+  private static final long CALL_BYTES = 4096;
+
+  private static final Status TOO_MANY =
+      Status.RESOURCE_EXHAUSTED.withDescription(
+          "too many watches; cancel some, or increase PD's heap");
+
   private final Map<Object, Long> heldByConnection = new HashMap<>();
   private long freeBytes;
 
-  WatchQuota(long limitBytes) {
+  public WatchQuota(long limitBytes) {
     this.freeBytes = limitBytes;
   }
 
@@ -28,5 +48,69 @@ final class WatchQuota {
   synchronized void release(Object connection, long bytes) {
     heldByConnection.computeIfPresent(connection, (_, held) -> held == bytes ? null : held - bytes);
     freeBytes += bytes;
+  }
+
+  /** Identifies a call's connection by the client's address and port. */
+  static Object connectionOf(ServerCall<?, ?> call) {
+    return Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+    boolean isWatch =
+        method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING
+            && method.getFullMethodName().contains("/Watch");
+    ServerCall.Listener<Q> listener = next.startCall(call, headers);
+    return isWatch ? new ChargedCall<>(call, listener) : listener;
+  }
+
+  /** Owned by: the call's listener callbacks, which gRPC runs one at a time. */
+  private final class ChargedCall<Q> extends SimpleForwardingServerCallListener<Q> {
+    private final ServerCall<Q, ?> call;
+    private final Object connection;
+    private long heldBytes;
+    private boolean refused;
+
+    ChargedCall(ServerCall<Q, ?> call, ServerCall.Listener<Q> next) {
+      super(next);
+      this.call = call;
+      this.connection = connectionOf(call);
+    }
+
+    @Override
+    public void onMessage(Q request) {
+      if (refused) {
+        return;
+      }
+      long bytes = CALL_BYTES + ((MessageLite) request).getSerializedSize();
+      if (tryAcquire(connection, bytes)) {
+        heldBytes += bytes;
+        super.onMessage(request);
+      } else {
+        refused = true;
+        call.close(TOO_MANY, new Metadata());
+      }
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!refused) {
+        super.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      release(connection, heldBytes);
+      super.onCancel();
+    }
+
+    @Override
+    public void onComplete() {
+      release(connection, heldBytes);
+      super.onComplete();
+    }
   }
 }

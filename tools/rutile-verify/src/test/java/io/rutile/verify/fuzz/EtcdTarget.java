@@ -10,11 +10,13 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.rutile.base.clock.ThreadTimers;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.SpaceQuota;
 import io.rutile.meta.etcd.EtcdKvService;
 import io.rutile.meta.etcd.EtcdLeaseService;
 import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
+import io.rutile.meta.etcd.WatchQuota;
 import io.rutile.proto.etcdserverpb.CompactionRequest;
 import io.rutile.proto.etcdserverpb.Compare;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
@@ -103,7 +105,7 @@ final class EtcdTarget implements FuzzTarget {
             .address(ADDRESS, 0)
             .service(new EtcdKvService(node))
             .service(new EtcdLeaseService(node, 100))
-            .service(new EtcdWatchService(node, timers))
+            .service(new EtcdWatchService(node, timers, new WatchQuota(Share.PD_WATCHES.bytes())))
             .start();
   }
 
