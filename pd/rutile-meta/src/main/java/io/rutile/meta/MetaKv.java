@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * The blocking face of {@link MetaStore} for PD's own parts, with text keys. Every method may wait
  * for a commit: callers are virtual threads, never the store's or the cluster loop's.
  *
- * <p>Writes count as PD's own bookkeeping, which the {@link SpaceQuota} never refuses. Data that a
- * client supplies must be written through {@link #limited} or {@link #limitedAbove}.
+ * <p>A write that adds data is refused when the {@link SpaceQuota} is full. What a full cluster
+ * must still be able to write goes through {@link #exempt} or {@link #limitedAbove}.
  */
 public final class MetaKv {
   /** How long a commit may take before its outcome counts as unknown. */
@@ -45,11 +45,11 @@ public final class MetaKv {
 
   /** Without a quota. */
   public MetaKv(MetaStore store) {
-    this(store, null, Long.MAX_VALUE, 0);
+    this(store, null, 0, 0);
   }
 
   public MetaKv(MetaStore store, SpaceQuota quota) {
-    this(store, quota, Long.MAX_VALUE, 0);
+    this(store, quota, 0, 0);
   }
 
   private MetaKv(MetaStore store, @Nullable SpaceQuota quota, long exemptBytes, long term) {
@@ -64,14 +64,14 @@ public final class MetaKv {
     return new MetaKv(store, quota, exemptBytes, leaderTerm);
   }
 
-  /** The same store for a client's data: writes that add to it are refused when it is full. */
-  public MetaKv limited() {
-    return limitedAbove(0);
+  /** The same store for PD's own bookkeeping, which is bounded and never refused. */
+  public MetaKv exempt() {
+    return limitedAbove(Long.MAX_VALUE);
   }
 
   /**
-   * As {@link #limited}, but only for requests over {@code requestBytes}. For the few records that
-   * a full cluster must still be able to write, and that a client could inflate.
+   * The same store, with the quota applied only to requests over {@code requestBytes}. For the few
+   * records that a full cluster must still be able to write, and that a client could inflate.
    */
   public MetaKv limitedAbove(long requestBytes) {
     return new MetaKv(store, quota, requestBytes, term);
@@ -145,17 +145,15 @@ public final class MetaKv {
   }
 
   public void delete(String path) {
-    commit(TxnRequest.newBuilder().addSuccess(deleteOp(path)).build());
+    exempt().commit(TxnRequest.newBuilder().addSuccess(deleteOp(path)).build());
   }
 
   public void deletePrefix(String prefix) {
     ByteString start = key(prefix);
     DeleteRangeRequest.Builder range =
         DeleteRangeRequest.newBuilder().setKey(start).setRangeEnd(KeyRanges.prefixEnd(start));
-    commit(
-        TxnRequest.newBuilder()
-            .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(range))
-            .build());
+    RequestOp.Builder delete = RequestOp.newBuilder().setRequestDeleteRange(range);
+    exempt().commit(TxnRequest.newBuilder().addSuccess(delete).build());
   }
 
   /** Writes unless the key exists; whether it wrote. */

@@ -26,6 +26,12 @@ import org.slf4j.LoggerFactory;
 public final class SpaceQuota {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceQuota.class);
 
+  /** etcd's clients match on exactly this text. */
+  public static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
+
+  private static final String REMEDY =
+      "delete keys, or raise RUTILE_HEAP (and quota-backend-bytes, if set) on every PD member";
+
   /** A write is copied several times on its way through the log. */
   private static final long PENDING_BYTES_MAX = Share.REQUESTS.bytes() / 8;
 
@@ -36,6 +42,8 @@ public final class SpaceQuota {
 
   /** Held from a check to its proposal, so that each check counts the writes admitted before it. */
   private final ReentrantLock lock = new ReentrantLock();
+
+  private long warnedAtCompaction = -1;
 
   /**
    * @param quotaBytes limits the length of the live keys and values; 0 for no limit of its own
@@ -98,12 +106,24 @@ public final class SpaceQuota {
       }
       Footprint write = growth.get();
       if (!fits(write, store.footprint().plus(pending).plus(write))) {
-        throw new MetaStoreException(Kind.NO_SPACE, "etcdserver: mvcc: database space exceeded");
+        throw refusal();
       }
       return propose.get();
     } finally {
       lock.unlock();
     }
+  }
+
+  /** Also logs the remedy, which etcd's clients are not told, once for each compaction. */
+  private MetaStoreException refusal() {
+    if (warnedAtCompaction != store.compactRevision()) {
+      warnedAtCompaction = store.compactRevision();
+      LOG.atWarn()
+          .addKeyValue("used_bytes", usedBytes())
+          .addKeyValue("quota_bytes", dataLimit)
+          .log("refused a write because PD's space quota is full; {}", REMEDY);
+    }
+    return new MetaStoreException(Kind.NO_SPACE, NO_SPACE + "; " + REMEDY);
   }
 
   private boolean fits(Footprint write, Footprint after) {

@@ -143,20 +143,20 @@ class SpaceQuotaTest {
   void bookkeepingCompactsHistoryAndIsNeverRefused() {
     MetaKv meta = new MetaKv(store, quota);
     for (int i = 0; i < 40; i++) {
-      meta.put("/pd/1/timestamp", new byte[4_000]);
+      meta.exempt().put("/pd/1/timestamp", new byte[4_000]);
     }
     assertThat(store.footprint().totalBytes()).isLessThan(HEAP_LIMIT + 5_000);
 
-    meta.put("/pd/1/large", new byte[(int) HEAP_LIMIT]);
+    meta.exempt().put("/pd/1/large", new byte[(int) HEAP_LIMIT]);
     meta.limitedAbove(100).put("/pd/1/small", "1");
     assertThatThrownBy(() -> meta.limitedAbove(100).put("/pd/1/small", new byte[100]))
         .hasMessageContaining(FULL);
-    assertThatThrownBy(() -> meta.limited().put("/app/a", "1")).hasMessageContaining(FULL);
+    assertThatThrownBy(() -> meta.put("/app/a", "1")).hasMessageContaining(FULL);
   }
 
   @Test
   void concurrentWritersDoNotOvershoot() {
-    MetaKv meta = new MetaKv(store, quota).limited();
+    MetaKv meta = new MetaKv(store, quota);
     List<Future<?>> puts = new ArrayList<>();
     Phaser start = new Phaser(16);
     try (var writers = Executors.newFixedThreadPool(16)) {

@@ -8,13 +8,24 @@ import io.grpc.ManagedChannel;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.config.PdFile;
+import io.rutile.proto.etcdserverpb.CompactionRequest;
+import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
+import io.rutile.proto.etcdserverpb.KVGrpc;
+import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
+import io.rutile.proto.etcdserverpb.LeaseGrpc;
 import io.rutile.proto.etcdserverpb.WatchGrpc;
 import io.rutile.proto.etcdserverpb.WatchRequest;
+import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metastoragepb.MetaStorageGrpc;
 import io.rutile.proto.metastoragepb.PutRequest;
+import io.rutile.proto.pdpb.AskBatchSplitRequest;
 import io.rutile.proto.pdpb.BootstrapRequest;
 import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.pdpb.PutStoreRequest;
 import io.rutile.proto.pdpb.RequestHeader;
+import io.rutile.proto.pdpb.StoreHeartbeatRequest;
+import io.rutile.proto.pdpb.TsoRequest;
+import io.rutile.proto.pdpb.UpdateGCSafePointRequest;
 import io.rutile.proto.pdpb.UpdateServiceGCSafePointRequest;
 import io.rutile.proto.pdpb.WatchGlobalConfigRequest;
 import io.rutile.rpc.channel.ChannelOptions;
@@ -42,26 +53,31 @@ class PdApiQuotaTest {
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  @TempDir Path directory;
   private PdServer pd;
   private PDGrpc.PDBlockingStub stub;
   private RequestHeader header;
 
   @BeforeEach
-  void start(@TempDir Path directory) {
+  void start() {
+    open("1MB");
+    BootstrapRequest.Builder bootstrap = BootstrapRequest.newBuilder().setHeader(header);
+    bootstrap.getStoreBuilder().setId(1).setAddress("mock://1").setVersion("8.5.0");
+    bootstrap.getRegionBuilder().setId(2).addPeersBuilder().setId(3).setStoreId(1);
+    assertThat(stub.bootstrap(bootstrap.build()).getHeader().hasError()).isFalse();
+  }
+
+  private void open(String quota) {
     Map<String, String> items =
         Map.of(
             "name", "pd",
             "data-dir", directory.toString(),
             "client-urls", "http://127.0.0.1:0",
             "peer-urls", "http://127.0.0.1:0",
-            "quota-backend-bytes", "1MB");
+            "quota-backend-bytes", quota);
     pd = PdServer.start(PdServerConfig.of(PdFile.load(null, items, "host")));
     stub = PDGrpc.newBlockingStub(channels.channel(pd.clientUrl()));
     header = RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
-    BootstrapRequest.Builder bootstrap = BootstrapRequest.newBuilder().setHeader(header);
-    bootstrap.getStoreBuilder().setId(1).setAddress("mock://1").setVersion("8.5.0");
-    bootstrap.getRegionBuilder().setId(2).addPeersBuilder().setId(3).setStoreId(1);
-    assertThat(stub.bootstrap(bootstrap.build()).getHeader().hasError()).isFalse();
   }
 
   @AfterEach
@@ -93,6 +109,52 @@ class PdApiQuotaTest {
     assertThat(putLabel("r0").statusCode()).isEqualTo(200);
     assertThat(send("DELETE", LABEL + "/r0", "").statusCode()).isEqualTo(200);
     assertThat(putLabel("another").statusCode()).isEqualTo(200);
+  }
+
+  /** As after an upgrade from a release that accepted more data. */
+  @Test
+  void aPdThatStartsOverItsQuotaKeepsTheClusterServing() throws Exception {
+    etcdPut("/app/large", 900_000, 0);
+    pd.close();
+    open("100KB");
+    assertThatThrownBy(() -> etcdPut("/app/new", 1, 0)).hasMessageEndingWith(FULL);
+    assertThat(putLabel("r").body()).contains(FULL, "raise RUTILE_HEAP");
+
+    var tso = PDGrpc.newBlockingV2Stub(stub.getChannel()).tso();
+    tso.write(TsoRequest.newBuilder().setHeader(header).setCount(1).build());
+    assertThat(tso.read().getTimestamp().getPhysical()).isPositive();
+    assertThat(putStore(Store.newBuilder().setId(4))).isEmpty();
+    var heartbeat = StoreHeartbeatRequest.newBuilder().setHeader(header);
+    heartbeat.getStatsBuilder().setStoreId(4);
+    assertThat(stub.storeHeartbeat(heartbeat.build()).getHeader().hasError()).isFalse();
+    var split = AskBatchSplitRequest.newBuilder().setHeader(header).setSplitCount(5_000);
+    split.getRegionBuilder().setId(2).addPeersBuilder().setId(3).setStoreId(1);
+    assertThat(stub.askBatchSplit(split.build()).getIdsCount()).isEqualTo(5_000);
+    holdGc("ticdc");
+    var gc = UpdateGCSafePointRequest.newBuilder().setHeader(header).setSafePoint(1).build();
+    assertThat(stub.updateGCSafePoint(gc).getNewSafePoint()).isOne();
+    var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+    long lease = LeaseGrpc.newBlockingStub(stub.getChannel()).leaseGrant(grant).getID();
+    etcdPut("/tidb/ddl/fg/owner/1", 36, lease);
+    etcdPut("/tidb/ddl/global_schema_version", 3, 0);
+
+    var kv = KVGrpc.newBlockingStub(stub.getChannel());
+    var delete = DeleteRangeRequest.newBuilder().setKey(MetaKv.key("/app/large")).build();
+    long revision = kv.deleteRange(delete).getHeader().getRevision();
+    kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    etcdPut("/app/new", 1, 0);
+  }
+
+  private void etcdPut(String key, int valueBytes, long lease) {
+    var put = MetaKv.putOp(key, new byte[valueBytes]).getRequestPut().toBuilder().setLease(lease);
+    KVGrpc.newBlockingStub(stub.getChannel()).put(put.build());
+  }
+
+  /** Returns the error message, which is empty on success. */
+  private String putStore(Store.Builder store) {
+    store.setAddress("mock://" + store.getId()).setVersion("8.5.0");
+    var request = PutStoreRequest.newBuilder().setHeader(header).setStore(store).build();
+    return stub.putStore(request).getHeader().getError().getMessage();
   }
 
   @Test

@@ -112,7 +112,9 @@ public final class EtcdNode {
               case LEASE_EXISTS, MEMBER -> Status.Code.FAILED_PRECONDITION;
               case INVALID, KEY_NOT_FOUND -> Status.Code.INVALID_ARGUMENT;
             };
-        yield Status.fromCode(code).withDescription(refused.getMessage()).asRuntimeException();
+        boolean full = refused.kind() == MetaStoreException.Kind.NO_SPACE;
+        String text = full ? SpaceQuota.NO_SPACE : refused.getMessage();
+        yield Status.fromCode(code).withDescription(text).asRuntimeException();
       }
       default ->
           Status.UNKNOWN

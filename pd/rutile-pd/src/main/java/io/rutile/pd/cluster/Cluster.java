@@ -115,7 +115,7 @@ public final class Cluster implements AutoCloseable {
 
     @Override
     public void save(byte[] state) {
-      meta.put(paths.replicationMode(), state);
+      meta.exempt().put(paths.replicationMode(), state);
     }
   }
 
@@ -369,7 +369,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   public void describe(io.rutile.proto.metapb.Cluster changed) {
-    meta.put(paths.cluster(), changed.toByteArray());
+    meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.cluster(), changed.toByteArray());
   }
 
   /** When the cluster was bootstrapped, in nanoseconds since 1970. */

@@ -78,7 +78,7 @@ public final class LeaderSession implements AutoCloseable {
     this.meta = meta;
     this.paths = new MetaPaths(clusterId);
     this.oracle = oracle;
-    KeyDigits.putRight(meta, paths);
+    KeyDigits.putRight(meta.exempt(), paths);
     this.ids = new IdAllocator(meta, paths.allocId());
     boolean exists = Cluster.exists(meta, paths);
     ids.rebase(exists ? oracle.downtimeMillis() : 0);
@@ -189,7 +189,7 @@ public final class LeaderSession implements AutoCloseable {
       if (cluster != null) {
         throw Cluster.alreadyBootstrapped();
       }
-      Cluster.bootstrap(clock, meta, paths, clusterId, config.current(), store, region);
+      Cluster.bootstrap(clock, meta.exempt(), paths, clusterId, config.current(), store, region);
       keyspaces.bootstrap();
       startCluster();
     } finally {

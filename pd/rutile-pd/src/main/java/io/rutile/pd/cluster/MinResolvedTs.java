@@ -24,7 +24,7 @@ public final class MinResolvedTs {
   private volatile boolean filled;
 
   MinResolvedTs(MetaKv meta, String path) {
-    this.meta = meta;
+    this.meta = meta.exempt();
     this.path = path;
     String saved = meta.text(path);
     this.cluster = saved == null ? 0 : Long.parseUnsignedLong(saved, 16);

@@ -131,7 +131,7 @@ public final class GcStates {
     long unifiedTxn = txnSafePoint(unified);
     if (!Keyspaces.hasOwnGc(keyspace)) {
       if (Long.compareUnsigned(unifiedTxn, txnSafePoint(own)) > 0) {
-        meta.put(own.txnSafePointPath(), Long.toUnsignedString(unifiedTxn));
+        meta.exempt().put(own.txnSafePointPath(), Long.toUnsignedString(unifiedTxn));
       }
       if (Long.compareUnsigned(gcSafePoint(unified), gcSafePoint(own)) > 0) {
         saveGcSafePoint(own, gcSafePoint(own), gcSafePoint(unified));
@@ -270,7 +270,7 @@ public final class GcStates {
       Hold hold = lowestHold(scope, target);
       long now = Long.compareUnsigned(hold.ts, old) < 0 ? old : hold.ts;
       if (now != old) {
-        meta.put(scope.txnSafePointPath(), Long.toUnsignedString(now));
+        meta.exempt().put(scope.txnSafePointPath(), Long.toUnsignedString(now));
       }
       return new TxnAdvance(old, now, hold.blocker, hold.id);
     } finally {
@@ -381,7 +381,7 @@ public final class GcStates {
     lock.lock();
     try {
       if (Long.compareUnsigned(collected, txnSafePoint(scope)) > 0) {
-        meta.put(scope.txnSafePointPath(), Long.toUnsignedString(collected));
+        meta.exempt().put(scope.txnSafePointPath(), Long.toUnsignedString(collected));
       }
       if (Long.compareUnsigned(collected, gcSafePoint(scope)) > 0) {
         saveGcSafePoint(scope, 0, collected);
@@ -397,7 +397,7 @@ public final class GcStates {
     try {
       long lowest = allStates().stream().mapToLong(State::txnSafePoint).min().orElse(0);
       GcBarrier barrier = new GcBarrier(id, lowest, nowSeconds() + ttlSeconds);
-      meta.put(GcScope.globalBarrierPrefix(paths) + id, text(barrier));
+      meta.exempt().put(GcScope.globalBarrierPrefix(paths) + id, text(barrier));
     } finally {
       lock.unlock();
     }
@@ -405,7 +405,7 @@ public final class GcStates {
 
   private void saveGcSafePoint(GcScope scope, long old, long target) {
     if (target != old) {
-      meta.put(scope.gcSafePointPath(paths), Long.toUnsignedString(target, 16));
+      meta.exempt().put(scope.gcSafePointPath(paths), Long.toUnsignedString(target, 16));
     }
   }
 

@@ -43,7 +43,7 @@ final class RetentionClock {
 
   RetentionClock(Clock clock, MetaKv meta) {
     this.clock = clock;
-    this.meta = meta;
+    this.meta = meta.exempt();
   }
 
   /** Returns a timestamp that was current at least {@code retention} before {@code now} was. */

@@ -50,7 +50,7 @@ public final class RetentionRound {
       time.reset();
       meta.delete(RetentionKey.PATH);
     } else if (!retention.isZero() && !wanted.equals(published)) {
-      meta.put(RetentionKey.PATH, wanted);
+      meta.exempt().put(RetentionKey.PATH, wanted);
     }
   }
 

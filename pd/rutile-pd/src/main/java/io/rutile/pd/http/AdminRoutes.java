@@ -50,7 +50,7 @@ public final class AdminRoutes {
         .post(
             MARKERS + name,
             leading.handler((session, request) -> {
-              session.meta().put(path.apply(session.paths()), "on");
+              session.meta().exempt().put(path.apply(session.paths()), "on");
               return HttpResponse.json("Mark " + words + " successfully.");
             }))
         .delete(

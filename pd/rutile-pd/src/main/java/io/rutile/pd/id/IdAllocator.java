@@ -48,7 +48,7 @@ public final class IdAllocator {
   private long durableEnd;
 
   public IdAllocator(MetaKv meta, String path) {
-    this.meta = meta;
+    this.meta = meta.exempt();
     this.path = path;
   }
 

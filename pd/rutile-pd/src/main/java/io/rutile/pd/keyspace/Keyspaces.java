@@ -54,7 +54,7 @@ public final class Keyspaces {
   /** Makes sure that the default keyspace exists. */
   public void bootstrap() {
     if (byId(0) == null) {
-      save(meta, newMeta(0, DEFAULT_NAME, Map.of()), true);
+      save(meta.exempt(), newMeta(0, DEFAULT_NAME, Map.of()), true);
     }
   }
 
@@ -109,9 +109,9 @@ public final class Keyspaces {
       if (id > MAX_ID) {
         throw ClusterException.unknown("keyspace ids are exhausted");
       }
-      meta.put(paths.keyspaceAllocId(), MetaKv.number(id));
+      meta.exempt().put(paths.keyspaceAllocId(), MetaKv.number(id));
       KeyspaceMeta created = newMeta((int) id, name, config);
-      save(meta.limited(), created, true);
+      save(meta, created, true);
       return created;
     } finally {
       lock.unlock();
@@ -124,7 +124,7 @@ public final class Keyspaces {
     try {
       byte[] last = meta.get(paths.keyspaceAllocId());
       if (id > (last == null ? 0 : MetaKv.number(last))) {
-        meta.put(paths.keyspaceAllocId(), MetaKv.number(id));
+        meta.exempt().put(paths.keyspaceAllocId(), MetaKv.number(id));
       }
     } finally {
       lock.unlock();
@@ -138,14 +138,14 @@ public final class Keyspaces {
       KeyspaceMeta known = byId(lost.getId());
       if (known == null && byName(lost.getName()) == null) {
         skipTo(lost.getId());
-        save(meta, lost, true);
+        save(meta.exempt(), lost, true);
       } else if (known == null || !known.getName().equals(lost.getName())) {
         LOG.atError()
             .addKeyValue("keyspace", lost.getName())
             .addKeyValue("keyspace_id", lost.getId())
             .log("failed to restore a keyspace: a newer one has taken its name or its ID and data");
       } else if (lost.getStateChangedAt() > known.getStateChangedAt()) {
-        save(meta, lost, false);
+        save(meta.exempt(), lost, false);
       }
     } finally {
       lock.unlock();
@@ -218,7 +218,7 @@ public final class Keyspaces {
       }
       KeyspaceMeta changed =
           now.toBuilder().setState(state).setStateChangedAt(clock.wallMillis() / 1000).build();
-      save(meta, changed, false);
+      save(meta.exempt(), changed, false);
       return changed;
     } finally {
       lock.unlock();
@@ -257,7 +257,7 @@ public final class Keyspaces {
       if (hasOwnGc(changed.build()) != hasOwnGc(before)) {
         beforeGcSwitch.accept(before);
       }
-      save(meta.limited(), changed.build(), false);
+      save(meta, changed.build(), false);
       return changed.build();
     } finally {
       lock.unlock();

@@ -207,7 +207,7 @@ public final class LeaderCycle implements AutoCloseable {
 
   private void begin(long term) {
     MetaKv own = meta.inTerm(term);
-    long id = establishClusterId(own);
+    long id = establishClusterId(own.exempt());
     Timestamps serving = started;
     if (serving == null) {
       serving = new Timestamps(term, id, startOracle(own, id, term));

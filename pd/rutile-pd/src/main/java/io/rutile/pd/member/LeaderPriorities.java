@@ -22,7 +22,7 @@ public final class LeaderPriorities {
   }
 
   public static void set(MetaKv meta, long clusterId, long memberId, int priority) {
-    meta.put(path(clusterId, memberId), Integer.toString(priority));
+    meta.exempt().put(path(clusterId, memberId), Integer.toString(priority));
   }
 
   private static String path(long clusterId, long memberId) {

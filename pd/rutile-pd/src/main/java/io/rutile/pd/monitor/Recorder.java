@@ -142,7 +142,7 @@ final class Recorder {
     Baseline next =
         baseline.next(stores, GcStatus.read(session.gc()).safePointMillis(), written, now);
     if (!next.equals(baseline)) {
-      meta.put(Baseline.KEY, DashboardJson.write(next));
+      meta.exempt().put(Baseline.KEY, DashboardJson.write(next));
       baseline.storeEvents(stores, now).forEach(timeline::add);
       baseline = next;
       timeline.flush(meta);

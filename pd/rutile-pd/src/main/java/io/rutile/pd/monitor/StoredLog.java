@@ -19,7 +19,7 @@ record StoredLog<T>(String name, Class<T> type, int capacity) {
   /** Blocks until the record is replicated. */
   void append(MetaKv meta, T record) {
     long count = count(meta);
-    meta.commit(
+    meta.exempt().commit(
         TxnRequest.newBuilder()
             .addSuccess(MetaKv.putOp(slot(count), DashboardJson.write(record)))
             .addSuccess(MetaKv.putOp(ROOT + name, MetaKv.number(count + 1)))

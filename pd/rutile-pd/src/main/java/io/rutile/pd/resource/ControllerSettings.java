@@ -25,7 +25,7 @@ public final class ControllerSettings {
   /** Writes what holds unless somebody set something else. */
   public static void establish(MetaKv meta) {
     if (meta.get(KEY) == null) {
-      meta.putIfAbsent(KEY, JsonMapper.shared().writeValueAsBytes(defaults()));
+      meta.exempt().putIfAbsent(KEY, JsonMapper.shared().writeValueAsBytes(defaults()));
     }
   }
 

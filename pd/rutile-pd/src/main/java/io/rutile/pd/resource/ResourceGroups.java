@@ -154,7 +154,7 @@ public final class ResourceGroups {
 
   private void store(long keyspaceId, ResourceGroup group) {
     String path = root(keyspaceId) + group.getName();
-    meta.limited().put(path, group.toBuilder().clearRUStats().build().toByteArray());
+    meta.put(path, group.toBuilder().clearRUStats().build().toByteArray());
     Account account = accounts.get(path);
     if (account != null) {
       TokenLimitSettings limits = group.getRUSettings().getRU().getSettings();

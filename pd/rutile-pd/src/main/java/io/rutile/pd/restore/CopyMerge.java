@@ -92,7 +92,7 @@ public final class CopyMerge {
         .oracle()
         .raise(TimestampOracle.compose(lost ? seen.boundMillis() : seen.millis() + POLL_MILLIS, 0));
     if (copy.policy().getVersion() > MemberAccess.stored(meta).getVersion()) {
-      meta.put(AccessPolicy.KEY, copy.policy().toByteArray());
+      meta.exempt().put(AccessPolicy.KEY, copy.policy().toByteArray());
     }
     if (lost) {
       session.keyspaces().skipTo(number(copy, paths.keyspaceAllocId()) + KEYSPACE_MARGIN);

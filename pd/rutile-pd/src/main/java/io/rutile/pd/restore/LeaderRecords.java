@@ -18,7 +18,7 @@ public final class LeaderRecords {
    */
   public static void begin(MetaKv meta, TimestampWindow window, long random) {
     LeaderHistory history = LeaderHistory.parse(meta.text(MetadataKeys.HISTORY));
-    meta.put(MetadataKeys.HISTORY, history.succeededBy(random | 1, window.load()).text());
+    meta.exempt().put(MetadataKeys.HISTORY, history.succeededBy(random | 1, window.load()).text());
   }
 
   /** Lets stores tell PD's clock from timestamps that are ahead of it. */
@@ -28,7 +28,7 @@ public final class LeaderRecords {
     if (skewMillis == 0 && published != null) {
       meta.delete(MetadataKeys.TSO_AHEAD);
     } else if (skewMillis != 0 && !rounded.equals(published)) {
-      meta.put(MetadataKeys.TSO_AHEAD, rounded);
+      meta.exempt().put(MetadataKeys.TSO_AHEAD, rounded);
     }
   }
 }

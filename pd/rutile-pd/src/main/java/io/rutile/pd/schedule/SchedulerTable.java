@@ -199,7 +199,7 @@ public final class SchedulerTable {
           }
         }
       });
-      learnt.forEach((name, next) -> save(meta, name, next));
+      learnt.forEach((name, next) -> save(meta.exempt(), name, next));
     } finally {
       lock.unlock();
     }
@@ -233,7 +233,7 @@ public final class SchedulerTable {
   /** Only range schedulers are unlimited in number, so a full PD can still evict leaders. */
   private void save(String name, Map<String, Object> wanted) {
     boolean perRange = name.startsWith(ScatterRangeScheduler.name(""));
-    save(perRange ? meta.limited() : meta.limitedAbove(MetaKv.DOCUMENT_BYTES), name, wanted);
+    save(perRange ? meta : meta.limitedAbove(MetaKv.DOCUMENT_BYTES), name, wanted);
   }
 
   private void save(MetaKv target, String name, Map<String, Object> wanted) {
@@ -277,7 +277,7 @@ public final class SchedulerTable {
 
   private void drop(String name) {
     if (SchedulerFactory.DEFAULTS.contains(name)) {
-      meta.put(paths.schedulerPrefix() + name, JSON.writeValueAsBytes(REMOVED));
+      meta.exempt().put(paths.schedulerPrefix() + name, JSON.writeValueAsBytes(REMOVED));
     } else {
       meta.delete(paths.schedulerPrefix() + name);
     }

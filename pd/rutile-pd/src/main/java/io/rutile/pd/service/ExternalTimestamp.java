@@ -25,6 +25,7 @@ final class ExternalTimestamp {
           ErrorType.INVALID_VALUE,
           "the external timestamp should be larger than current external timestamp");
     }
-    session.meta().put(session.paths().externalTimestamp(), Long.toUnsignedString(timestamp, 16));
+    String stored = Long.toUnsignedString(timestamp, 16);
+    session.meta().exempt().put(session.paths().externalTimestamp(), stored);
   }
 }

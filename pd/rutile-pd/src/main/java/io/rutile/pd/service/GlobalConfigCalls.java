@@ -63,7 +63,7 @@ final class GlobalConfigCalls {
       txn.addSuccess(
           item.getKind() == EventType.DELETE ? MetaKv.deleteOp(path) : MetaKv.putOp(path, value));
     }
-    session.meta().limited().commit(txn.build());
+    session.meta().commit(txn.build());
     return StoreGlobalConfigResponse.getDefaultInstance();
   }
 

@@ -158,7 +158,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
   }
 
   private TxnResponse commit(LeaderSession session, RequestOp.Builder op) {
-    return session.meta().limited().run(TxnRequest.newBuilder().addSuccess(op).build());
+    return session.meta().run(TxnRequest.newBuilder().addSuccess(op).build());
   }
 
   /** Streams changes until the client goes away. */

@@ -21,7 +21,7 @@ public final class StoredWindow implements TimestampWindow {
   private final String path;
 
   public StoredWindow(MetaKv meta, String path) {
-    this.meta = meta;
+    this.meta = meta.exempt();
     this.path = path;
   }
 

@@ -59,7 +59,7 @@ public final class PlacementRules {
     if (current.rules().isEmpty()) {
       Draft draft = new Draft();
       draft.put(PlacementRule.ofConfig(config));
-      draft.commit(meta);
+      draft.commit(meta.exempt());
     }
   }
 
@@ -216,7 +216,7 @@ public final class PlacementRules {
     try {
       Draft draft = new Draft();
       change.apply(draft);
-      draft.commit(meta.limited());
+      draft.commit(meta);
     } finally {
       lock.unlock();
     }

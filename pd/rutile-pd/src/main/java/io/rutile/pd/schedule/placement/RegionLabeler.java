@@ -51,12 +51,12 @@ public final class RegionLabeler {
 
   /** Puts some rules and removes others, all or nothing. */
   public void change(Collection<RegionLabelRule> put, Collection<String> delete) {
-    change(meta.limited(), put, delete);
+    change(meta, put, delete);
   }
 
   /** Puts rules that PD itself needs, even when its space is full. */
   public void putOwn(Collection<RegionLabelRule> put) {
-    change(meta, put, List.of());
+    change(meta.exempt(), put, List.of());
   }
 
   private void change(MetaKv target, Collection<RegionLabelRule> put, Collection<String> delete) {
@@ -95,7 +95,7 @@ public final class RegionLabeler {
         List<RegionLabelRule.Label> left =
             rule.labels().stream().filter(label -> label.expiresMillis() > now).toList();
         if (left.isEmpty()) {
-          change(meta, List.of(), List.of(rule.id()));
+          change(meta.exempt(), List.of(), List.of(rule.id()));
         } else if (left.size() < rule.labels().size()) {
           putOwn(List.of(new RegionLabelRule(rule.id(), rule.index(), left, rule.ranges())));
         }
