@@ -145,6 +145,15 @@ class PdApiQuotaTest {
     etcdPut("/app/new", 1, 0);
   }
 
+  @Test
+  void theLabelsOfAStoreCannotPileUp() {
+    for (int i = 0; i <= 64; i++) {
+      Store.Builder store = Store.newBuilder().setId(1);
+      store.addLabelsBuilder().setKey("k" + i).setValue("v");
+      assertThat(putStore(store)).matches(i < 64 ? "" : ".*too many labels.*");
+    }
+  }
+
   private void etcdPut(String key, int valueBytes, long lease) {
     var put = MetaKv.putOp(key, new byte[valueBytes]).getRequestPut().toBuilder().setLease(lease);
     KVGrpc.newBlockingStub(stub.getChannel()).put(put.build());

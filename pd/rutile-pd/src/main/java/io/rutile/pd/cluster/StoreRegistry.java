@@ -114,6 +114,7 @@ public final class StoreRegistry {
       }
       checkAddress(store, image);
       Store merged = merge(store, known == null ? null : known.meta(), replaceLabels, image);
+      StoreBounds.check(merged, known, image.storeList().size());
       checkLabels(merged, image.config());
       persist(merged);
       long now = clock.monotonicNanos();
@@ -558,6 +559,8 @@ public final class StoreRegistry {
         if (store.isRemoved()
             && store.silentNanos(image.nowNanos()) >= silentNanos
             && image.regions().onStore(store.id()).regionCount() == 0) {
+          meta.delete(paths.storeWeight(store.id()));
+          meta.delete(paths.storeLimit(store.id()));
           meta.delete(paths.store(store.id()));
           loop.offer(new ClusterCommand.StoreForget(store.id()));
           forgotten++;

@@ -140,7 +140,7 @@ public record StoreInfo(
   public StoreInfo withHeartbeat(StoreStats reported, long wallNanos, long nowNanos) {
     return new StoreInfo(
         meta.toBuilder().setLastHeartbeat(wallNanos).build(),
-        reported,
+        reported.toBuilder().clearPeerStats().build(),
         Set.copyOf(reported.getDamagedRegionsIdList()),
         freeSpace.with(reported.getAvailable()),
         nowNanos,

@@ -1,0 +1,42 @@
+package io.rutile.pd.cluster;
+
+import io.rutile.base.memory.MemoryBudget.Share;
+import io.rutile.base.text.Texts;
+import io.rutile.pd.core.ClusterException;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.proto.metapb.Store;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits on stores, whose records even a full PD accepts. Only growth is refused, so a store that
+ * is already registered can always restart.
+ */
+final class StoreBounds {
+  /** One per 512 KB of heap. */
+  static final long STORES_MAX = Math.max(256, Share.PD_METADATA.bytes() / (128 << 10));
+
+  static final int LABELS_MAX = 64;
+
+  private StoreBounds() {}
+
+  /**
+   * @param registered the number of stores, including tombstones
+   * @throws ClusterException if the store would exceed a limit
+   */
+  static void check(Store store, @Nullable StoreInfo known, int registered) {
+    if (known == null && registered >= STORES_MAX) {
+      throw ClusterException.unknown(
+          Texts.format(
+              "too many stores: the limit is %d; run `pd-ctl store remove-tombstone` or increase"
+                  + " PD's heap",
+              STORES_MAX));
+    }
+    int labels = store.getLabelsCount();
+    if (labels > LABELS_MAX && (known == null || labels > known.meta().getLabelsCount())) {
+      throw ClusterException.unknown(
+          Texts.format(
+              "too many labels on store %d: %d, the limit is %d",
+              store.getId(), labels, LABELS_MAX));
+    }
+  }
+}
