@@ -586,6 +586,7 @@ final class MetaLoop implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    machine.watches().close();
     options.transport().close();
     options.log().close();
   }

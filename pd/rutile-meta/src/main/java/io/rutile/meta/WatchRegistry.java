@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +43,7 @@ final class WatchRegistry {
   private long published;
   private @Nullable CompletableFuture<Long> progress;
   private boolean scheduled;
+  private boolean stopped;
 
   /** Delivers on a thread that exists only while there is work. */
   WatchRegistry(MvccState state) {
@@ -98,10 +100,24 @@ final class WatchRegistry {
 
   /** See {@link MetaStore#deliveredRevision}. */
   synchronized CompletionStage<Long> deliveredRevision() {
+    if (stopped) {
+      return CompletableFuture.failedFuture(MetaStoreException.closed());
+    }
     CompletableFuture<Long> next = progress == null ? new CompletableFuture<>() : progress;
     progress = next;
     schedule();
     return next;
+  }
+
+  /** Ends all watches without telling their listeners, and waits for the delivery thread. */
+  void close() {
+    synchronized (this) {
+      stopped = true;
+      List.copyOf(watches).forEach(Watch::close);
+    }
+    if (delivery instanceof ExecutorService thread) {
+      thread.close();
+    }
   }
 
   private void dropBacklog() {
@@ -110,7 +126,7 @@ final class WatchRegistry {
   }
 
   private void schedule() {
-    if (!scheduled) {
+    if (!scheduled && !stopped) {
       scheduled = true;
       delivery.execute(this::deliverRound);
     }
