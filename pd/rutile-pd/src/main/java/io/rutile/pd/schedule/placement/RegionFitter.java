@@ -93,21 +93,33 @@ public final class RegionFitter {
   /**
    * Fits the rules from {@code index} on to the peers that are not taken; whether it got better.
    */
-  private boolean fitFrom(int index) {
-    if (index == rules.size()) {
-      return false;
-    }
-    PlacementRule rule = rules.get(index);
+  private boolean fitFrom(int first) {
+    boolean better = false;
     int[] candidates = new int[peers.size()];
-    int count = 0;
-    for (int i = 0; i < candidates.length; i++) {
-      StoreInfo store = stores[i];
-      if (!taken[i] && store != null && rule.admits(store)) {
-        candidates[count++] = i;
+    // Only a rule that takes a peer recurses, so the depth does not grow with the number of rules.
+    for (int index = first; index < rules.size(); index++) {
+      PlacementRule rule = rules.get(index);
+      int count = 0;
+      for (int i = 0; i < candidates.length; i++) {
+        StoreInfo store = stores[i];
+        if (!taken[i] && store != null && rule.admits(store)) {
+          candidates[count++] = i;
+        }
+      }
+      int[] chosen = new int[Math.min(count, rule.count())];
+      if (chosen.length > 0) {
+        return choose(index, candidates, count, 0, chosen, 0) || better;
+      }
+      RuleFit empty = fitOf(rule, chosen);
+      RuleFit known = best[index];
+      if (known == null) {
+        best[index] = empty;
+        better = true;
+      } else if (empty.compareTo(known) < 0) {
+        break;
       }
     }
-    int wanted = Math.min(count, rule.count());
-    return choose(index, candidates, count, 0, new int[wanted], 0);
+    return better;
   }
 
   private boolean choose(

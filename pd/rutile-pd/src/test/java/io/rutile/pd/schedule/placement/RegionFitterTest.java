@@ -91,6 +91,16 @@ class RegionFitterTest {
   }
 
   @Test
+  void manyRulesForOneRegionDoNotOverflowTheStack() {
+    List<PlacementRule> rules = new ArrayList<>();
+    for (int i = 0; i < 50_000; i++) {
+      rules.add(rule("r" + i, "voter", 1));
+    }
+    RegionFit fit = fit(rules, 1, "1", "2", "3");
+    assertThat(fit.ruleFits()).filteredOn(RuleFit::isSatisfied).hasSize(3);
+  }
+
+  @Test
   void prefersRolesThatFitAndNamesThoseThatDoNot() {
     List<PlacementRule> rules = List.of(rule("v", "voter", 2), rule("l", "learner", 1));
 
