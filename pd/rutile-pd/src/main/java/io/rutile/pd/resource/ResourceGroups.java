@@ -3,6 +3,7 @@ package io.rutile.pd.resource;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MetaKv;
 import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.resourcemanager.Consumption;
@@ -38,6 +39,13 @@ public final class ResourceGroups {
   private static final int PRIORITY_MAX = 16;
   private static final int DEFAULT_PRIORITY = 8;
   private static final double INITIAL_TOKENS = 500_000;
+
+  /**
+   * Any keyspace ID has an implicit default group, which the space quota does not count. Beyond
+   * this many accounts, such a group goes without one: it is unlimited, so it loses only
+   * statistics.
+   */
+  static final long ACCOUNTS_MAX = Share.PD_METADATA.bytes() / (16 << 10);
 
   /** What a group has consumed and may consume now. Guarded by itself. */
   private static final class Account {
@@ -191,16 +199,7 @@ public final class ResourceGroups {
       return null;
     }
     TokenLimitSettings limits = group.getRUSettings().getRU().getSettings();
-    Account account =
-        accounts.computeIfAbsent(
-            root(keyspaceId) + group.getName(),
-            path ->
-                new Account(
-                    new TokenBucket(
-                        limits.getFillRate(),
-                        limits.getBurstLimit(),
-                        INITIAL_TOKENS,
-                        clock.monotonicNanos())));
+    Account account = account(root(keyspaceId) + group.getName(), limits);
     List<GrantedRUTokenBucket> granted = new ArrayList<>();
     synchronized (account) {
       account.consumed =
@@ -212,6 +211,19 @@ public final class ResourceGroups {
       }
     }
     return granted;
+  }
+
+  private Account account(String path, TokenLimitSettings limits) {
+    Account known = accounts.get(path);
+    if (known != null) {
+      return known;
+    }
+    long now = clock.monotonicNanos();
+    Account fresh =
+        new Account(
+            new TokenBucket(limits.getFillRate(), limits.getBurstLimit(), INITIAL_TOKENS, now));
+    boolean kept = accounts.size() < ACCOUNTS_MAX || meta.pair(path) != null;
+    return kept ? accounts.computeIfAbsent(path, _ -> fresh) : fresh;
   }
 
   private static GrantedRUTokenBucket granted(TokenBucket.Grant grant) {

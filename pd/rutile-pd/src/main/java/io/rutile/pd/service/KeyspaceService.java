@@ -106,14 +106,15 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
       LeaderSession session = gate.session(request.getHeader());
       session.cluster();
       long revision = session.meta().store().revision();
-      observer.onNext(
+      WatchKeyspacesResponse all =
           WatchKeyspacesResponse.newBuilder()
               .setHeader(header(session))
               .addAllKeyspaces(session.keyspaces().list(0, 0))
-              .build());
+              .build();
       WatchSpec spec =
           WatchSpec.prefix(MetaKv.key(session.paths().keyspaceMetaPrefix()), revision + 1);
-      WatchCall.start(session.meta().store(), spec, observer, new Responses(header(session)));
+      WatchCall.start(
+          session.meta().store(), spec, observer, new Responses(header(session)), List.of(all));
     } catch (RuntimeException e) {
       observer.onError(Gate.status(e));
     }

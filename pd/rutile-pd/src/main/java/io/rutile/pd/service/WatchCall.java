@@ -35,8 +35,19 @@ final class WatchCall<R extends MessageLite> implements WatchListener {
   /** Watches until the client goes away or falls too far behind. */
   static <R extends MessageLite> void start(
       MetaStore store, WatchSpec spec, StreamObserver<R> observer, Encoder<R> encoder) {
+    start(store, spec, observer, encoder, List.of());
+  }
+
+  /** Sends the {@code initial} responses first, under the same limits as events. */
+  static <R extends MessageLite> void start(
+      MetaStore store,
+      WatchSpec spec,
+      StreamObserver<R> observer,
+      Encoder<R> encoder,
+      List<R> initial) {
     ServerCallStreamObserver<R> out = (ServerCallStreamObserver<R>) observer;
     ResponseQueue<R> queue = new ResponseQueue<>(out, TOO_SLOW);
+    initial.forEach(queue::offer);
     WatchHandle handle = store.watch(spec, new WatchCall<>(queue, encoder));
     queue.whenClosed(handle::close);
   }
