@@ -8,7 +8,15 @@ import java.util.regex.Pattern;
  * Estimates the heap that the leader needs to keep a stored value in parsed form. Every member
  * counts it, since any of them may come to lead.
  */
-final class ParsedCopies {
+public final class ParsedCopies {
+  // The prefixes below /pd/<cluster id> whose values the leader keeps parsed.
+  public static final String CONFIG = "/config";
+  public static final String STORES = "/raft/s/";
+  public static final String REGION_LABELS = "/region_label/";
+  public static final String RULE_GROUPS = "/rule_group/";
+  public static final String RULES = "/rules/";
+  public static final String SCHEDULERS = "/scheduler_config/";
+
   /** A list of short labels takes about six times its JSON; long strings take much less. */
   private static final int BYTES_PER_STORED_BYTE = 7;
 
@@ -17,7 +25,9 @@ final class ParsedCopies {
 
   private static final Pattern PARSED =
       Pattern.compile(
-          "/pd/\\d+/(config|raft/s/|region_label/|rule_group/|rules/|scheduler_config/)");
+          "/pd/\\d+("
+              + String.join("|", CONFIG, STORES, REGION_LABELS, RULE_GROUPS, RULES, SCHEDULERS)
+              + ")");
 
   private static final int PREFIX_BYTES_MAX = 64;
 

@@ -1,6 +1,7 @@
 package io.rutile.pd.meta;
 
 import io.rutile.base.text.Texts;
+import io.rutile.meta.ParsedCopies;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -25,12 +26,12 @@ public final class MetaPaths {
   }
 
   public String config() {
-    return root + "/config";
+    return root + ParsedCopies.CONFIG;
   }
 
   /** Settings that hold for a while. */
   public String temporaryConfig() {
-    return root + "/config_ttl";
+    return root + ParsedCopies.CONFIG + "_ttl";
   }
 
   public String cluster() {
@@ -42,7 +43,7 @@ public final class MetaPaths {
   }
 
   public String storePrefix() {
-    return root + "/raft/s/";
+    return root + ParsedCopies.STORES;
   }
 
   public String store(long id) {
@@ -82,11 +83,11 @@ public final class MetaPaths {
   }
 
   public String schedulerPrefix() {
-    return root + "/scheduler_config/";
+    return root + ParsedCopies.SCHEDULERS;
   }
 
   public String rulePrefix() {
-    return root + "/rules/";
+    return root + ParsedCopies.RULES;
   }
 
   public String rule(String groupId, String id) {
@@ -94,7 +95,7 @@ public final class MetaPaths {
   }
 
   public String ruleGroupPrefix() {
-    return root + "/rule_group/";
+    return root + ParsedCopies.RULE_GROUPS;
   }
 
   public String ruleGroup(String id) {
@@ -107,7 +108,7 @@ public final class MetaPaths {
   }
 
   public String regionLabelPrefix() {
-    return root + "/region_label/";
+    return root + ParsedCopies.REGION_LABELS;
   }
 
   public String replicationMode() {
