@@ -88,6 +88,17 @@ class MissingReplicasTest {
   }
 
   @Test
+  void aStoreWaitsForAMissingVoterEvenIfOfflineOnesAreNotReplaced() {
+    pd.post("/pd/api/v1/config", "{\"enable-replace-offline-replica\": \"false\"}");
+    report(voter(1), voter(2));
+    assertThat(missing(4)).isEqualTo(ONE);
+    pd.send("DELETE", "/pd/api/v1/store/2?force=true", "");
+    assertThat(missing(4)).isEqualTo(new MissingReplicas(0, 1));
+    report(voter(1), voter(2), voter(3));
+    assertThat(missing(4)).as("the destroyed voter stays").isEqualTo(NONE);
+  }
+
+  @Test
   void aSurplusVoterCountsOnlyIfOneIsOnADestroyedStore() {
     report(voter(1), voter(2), voter(3), voter(4));
     assertThat(missing(1)).isEqualTo(NONE);

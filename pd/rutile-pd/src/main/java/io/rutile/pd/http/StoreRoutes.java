@@ -6,7 +6,6 @@ import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreSettings;
-import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.pd.schedule.checker.MissingReplicas;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.rpc.http.HttpException;
@@ -204,13 +203,12 @@ public final class StoreRoutes {
     StoreInfo store = session.cluster().store(id(request));
     Map<String, Object> json = Json.store(store, image);
     if (request.query().containsKey("missing-replicas")) {
-      CheckerKind adder =
-          image.config().replication().enablePlacementRules()
-              ? CheckerKind.RULE
-              : CheckerKind.REPLICA;
-      boolean paused = session.cluster().schedule(coordinator -> coordinator.isPaused(adder));
-      var missing =
-          MissingReplicas.of(store, image, session.cluster().placement().current(), paused);
+      boolean addsPeers =
+          session.cluster().schedule(coordinator -> coordinator.makeUpObstacle(image) == null);
+      MissingReplicas missing =
+          addsPeers
+              ? MissingReplicas.of(store, image, session.cluster().placement().current())
+              : MissingReplicas.NONE;
       json.put(
           "missing_replicas",
           Map.of("repairable", missing.repairable(), "without_quorum", missing.withoutQuorum()));

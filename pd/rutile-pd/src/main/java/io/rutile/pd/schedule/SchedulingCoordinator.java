@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule;
 
+import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -243,14 +244,29 @@ public final class SchedulingCoordinator implements Coordinator {
     if (store != null && !store.damagedRegions().isEmpty() && !isHalted(image)) {
       Planning planning = planning(image);
       DamagedPeers damaged = new DamagedPeers(planning);
-      CheckerKind adder = planning.byRules() ? CheckerKind.RULE : CheckerKind.REPLICA;
-      DamagedPeers.Removals removals = damaged.removals(store, isPaused(adder));
+      DamagedPeers.Removals removals = damaged.removals(store, makeUpObstacle(image));
       logObstacle(store.id(), removals.obstacle());
       removals.operators().forEach(removal -> start(image, Proposal.of(removal)));
       damaged.on(store).forEach(one -> replaceDamaged(planning, one.region()));
     } else {
       repairObstacles.remove(stats.getStoreId());
     }
+  }
+
+  /** Which setting or pause keeps PD from adding missing peers; null if none does. */
+  public @Nullable String makeUpObstacle(ClusterImage image) {
+    boolean byRules = image.config().replication().enablePlacementRules();
+    if (isPaused(byRules ? CheckerKind.RULE : CheckerKind.REPLICA)) {
+      return "the " + (byRules ? "rule" : "replica") + " checker is paused";
+    }
+    ScheduleConfig schedule = image.config().schedule();
+    if (schedule.haltScheduling()) {
+      return "halt-scheduling is on";
+    }
+    if (!schedule.enableMakeUpReplica()) {
+      return "enable-make-up-replica is off";
+    }
+    return schedule.replicaScheduleLimit() == 0 ? "replica-schedule-limit is 0" : null;
   }
 
   private void logObstacle(long storeId, @Nullable String obstacle) {

@@ -209,6 +209,15 @@ class DamagedPeersTest {
     assertKept();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void replicasAreAddedBackEvenIfOfflineOnesAreNotReplaced(boolean rules) {
+    start(3, rules, Map.of("enable-replace-offline-replica", false), Map.of());
+    damage(2, 1, 2, 3);
+    sim.runSeconds(120);
+    assertRepaired();
+  }
+
   @Test
   void aStoreThatCannotStartLosesItsReplicasEvenIfNoneIsAddedBack() {
     start(3, true, Map.of("enable-make-up-replica", false), Map.of());

@@ -67,15 +67,15 @@ public final class DamagedPeers {
   /**
    * The removals that may begin on a store that has just sent its heartbeat.
    *
-   * @param checkerPaused whether the checker that adds missing peers is paused
+   * @param makeUpObstacle why PD adds no missing peers at all; null if it does
    */
-  public Removals removals(StoreInfo store, boolean checkerPaused) {
+  public Removals removals(StoreInfo store, @Nullable String makeUpObstacle) {
     List<Damaged> all = on(store);
     List<Damaged> leaving = new ArrayList<>();
     String firstObstacle = null;
     for (Damaged one : all) {
       if (isRemovable(one)) {
-        String obstacle = obstacle(store, one, checkerPaused);
+        String obstacle = obstacle(store, one, makeUpObstacle);
         if (obstacle == null) {
           leaving.add(one);
         } else if (firstObstacle == null) {
@@ -96,19 +96,14 @@ public final class DamagedPeers {
   }
 
   /** Why the removal or the new peer after it might not come about; null if both would. */
-  private @Nullable String obstacle(StoreInfo store, Damaged damaged, boolean checkerPaused) {
+  private @Nullable String obstacle(
+      StoreInfo store, Damaged damaged, @Nullable String makeUpObstacle) {
     RegionInfo region = damaged.region();
     if (isRebuilding(store) || isSurplus(region, damaged.peer())) {
       return null;
     }
-    if (checkerPaused) {
-      return "the " + (planning.byRules() ? "rule" : "replica") + " checker is paused";
-    }
-    if (!planning.schedule().enableMakeUpReplica()) {
-      return "enable-make-up-replica is off";
-    }
-    if (planning.schedule().replicaScheduleLimit() == 0) {
-      return "replica-schedule-limit is 0";
+    if (makeUpObstacle != null) {
+      return makeUpObstacle;
     }
     if (!spare(region, damaged.peer()).equals(Choice.NONE)) {
       return null;

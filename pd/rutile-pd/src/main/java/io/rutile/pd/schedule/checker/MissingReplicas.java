@@ -2,7 +2,6 @@ package io.rutile.pd.schedule.checker;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.config.ReplicationConfig;
-import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -19,7 +18,8 @@ import java.util.List;
 /**
  * The regions that lack a voter and may get it on one store. That store is not ready while any can
  * be repaired, so that a rolling restart does not stop a second replica. A voter on a destroyed
- * store counts as missing; one on a store that is down or being scaled in does not.
+ * store counts as missing if PD would replace it; one on a store that is down or being scaled in
+ * does not.
  *
  * @param repairable regions that have a quorum
  * @param withoutQuorum regions that must wait for other stores to start
@@ -27,16 +27,10 @@ import java.util.List;
 public record MissingReplicas(int repairable, int withoutQuorum) {
   public static final MissingReplicas NONE = new MissingReplicas(0, 0);
 
-  /**
-   * @param checkerPaused whether the checker that adds missing peers is paused
-   */
-  public static MissingReplicas of(
-      StoreInfo store, ClusterImage image, RuleSet placement, boolean checkerPaused) {
-    ScheduleConfig schedule = image.config().schedule();
-    if (!store.isUp()
-        || store.isLowSpace(schedule.lowSpaceRatio(), image.regions().onStore(store.id()))
-        || checkerPaused
-        || !placesReplicas(schedule)) {
+  /** Assumes that PD adds missing peers at all. */
+  public static MissingReplicas of(StoreInfo store, ClusterImage image, RuleSet placement) {
+    double ratio = image.config().schedule().lowSpaceRatio();
+    if (!store.isUp() || store.isLowSpace(ratio, image.regions().onStore(store.id()))) {
       return NONE;
     }
     ReplicationConfig replication = image.config().replication();
@@ -56,13 +50,6 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
     return new MissingReplicas(repairable, withoutQuorum);
   }
 
-  private static boolean placesReplicas(ScheduleConfig schedule) {
-    return schedule.replicaScheduleLimit() > 0
-        && schedule.enableMakeUpReplica()
-        && schedule.enableReplaceOfflineReplica()
-        && !schedule.haltScheduling();
-  }
-
   private static boolean needs(
       StoreInfo store, RegionInfo region, List<PlacementRule> rules, ClusterImage image) {
     int wanted = 0;
@@ -70,17 +57,17 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
       wanted += rule.role() == RuleRole.LEARNER ? 0 : rule.count();
     }
     List<Peer> voters = region.voters();
-    List<StoreInfo> intact = intactVoters(voters, image);
-    if (intact.size() == voters.size() && voters.size() >= wanted) {
+    List<StoreInfo> kept = keptVoters(voters, image);
+    if (kept.size() == voters.size() && voters.size() >= wanted) {
       return false;
     }
-    if (intact.stream().anyMatch(voter -> voter.id() == store.id())) {
+    if (kept.stream().anyMatch(voter -> voter.id() == store.id())) {
       // A surplus here includes a destroyed voter, which counts toward the quorum until removed.
       return voters.size() > wanted;
     }
     for (RuleFit fit : RegionFitter.fit(rules, region, image).ruleFits()) {
       PlacementRule rule = fit.rule();
-      List<StoreInfo> others = intactVoters(fit.peers(), image);
+      List<StoreInfo> others = keptVoters(fit.peers(), image);
       if (rule.role() != RuleRole.LEARNER
           && others.size() < rule.count()
           && rule.admits(store)
@@ -91,22 +78,28 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
     return false;
   }
 
-  private static List<StoreInfo> intactVoters(List<Peer> peers, ClusterImage image) {
+  /** The stores of the voters that do not count as missing. */
+  private static List<StoreInfo> keptVoters(List<Peer> peers, ClusterImage image) {
+    boolean replaces = image.config().schedule().enableReplaceOfflineReplica();
     List<StoreInfo> stores = new ArrayList<>();
     for (Peer peer : peers) {
       StoreInfo store = image.store(peer.getStoreId());
-      if (store != null && !RegionInfo.isLearner(peer) && !store.meta().getPhysicallyDestroyed()) {
+      if (store != null && !RegionInfo.isLearner(peer) && !(replaces && isDestroyed(store))) {
         stores.add(store);
       }
     }
     return stores;
   }
 
+  private static boolean isDestroyed(StoreInfo store) {
+    return store.meta().getPhysicallyDestroyed();
+  }
+
   private static boolean hasQuorum(RegionInfo region, ClusterImage image) {
     List<Peer> voters = region.voters();
     long up =
-        intactVoters(voters, image).stream()
-            .filter(store -> mayBeUp(store, image.nowNanos()))
+        keptVoters(voters, image).stream()
+            .filter(store -> !isDestroyed(store) && mayBeUp(store, image.nowNanos()))
             .count();
     return up > voters.size() / 2;
   }
