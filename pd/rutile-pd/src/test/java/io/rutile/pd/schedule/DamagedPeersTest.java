@@ -103,6 +103,27 @@ class DamagedPeersTest {
     assertThat(sim.regions.get(1L).getPeersList()).isEqualTo(before);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aNewLearnerIsKeptWhileItsStoreStillReportsTheRemovedPeer(boolean rules) {
+    start(3, rules);
+    missRemoval();
+    assertThat(sim.pingPongs).isZero();
+
+    sim.staleDamaged.clear();
+    sim.runSeconds(30);
+    assertRepaired();
+  }
+
+  @Test
+  void aNewLearnerIsRemovedFromAStoreThatCannotStart() {
+    start(3, true);
+    missRemoval();
+    sim.rebuilding.add(2L);
+    sim.runSeconds(20);
+    assertThat(sim.regions.get(1L).getPeersCount()).isEqualTo(2);
+  }
+
   @Test
   void replicasAreKeptWhileAnotherStoreIsStopping() {
     start(3, true);
@@ -225,6 +246,16 @@ class DamagedPeersTest {
     damage(2, 1, 2, 3);
     sim.runSeconds(120);
     assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() == 2);
+  }
+
+  /** PD replaces store 2's peer of region 1 with a learner, but the store keeps the old replica. */
+  private void missRemoval() {
+    damage(2, 1);
+    sim.staleDamaged.put(2L, List.of(1L));
+    sim.runSeconds(60);
+    Peer successor = sim.regions.get(1L).getPeers(1);
+    assertThat(successor.getRole()).isEqualTo(PeerRole.Learner);
+    assertThat(sim.damaged).doesNotContainKey(successor.getId());
   }
 
   private void assertKept() {

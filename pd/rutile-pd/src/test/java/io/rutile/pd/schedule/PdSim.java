@@ -97,6 +97,9 @@ final class PdSim {
   /** The regions of peers whose files cannot be read, by peer. */
   final Map<Long, Long> damaged = new TreeMap<>();
 
+  /** By store, the regions whose corrupt replicas it holds because it missed their removal. */
+  final Map<Long, List<Long>> staleDamaged = new TreeMap<>();
+
   int orders;
 
   /** Size of every region. */
@@ -264,6 +267,7 @@ final class PdSim {
     if (rebuilding.contains(id)) {
       stats.clear().setStoreId(id).setIsBusy(true);
     }
+    stats.addAllDamagedRegionsId(staleDamaged.getOrDefault(id, List.of()));
     damaged.forEach((peerId, regionId) -> {
       if (regions.get(regionId).getPeersList().stream()
           .anyMatch(peer -> peer.getId() == peerId && peer.getStoreId() == id)) {
@@ -313,6 +317,7 @@ final class PdSim {
           report.addDownPeersBuilder().setPeer(peer).setDownSeconds(1);
         }
       } else if (busyUntil.getOrDefault(peer.getId(), 0L) > clock.monotonicNanos()
+          || staleDamaged.getOrDefault(peer.getStoreId(), List.of()).contains(region.getId())
           || (peer.getRole() == PeerRole.Learner && damaged.containsKey(peer.getId()))) {
         report.addPendingPeers(peer);
       }

@@ -88,7 +88,7 @@ public final class DamagedPeers {
         leaving.stream()
             .filter(
                 one -> RegionInfo.isLearner(one.peer()) || (allCanLeave && !isBusy(one.region())))
-            .filter(one -> !isBeingRemoved(one))
+            .filter(one -> !isBeingRemoved(one) && (isRebuilding(store) || !isBeingAdded(one)))
             .map(one -> plan(REMOVAL, one.region()).remove(store.id()).build())
             .filter(Objects::nonNull)
             .toList();
@@ -183,6 +183,17 @@ public final class DamagedPeers {
   private boolean isBeingRemoved(Damaged damaged) {
     Operator running = planning.operators().operator(damaged.region().id());
     return running != null && running.currentStep().retiredPeers().contains(damaged.peer().getId());
+  }
+
+  /**
+   * A report names regions, not peers. While a learner awaits its snapshot, the report is about its
+   * predecessor, which missed its removal and is destroyed by a message to the learner.
+   */
+  private boolean isBeingAdded(Damaged damaged) {
+    Operator running = planning.operators().operator(damaged.region().id());
+    return running != null
+        && running.currentStep() instanceof OperatorStep.AddLearner add
+        && add.peerId() == damaged.peer().getId();
   }
 
   /** Whether a quorum and at least one intact replica would remain without the peer. */
