@@ -110,7 +110,8 @@ public final class AdminOperators {
     DamagedPeers damaged = new DamagedPeers(planning);
     List<Operator> removals = new ArrayList<>();
     for (DamagedPeers.Damaged one : damaged.on(store)) {
-      Operator removal = plan(planning, one.region(), DamagedPeers.REMOVAL).remove(storeId).build();
+      Operator removal =
+          plan(planning, one.region(), DamagedPeers.REMOVAL).removeDamaged(storeId).build();
       if (removal == null || !damaged.mayForceRemoval(one)) {
         throw new Refusal(
             Texts.format(

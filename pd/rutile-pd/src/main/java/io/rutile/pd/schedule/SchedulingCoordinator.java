@@ -236,11 +236,6 @@ public final class SchedulingCoordinator implements Coordinator {
   public void onStore(ClusterImage image, StoreStats stats) {
     hot.report(stats, image.regions()::region, image.nowNanos());
     StoreInfo store = image.store(stats.getStoreId());
-    for (Operator operator : operators.all()) {
-      if (store != null && DamagedPeers.isObsolete(operator, store, image)) {
-        operators.cancel(operator.regionId(), "the peer is no longer corrupt", image.nowNanos());
-      }
-    }
     if (store != null && !store.damagedRegions().isEmpty() && !isHalted(image)) {
       Planning planning = planning(image);
       DamagedPeers damaged = new DamagedPeers(planning);

@@ -103,6 +103,23 @@ class DamagedPeersTest {
     assertThat(sim.regions.get(1L).getPeersList()).isEqualTo(before);
   }
 
+  @Test
+  void aForcedRemovalStopsWhenThePeerIsReadableAgain() {
+    start(3, true);
+    var before = Map.copyOf(sim.regions);
+    sim.scheduling.pause(CheckerKind.RULE, 3600);
+    damage(1, 1);
+    sim.reportStore(1);
+    sim.loop.turn();
+    assertThat(force(1)).as("begins with a leader transfer").isNull();
+
+    sim.damaged.clear();
+    sim.reportStore(1);
+    sim.runSeconds(120);
+
+    assertThat(sim.regions).isEqualTo(before);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aNewLearnerIsKeptWhileItsStoreStillReportsTheRemovedPeer(boolean rules) {

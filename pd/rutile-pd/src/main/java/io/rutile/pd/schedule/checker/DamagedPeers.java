@@ -89,7 +89,7 @@ public final class DamagedPeers {
             .filter(
                 one -> RegionInfo.isLearner(one.peer()) || (allCanLeave && !isBusy(one.region())))
             .filter(one -> !isBeingRemoved(one) && (isRebuilding(store) || !isBeingAdded(one)))
-            .map(one -> plan(REMOVAL, one.region()).remove(store.id()).build())
+            .map(one -> plan(REMOVAL, one.region()).removeDamaged(store.id()).build())
             .filter(Objects::nonNull)
             .toList();
     return new Removals(operators, firstObstacle);
@@ -165,19 +165,6 @@ public final class DamagedPeers {
         && sound > region.voters().size() / 2
         && (RegionInfo.isLearner(damaged.peer())
             || spare(region, damaged.peer()).equals(Choice.NONE));
-  }
-
-  /** Whether the operator would remove a peer that this store no longer reports as corrupt. */
-  public static boolean isObsolete(Operator operator, StoreInfo store, ClusterImage image) {
-    if (!operator.description().equals(REMOVAL)
-        || store.damagedRegions().contains(operator.regionId())) {
-      return false;
-    }
-    RegionInfo region = image.regions().region(operator.regionId());
-    Peer peer = region == null ? null : region.peerOnStore(store.id());
-    return peer != null
-        && operator.openSteps().stream()
-            .anyMatch(step -> step.retiredPeers().contains(peer.getId()));
   }
 
   private boolean isBeingRemoved(Damaged damaged) {

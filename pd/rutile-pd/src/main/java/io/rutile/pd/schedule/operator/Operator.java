@@ -1,6 +1,7 @@
 package io.rutile.pd.schedule.operator;
 
 import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.OperatorStatus;
 import java.util.List;
@@ -25,6 +26,7 @@ public final class Operator {
   private final RegionEpoch epoch;
   private final long sizeMib;
   private final List<OperatorStep> steps;
+  private final @Nullable Peer damagedPeer;
   private int current;
   private long startNanos;
   private long stepStartNanos;
@@ -34,6 +36,15 @@ public final class Operator {
 
   public Operator(
       String description, OperatorKind kind, RegionInfo region, List<OperatorStep> steps) {
+    this(description, kind, region, steps, null);
+  }
+
+  Operator(
+      String description,
+      OperatorKind kind,
+      RegionInfo region,
+      List<OperatorStep> steps,
+      @Nullable Peer damagedPeer) {
     if (steps.isEmpty()) {
       throw new IllegalArgumentException("an operator without steps");
     }
@@ -43,6 +54,7 @@ public final class Operator {
     this.epoch = region.epoch();
     this.sizeMib = region.sizeMib();
     this.steps = List.copyOf(steps);
+    this.damagedPeer = damagedPeer;
   }
 
   public String description() {
@@ -69,6 +81,11 @@ public final class Operator {
 
   public List<OperatorStep> steps() {
     return steps;
+  }
+
+  /** The peer that is removed without a replacement because it is corrupt; null if none is. */
+  @Nullable Peer damagedPeer() {
+    return damagedPeer;
   }
 
   public OperatorStatus status() {

@@ -40,6 +40,7 @@ public final class OperatorBuilder {
   private final Map<Long, PeerRole> target = new TreeMap<>();
   private LongPredicate mayLead = store -> true;
   private long targetLeader;
+  private @Nullable Peer damagedPeer;
 
   /**
    * @param ids gives a new peer's id, or 0 when none is at hand: then nothing is built
@@ -76,6 +77,12 @@ public final class OperatorBuilder {
   public OperatorBuilder remove(long store) {
     target.remove(store);
     return this;
+  }
+
+  /** Removes the store's peer only as long as the store reports it as corrupt. */
+  public OperatorBuilder removeDamaged(long store) {
+    damagedPeer = region.peerOnStore(store);
+    return remove(store);
   }
 
   public OperatorBuilder leader(long store) {
@@ -123,7 +130,7 @@ public final class OperatorBuilder {
     for (Peer peer : removed) {
       steps.add(new OperatorStep.RemovePeer(peer.getStoreId(), peer.getId()));
     }
-    return steps.isEmpty() ? null : new Operator(description, kind, region, steps);
+    return steps.isEmpty() ? null : new Operator(description, kind, region, steps, damagedPeer);
   }
 
   private void compare(

@@ -219,7 +219,7 @@ public final class OperatorController {
     long now = image.nowNanos();
     OperatorStep step = operator.advance(region, now);
     if (step != null) {
-      String stale = staleness(operator, step, region);
+      String stale = staleness(image, operator, step, region);
       String reason = stale == null ? hazard(image, region, operator) : stale;
       if (reason != null) {
         operator.end(OperatorStatus.CANCEL, reason, now);
@@ -239,13 +239,17 @@ public final class OperatorController {
   }
 
   private static @Nullable String staleness(
-      Operator operator, OperatorStep step, RegionInfo region) {
+      ClusterImage image, Operator operator, OperatorStep step, RegionInfo region) {
     String obstacle = step.obstacle(region);
     if (obstacle != null) {
       return obstacle;
     }
     if (isPointless(operator, step, region)) {
       return "stale operator: store " + region.leaderStoreId() + " is already the leader";
+    }
+    Peer damaged = operator.damagedPeer();
+    if (damaged != null && !image.isDamaged(region, damaged)) {
+      return "the peer is no longer corrupt";
     }
     long moved = region.epoch().getConfVer() - operator.epoch().getConfVer();
     if (moved > operator.confVersionsChanged(region)) {
