@@ -74,11 +74,7 @@ class DamagedPeersTest {
   @Test
   void aDemotedPeerIsKeptWhenAnotherTurnsOutToBeCorrupt() {
     start(3, true);
-    List<Peer> before = sim.regions.get(1L).getPeersList();
-    damage(2, 1);
-    sim.reportStore(2);
-    sim.loop.turn();
-    assertThat(sim.regions.get(1L).getPeers(1).getRole()).isEqualTo(PeerRole.Learner);
+    List<Peer> before = beginRemoval();
 
     damage(3, 1);
     sim.reportStore(3);
@@ -90,11 +86,7 @@ class DamagedPeersTest {
   @Test
   void aRemovalStopsWhenThePeerIsReadableAgain() {
     start(3, true);
-    List<Peer> before = sim.regions.get(1L).getPeersList();
-    damage(2, 1);
-    sim.reportStore(2);
-    sim.loop.turn();
-    assertThat(sim.regions.get(1L).getPeers(1).getRole()).isEqualTo(PeerRole.Learner);
+    List<Peer> before = beginRemoval();
 
     sim.damaged.clear();
     sim.reportStore(2);
@@ -263,6 +255,16 @@ class DamagedPeersTest {
     damage(2, 1, 2, 3);
     sim.runSeconds(120);
     assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() == 2);
+  }
+
+  /** Runs until store 2's peer of region 1 is demoted, and returns the peers from before. */
+  private List<Peer> beginRemoval() {
+    List<Peer> before = sim.regions.get(1L).getPeersList();
+    damage(2, 1);
+    sim.reportStore(2);
+    sim.loop.turn();
+    assertThat(sim.regions.get(1L).getPeers(1).getRole()).isEqualTo(PeerRole.Learner);
+    return before;
   }
 
   /** PD replaces store 2's peer of region 1 with a learner, but the store keeps the old replica. */

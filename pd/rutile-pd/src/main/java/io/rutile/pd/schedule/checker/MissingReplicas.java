@@ -4,6 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.config.ReplicationConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.RegionTree;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.placement.Locations;
 import io.rutile.pd.schedule.placement.PlacementRule;
@@ -35,19 +36,18 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
     }
     ReplicationConfig replication = image.config().replication();
     RuleSet rules = replication.enablePlacementRules() ? placement : RuleSet.ofConfig(replication);
-    int repairable = 0;
-    int withoutQuorum = 0;
-    for (RegionInfo region : image.regions().tree().scan(Bytes.EMPTY, Bytes.EMPTY, 0)) {
-      if (!needs(store, region, rules.of(region), image)) {
-        continue;
-      }
-      if (hasQuorum(region, image)) {
-        repairable++;
-      } else {
-        withoutQuorum++;
-      }
-    }
-    return new MissingReplicas(repairable, withoutQuorum);
+    List<RegionInfo> lacking = new ArrayList<>();
+    RegionTree tree = image.regions().tree();
+    tree.forEach(
+        Bytes.EMPTY,
+        region -> {
+          if (needs(store, region, rules.of(region), image)) {
+            lacking.add(region);
+          }
+          return true;
+        });
+    int repairable = (int) lacking.stream().filter(region -> hasQuorum(region, image)).count();
+    return new MissingReplicas(repairable, lacking.size() - repairable);
   }
 
   private static boolean needs(
