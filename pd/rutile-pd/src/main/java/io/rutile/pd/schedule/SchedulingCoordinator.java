@@ -77,6 +77,9 @@ public final class SchedulingCoordinator implements Coordinator {
   /** Why each store's corrupt replicas are kept, as last logged. */
   private final Map<Long, String> repairObstacles = new HashMap<>();
 
+  /** By store, the result of {@link DamagedPeers#firstReported} for its last heartbeat. */
+  private final Map<Long, Map<Long, Long>> firstReported = new HashMap<>();
+
   private boolean prepared;
   private boolean recovering;
   private long nowNanos;
@@ -239,12 +242,16 @@ public final class SchedulingCoordinator implements Coordinator {
     if (store != null && !store.damagedRegions().isEmpty() && !isHalted(image)) {
       Planning planning = planning(image);
       DamagedPeers damaged = new DamagedPeers(planning);
-      DamagedPeers.Removals removals = damaged.removals(store, makeUpObstacle(image));
+      Map<Long, Long> peers =
+          damaged.firstReported(store, firstReported.getOrDefault(store.id(), Map.of()));
+      firstReported.put(store.id(), peers);
+      DamagedPeers.Removals removals = damaged.removals(store, peers, makeUpObstacle(image));
       logObstacle(store.id(), removals.obstacle());
       removals.operators().forEach(removal -> start(image, Proposal.of(removal)));
       damaged.on(store).forEach(one -> replaceDamaged(planning, one.region()));
     } else {
       repairObstacles.remove(stats.getStoreId());
+      firstReported.remove(stats.getStoreId());
     }
   }
 

@@ -16,7 +16,9 @@ import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.StoreFilters;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +62,22 @@ public final class DamagedPeers {
   }
 
   /**
+   * By region, the ID of the store's peer when the store began to report that region, or 0.
+   *
+   * @param previous the result for the store's previous heartbeat
+   */
+  public Map<Long, Long> firstReported(StoreInfo store, Map<Long, Long> previous) {
+    Map<Long, Long> peers = new HashMap<>();
+    store.damagedRegions().forEach(id -> peers.put(id, previous.getOrDefault(id, 0L)));
+    for (Damaged one : on(store)) {
+      if (!previous.containsKey(one.region().id())) {
+        peers.put(one.region().id(), one.peer().getId());
+      }
+    }
+    return peers;
+  }
+
+  /**
    * @param obstacle why a peer that could leave is kept; null if there is none
    */
   public record Removals(List<Operator> operators, @Nullable String obstacle) {}
@@ -67,9 +85,11 @@ public final class DamagedPeers {
   /**
    * The removals that may begin on a store that has just sent its heartbeat.
    *
+   * @param firstReported see {@link #firstReported}
    * @param makeUpObstacle why PD adds no missing peers at all; null if it does
    */
-  public Removals removals(StoreInfo store, @Nullable String makeUpObstacle) {
+  public Removals removals(
+      StoreInfo store, Map<Long, Long> firstReported, @Nullable String makeUpObstacle) {
     List<Damaged> all = on(store);
     List<Damaged> leaving = new ArrayList<>();
     String firstObstacle = null;
@@ -88,7 +108,8 @@ public final class DamagedPeers {
         leaving.stream()
             .filter(
                 one -> RegionInfo.isLearner(one.peer()) || (allCanLeave && !isBusy(one.region())))
-            .filter(one -> !isBeingRemoved(one) && (isRebuilding(store) || !isBeingAdded(one)))
+            .filter(one -> !isBeingRemoved(one))
+            .filter(one -> isRebuilding(store) || !isSuccessor(one, firstReported))
             .map(one -> plan(REMOVAL, one.region()).removeDamaged(store.id()).build())
             .filter(Objects::nonNull)
             .toList();
@@ -173,14 +194,15 @@ public final class DamagedPeers {
   }
 
   /**
-   * A report names regions, not peers. While a learner awaits its snapshot, the report is about its
-   * predecessor, which missed its removal and is destroyed by a message to the learner.
+   * A report names regions, not peers. One that is older than a learner that awaits its snapshot is
+   * about the previous peer, which missed its removal and is destroyed by a message to the learner.
    */
-  private boolean isBeingAdded(Damaged damaged) {
+  private boolean isSuccessor(Damaged damaged, Map<Long, Long> firstReported) {
     Operator running = planning.operators().operator(damaged.region().id());
     return running != null
         && running.currentStep() instanceof OperatorStep.AddLearner add
-        && add.peerId() == damaged.peer().getId();
+        && add.peerId() == damaged.peer().getId()
+        && add.peerId() != firstReported.getOrDefault(damaged.region().id(), 0L);
   }
 
   /** Whether a quorum and at least one intact replica would remain without the peer. */
