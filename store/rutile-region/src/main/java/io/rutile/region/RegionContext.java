@@ -1,6 +1,8 @@
 package io.rutile.region;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.proto.kvrpcpb.Context;
+import java.util.concurrent.TimeUnit;
 
 /**
  * What a request says about the region it is for, and its deadline.
@@ -12,8 +14,22 @@ import io.rutile.proto.kvrpcpb.Context;
  *     Long.MAX_VALUE for none
  */
 public record RegionContext(Context proto, long term, long deadlineNanos) {
+  private static final long MAX_DURATION_MILLIS = TimeUnit.HOURS.toMillis(24);
+
   public static RegionContext of(Context proto) {
     return new RegionContext(proto, proto.getTerm(), Long.MAX_VALUE);
+  }
+
+  /** With the request's maximum duration, counted from now. */
+  public static RegionContext withDeadline(Context proto, Clock clock) {
+    long asked = proto.getMaxExecutionDurationMs();
+    long millis = asked <= 0 ? MAX_DURATION_MILLIS : Math.min(asked, MAX_DURATION_MILLIS);
+    return new RegionContext(
+        proto, proto.getTerm(), clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(millis));
+  }
+
+  public boolean isExpired(Clock clock) {
+    return deadlineNanos != Long.MAX_VALUE && clock.monotonicNanos() - deadlineNanos >= 0;
   }
 
   public long regionId() {

@@ -68,7 +68,8 @@ public final class Async {
     }
   }
 
-  private static Throwable unwrap(Throwable failure) {
+  /** The failure inside the wrapping that stages add. */
+  public static Throwable unwrap(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;

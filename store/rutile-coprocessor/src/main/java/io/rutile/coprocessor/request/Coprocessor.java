@@ -25,7 +25,7 @@ import io.rutile.proto.tipb.ChecksumRequest;
 import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.ExecType;
 import io.rutile.txn.pool.Priority;
-import io.rutile.txn.read.InlineReads;
+import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.storage.FurtherRegions;
 import io.rutile.txn.storage.TxnStorage;
 import java.time.Duration;
@@ -136,7 +136,7 @@ public final class Coprocessor {
     return new Work(
         table ? "coprocessor_select" : "coprocessor_index",
         false,
-        ranges.size() <= InlineReads.KEYS_MAX && plan.isShort(),
+        ranges.size() <= Dispatcher.SHORT_KEYS_MAX && plan.isShort(),
         (rows, checkpoint) -> {
           Query run = new Query(query, ranges, rows, page, clock);
           Query.Result result = run.run(checkpoint);

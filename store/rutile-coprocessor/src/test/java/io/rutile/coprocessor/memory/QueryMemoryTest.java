@@ -32,7 +32,7 @@ import io.rutile.proto.tipb.ScalarFuncSig;
 import io.rutile.proto.tipb.TableScan;
 import io.rutile.proto.tipb.TopN;
 import io.rutile.txn.error.TxnException;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.RequestMemory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;

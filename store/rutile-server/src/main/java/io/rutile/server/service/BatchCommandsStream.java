@@ -26,7 +26,7 @@ import io.rutile.server.access.TenantKeys;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.raw.RawPoint;
 import io.rutile.txn.raw.RawPut;
-import io.rutile.txn.read.Asker;
+import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.storage.BatchSink;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -148,7 +148,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
     if (context.memory().tryAcquire(work.memoryBytes)) {
-      Asker.askInline(
+      RequestScope.run(
           call::isCancelled, writer::isOverShare, writer.eventLoop(), () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));

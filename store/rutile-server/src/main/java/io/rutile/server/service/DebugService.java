@@ -58,7 +58,7 @@ import io.rutile.store.region.DataKeys;
 import io.rutile.store.repair.RegionRecords;
 import io.rutile.store.repair.StoreRecords;
 import io.rutile.txn.mvcc.RangeProperties;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.RequestMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

@@ -10,7 +10,7 @@ import io.rutile.proto.debugpb.ScanMvccRequest;
 import io.rutile.proto.debugpb.ScanMvccResponse;
 import io.rutile.rpc.server.ReadyStream;
 import io.rutile.txn.mvcc.MvccInfos;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.RequestMemory;
 
 /**
  * Sends what transactions left under the keys of a range, no faster than the client reads. Made on

@@ -6,7 +6,7 @@ import io.rutile.coprocessor.request.QueryParts;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
 import io.rutile.rpc.server.UnsentResponses;
-import io.rutile.txn.read.Asker;
+import io.rutile.txn.request.RequestScope;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -45,7 +45,7 @@ final class PartsCall {
       if (next == null) {
         call.onCompleted(); // and never idle again
       } else {
-        Asker.ask(call::isCancelled, unsent::isOverShare, () -> ask(next));
+        RequestScope.run(call::isCancelled, unsent::isOverShare, null, () -> ask(next));
       }
     }
   }

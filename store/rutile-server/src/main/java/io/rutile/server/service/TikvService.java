@@ -24,7 +24,7 @@ import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.server.ServiceMethods;
 import io.rutile.rpc.server.UnsentResponses;
 import io.rutile.store.transport.RaftFrames;
-import io.rutile.txn.read.Asker;
+import io.rutile.txn.request.RequestScope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -154,7 +154,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     ServerCallStreamObserver<R> client = (ServerCallStreamObserver<R>) call;
     // Without this the observer throws when the client has gone; with it late answers are dropped.
     client.setOnCancelHandler(() -> {});
-    Asker.askInline(
+    RequestScope.run(
         client::isCancelled,
         UnsentResponses.ofCurrentCall(context.memory())::isOverShare,
         context.eventLoop().get(),

@@ -14,7 +14,7 @@ import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccInfos;
 import io.rutile.txn.mvcc.MvccReader;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.RequestMemory;
 import org.jspecify.annotations.Nullable;
 
 /**

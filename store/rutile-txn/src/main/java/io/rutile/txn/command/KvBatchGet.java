@@ -18,8 +18,8 @@ import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.KvRow;
 import io.rutile.txn.mvcc.PointGetter;
 import io.rutile.txn.mvcc.ReadSpec;
-import io.rutile.txn.read.InlineReads;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.Dispatcher;
+import io.rutile.txn.request.RequestMemory;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +56,7 @@ public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
 
   @Override
   public boolean isShort() {
-    return encodedKeys.size() <= InlineReads.KEYS_MAX;
+    return encodedKeys.size() <= Dispatcher.SHORT_KEYS_MAX;
   }
 
   @Override

@@ -17,8 +17,8 @@ import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.read.Encoded;
-import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.PairEncoder;
+import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.scan.NewestRows;
 import io.rutile.txn.scan.ScanRange;
 import java.util.List;
@@ -67,7 +67,7 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
 
   @Override
   public boolean isShort() {
-    return request.getSampleStep() == 0 && InlineReads.isShortScan(request.getLimit());
+    return request.getSampleStep() == 0 && Dispatcher.isShortScan(request.getLimit());
   }
 
   @Override

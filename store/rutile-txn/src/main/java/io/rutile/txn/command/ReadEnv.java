@@ -3,7 +3,7 @@ package io.rutile.txn.command;
 import io.rutile.proto.kvrpcpb.ExecDetailsV2;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.mvcc.ReadStatistics;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.RequestMemory;
 
 /** What a read sees of the world. The snapshot is closed by whoever made the environment. */
 public interface ReadEnv {

@@ -134,7 +134,7 @@ public final class BackgroundQuota {
   }
 
   /** Runs a request's step now or later; false if too many are waiting. */
-  boolean admit(Runnable step) {
+  public boolean admit(Runnable step) {
     return admit(requests, step);
   }
 
@@ -220,7 +220,8 @@ public final class BackgroundQuota {
     prepaidNanos += estimateNanos;
   }
 
-  Runnable metered(Runnable task) {
+  /** The task, charged for the time that it takes. */
+  public Runnable metered(Runnable task) {
     return () -> {
       long began = clock.monotonicNanos();
       try {

@@ -7,7 +7,6 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.ResourceControlContext;
 import io.rutile.proto.resourcemanager.ResourceGroup;
 import io.rutile.txn.pool.Priority;
-import io.rutile.txn.pool.TaskPool;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -15,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells when a request's turn comes. The priority of its resource group decides, or the one that
+ * Gives each request its priority. The priority of its resource group decides, or the one that
  * the request brings instead, as TiDB does for a query that is to cool down. Among requests of
  * medium priority {@code Context.priority} decides, as it does where nobody has made groups.
  *
@@ -110,19 +109,19 @@ public final class ResourceGroups {
     return quota.rate();
   }
 
-  public Turn turn(Context context) {
+  public TaskPriority priorityOf(Context context) {
     Groups known = groups;
     Priority wished = Priority.of(context.getPriority());
     if (known == Groups.NONE) {
-      return Turn.of(wished, false);
+      return new TaskPriority(wished, false);
     }
     ResourceControlContext control = context.getResourceControlContext();
     long rank = control.getOverridePriority();
     if (!known.differ) {
-      return Turn.of(rank == 0 ? wished : ranked(rank, wished), false);
+      return new TaskPriority(rank == 0 ? wished : ranked(rank, wished), false);
     }
     Group group = known.of(control.getResourceGroupName());
-    return Turn.of(ranked(rank == 0 ? group.rank : rank, wished), isBackground(group, context));
+    return new TaskPriority(ranked(rank == 0 ? group.rank : rank, wished), isBackground(group, context));
   }
 
   private static Priority ranked(long rank, Priority wished) {
@@ -132,19 +131,5 @@ public final class ResourceGroups {
   private static boolean isBackground(Group group, Context context) {
     String source = context.getRequestSource();
     return !source.isEmpty() && group.jobs.contains(source.substring(source.lastIndexOf('_') + 1));
-  }
-
-  /**
-   * Runs a step of background work at once, or when the time that was taken too much is paid back.
-   *
-   * @return false when too much waits already; the step will not run then
-   */
-  public boolean admit(Runnable step) {
-    return quota.admit(step);
-  }
-
-  /** The pool as background work sees it: its tasks are accounted for. */
-  public TaskPool metered(TaskPool pool) {
-    return new MeteredPool(pool, quota);
   }
 }

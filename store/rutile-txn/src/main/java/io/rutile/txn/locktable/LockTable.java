@@ -5,7 +5,6 @@ import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Modify;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.txn.read.ForwardingSnapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -47,7 +46,7 @@ public final class LockTable {
     return region;
   }
 
-  SortedTree<byte[]> locks() {
+  public SortedTree<byte[]> locks() {
     return locks;
   }
 
@@ -56,23 +55,6 @@ public final class LockTable {
     return term != otherTerm
         ? Long.compare(term, otherTerm)
         : Long.compare(region.getRegionEpoch().getVersion(), version);
-  }
-
-  /** The snapshot with the locks that this table has now. */
-  public RegionSnapshot over(RegionSnapshot snapshot) {
-    return overlay(locks, snapshot);
-  }
-
-  static RegionSnapshot overlay(SortedTree<byte[]> now, RegionSnapshot snapshot) {
-    if (now.size() == 0) {
-      return snapshot;
-    }
-    return new ForwardingSnapshot(snapshot) {
-      @Override
-      public SortedTree<byte[]> unreplicatedLocks() {
-        return now;
-      }
-    };
   }
 
   /**

@@ -11,7 +11,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 
 /** The {@link LockTable} of each region that this store leads. Safe for use by any thread. */
 public final class LockTables {
@@ -57,15 +56,15 @@ public final class LockTables {
   }
 
   /**
-   * Returns what adds the region's current locks to a snapshot that is taken afterwards. A reader
+   * Returns what gives the region's current locks for a snapshot that is taken afterwards. A reader
    * without latches needs that order, or it would miss a lock that moves to the lock CF in between.
    */
-  public UnaryOperator<RegionSnapshot> capture(Context request) {
+  public Function<RegionSnapshot, SortedTree<byte[]>> capture(Context request) {
     LockTable before = tables.getOrDefault(request.getRegionId(), none);
     SortedTree<byte[]> locks = before.locks();
     return snapshot -> {
       LockTable table = of(request, snapshot);
-      return table == before ? LockTable.overlay(locks, snapshot) : table.over(snapshot);
+      return table == before ? locks : table.locks();
     };
   }
 

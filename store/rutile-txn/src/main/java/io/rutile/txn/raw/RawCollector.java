@@ -16,7 +16,6 @@ import io.rutile.txn.gc.GcJob;
 import io.rutile.txn.gc.GcMetrics;
 import io.rutile.txn.gc.GcRuntime;
 import io.rutile.txn.gc.SafePoints;
-import io.rutile.txn.read.ReadExecutor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -246,7 +245,7 @@ public final class RawCollector implements GcJob {
 
     private void fail(Throwable failure) {
       metrics.failures.increment();
-      Throwable cause = ReadExecutor.cause(failure);
+      Throwable cause = Async.unwrap(failure);
       if (cause instanceof RegionErrorException) {
         LOG.atDebug()
             .addKeyValue("region_id", region.id())

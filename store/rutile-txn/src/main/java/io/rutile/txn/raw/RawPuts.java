@@ -6,7 +6,6 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.region.RegionErrors;
-import io.rutile.txn.read.ReadExecutor;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -112,7 +111,7 @@ final class RawPuts {
     if (failure != null) {
       Error unknown =
           RegionErrors.undeterminedResult(
-                  "raw_put failed with an internal error: " + ReadExecutor.cause(failure))
+                  "raw_put failed with an internal error: " + Async.unwrap(failure))
               .error();
       answer(group, RawPutResponse.newBuilder().setRegionError(unknown).build());
     } else if (group.changes.size() > 1 && isForOne(response.getRegionError())) {

@@ -31,11 +31,12 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.read.Encoded;
-import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.PairEncoder;
 import io.rutile.txn.read.PairSink;
 import io.rutile.txn.read.Read;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.Dispatcher;
+import io.rutile.txn.request.RequestMemory;
+import io.rutile.txn.request.RequestSnapshot;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -132,7 +133,7 @@ public final class RawReads {
             },
             error -> RawBatchGetResponse.newBuilder().setRegionError(error).build(),
             text -> RawBatchGetResponse.newBuilder().addPairs(failure(text)).build())
-        .shortIf(keys.size() <= InlineReads.KEYS_MAX);
+        .shortIf(keys.size() <= Dispatcher.SHORT_KEYS_MAX);
   }
 
   /** Looks up the first keys and returns how many; see {@link RawReader#getAll}. */
@@ -181,7 +182,7 @@ public final class RawReads {
             },
             error -> Encoded.of(RawScanResponse.newBuilder().setRegionError(error).build()),
             text -> Encoded.of(RawScanResponse.newBuilder().addKvs(failure(text)).build()))
-        .shortIf(InlineReads.isShortScan(request.getLimit()));
+        .shortIf(Dispatcher.isShortScan(request.getLimit()));
   }
 
   private static void scan(
@@ -334,7 +335,7 @@ public final class RawReads {
     }
 
     @Override
-    public R read(RegionSnapshot snapshot, RequestMemory memory) {
+    public R read(RequestSnapshot snapshot, RequestMemory memory) {
       return body.apply(snapshot, memory);
     }
 

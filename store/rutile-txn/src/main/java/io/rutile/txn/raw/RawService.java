@@ -23,12 +23,12 @@ import io.rutile.proto.kvrpcpb.RawDeleteResponse;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.region.Modify;
+import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionGate;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.WriteBatchData.DiskFull;
 import io.rutile.txn.keymode.ApiVersionGate;
-import io.rutile.txn.read.ReadExecutor;
 import io.rutile.txn.scheduler.TxnScheduler;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -305,15 +305,15 @@ public final class RawService {
     CompletableFuture<R> reply = new CompletableFuture<>();
     Async.whenComplete(
         gate.propose(
-            ReadExecutor.withDeadline(context, settings.clock()),
+            RegionContext.withDeadline(context, settings.clock()),
             data.withDiskFull(DiskFull.ALMOST_FULL)),
         (applied, failure) -> {
           if (failure == null) {
             reply.complete(success);
-          } else if (ReadExecutor.cause(failure) instanceof RegionErrorException e) {
+          } else if (Async.unwrap(failure) instanceof RegionErrorException e) {
             reply.complete(regionErrors.apply(e.error()));
           } else {
-            reply.completeExceptionally(ReadExecutor.cause(failure));
+            reply.completeExceptionally(Async.unwrap(failure));
           }
         });
     return reply;

@@ -11,6 +11,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.proto.kvrpcpb.KvPair;
+import io.rutile.txn.request.RequestMemory;
 import java.util.ArrayList;
 import java.util.List;
 

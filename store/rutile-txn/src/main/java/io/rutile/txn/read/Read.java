@@ -5,7 +5,9 @@ import io.rutile.engine.api.Cf;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
-import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.request.Dispatcher;
+import io.rutile.txn.request.RequestMemory;
+import io.rutile.txn.request.RequestSnapshot;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +21,7 @@ public interface Read<R> {
   /** What the snapshot must guarantee. */
   ReadGuard guard();
 
-  /** Whether the read is expected to be short enough to {@linkplain InlineReads run inline}. */
+  /** Whether the read is expected to be short enough to {@linkplain Dispatcher run inline}. */
   default boolean isShort() {
     return false;
   }
@@ -49,7 +51,7 @@ public interface Read<R> {
    *
    * @param memory accounts for what the response is going to hold
    */
-  R read(RegionSnapshot snapshot, RequestMemory memory);
+  R read(RequestSnapshot snapshot, RequestMemory memory);
 
   /** The response to a request that the region did not take. */
   R regionError(Error error);

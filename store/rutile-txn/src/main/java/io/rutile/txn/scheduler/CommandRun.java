@@ -20,17 +20,12 @@ import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.command.WriteResult.LockWait;
 import io.rutile.txn.command.WriteResult.TxnOutcome;
 import io.rutile.txn.concurrency.ConcurrencyView;
-import io.rutile.txn.groups.Turn;
 import io.rutile.txn.latch.LatchHold;
 import io.rutile.txn.locktable.LockTable;
-import io.rutile.txn.pool.Priority;
-import io.rutile.txn.pool.TaskPool;
-import io.rutile.txn.read.Asker;
-import io.rutile.txn.read.InlineReads;
-import io.rutile.txn.read.LockSteppingSnapshot;
-import io.rutile.txn.read.MeteredSnapshot;
-import io.rutile.txn.read.ReadExecutor;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.Dispatcher;
+import io.rutile.txn.request.RequestContext;
+import io.rutile.txn.request.RequestMemory;
+import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.usage.Tracker;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -40,9 +35,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of one command, from its latches to its reply. Owned by one thread at a time; each step
- * hands it to the next. While it waits for latches others may refuse it: who sets {@code begun}
- * first decides. A run that was refused still gets its latches in its turn, and gives them back.
+ * One run of one command: latches, snapshot, processing, proposal and reply. Everything up to the
+ * proposal runs where the {@link Dispatcher} says, and restarts on the pool if it is abandoned inline.
+ *
+ * <p>Owned by one thread at a time; each step hands it to the next. While it waits for latches, a
+ * deadline or a region error may refuse it: the first to set {@code begun} decides. A refused run
+ * still gets its latches, and releases them at once.
  */
 final class CommandRun<R extends Message> {
   /**
@@ -54,11 +52,9 @@ final class CommandRun<R extends Message> {
   private final TxnScheduler scheduler;
   private final Work<R> work;
   private final CompletableFuture<R> reply;
+  private final RequestContext request;
   private final RegionContext context;
-  private final Turn turn;
-  private final Asker asker;
-  private final Priority priority;
-  private final TaskPool pool;
+  private final Dispatcher dispatcher;
   private final int keys;
   private final LatchHold latches;
   private final SchedulerMetrics.Kind metrics;
@@ -74,24 +70,20 @@ final class CommandRun<R extends Message> {
       TxnScheduler scheduler,
       Work<R> work,
       CompletableFuture<R> reply,
-      RegionContext context,
-      Turn turn,
-      Asker asker) {
+      RequestContext request) {
     this.scheduler = scheduler;
-    this.asker = asker;
     this.work = work;
     this.reply = reply;
-    this.context = context;
-    this.turn = turn;
-    this.priority = turn.priority();
+    this.request = request;
+    this.context = request.region();
+    this.dispatcher = scheduler.parts().dispatcher();
     this.memory = new RequestMemory(scheduler.parts().memory());
-    this.pool = scheduler.pool(turn);
     List<byte[]> latchKeys = work.latchKeys();
     this.keys = latchKeys.size();
     this.latches = scheduler.latches().prepare(scheduler.withLane(work, latchKeys), this::latched);
     this.metrics = scheduler.parts().metrics().kind(work.tag());
     this.tracker = scheduler.parts().trackers().track(work.context());
-    scheduler.parts().metrics().began(priority);
+    scheduler.parts().metrics().began(request.priority().queue());
   }
 
   void start(boolean admittedBefore) {
@@ -99,10 +91,7 @@ final class CommandRun<R extends Message> {
       watchWait();
     } else if (admittedBefore) {
       latched();
-    } else if (work.isShort() && scheduler.parts().inline().admits(turn, asker)) {
-      begin(true);
-      asker.chargeInline(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());
-    } else if (!pool.offer(priority, () -> begin(false))) {
+    } else if (!dispatcher.start(request, work.isShort(), this::begin)) {
       fail(RegionErrors.serverIsBusy("scheduler is busy"));
     }
   }
@@ -117,7 +106,7 @@ final class CommandRun<R extends Message> {
       timeout.cancel();
     } else if (scheduler.parts().gate().hotRows(context) == null) {
       // The region cannot be read at once. Perhaps it cannot be written either.
-      pool.resume(priority, this::checkRegion);
+      dispatcher.resume(request, this::checkRegion);
     }
   }
 
@@ -132,7 +121,7 @@ final class CommandRun<R extends Message> {
           if (snapshot != null) {
             error = flashback(snapshot);
             snapshot.close();
-          } else if (ReadExecutor.cause(failure) instanceof RegionErrorException e) {
+          } else if (Async.unwrap(failure) instanceof RegionErrorException e) {
             error = e;
           }
           if (error != null) {
@@ -160,17 +149,7 @@ final class CommandRun<R extends Message> {
   /** Runs on the thread that gave the last latch. */
   private void latched() {
     // The event loop is about to wake up for the response of the command that held the latch.
-    if (!work.isShort() || !asker.resumeInline(this::resumeOnEventLoop)) {
-      pool.resume(priority, () -> begin(false));
-    }
-  }
-
-  private void resumeOnEventLoop() {
-    if (scheduler.parts().inline().admits(turn, Asker.current())) {
-      begin(true);
-    } else {
-      pool.resume(priority, () -> begin(false));
-    }
+    dispatcher.resume(request, work.isShort(), this::begin);
   }
 
   private void begin(boolean inline) {
@@ -205,7 +184,7 @@ final class CommandRun<R extends Message> {
       snapshot = taken.join();
     } catch (CompletionException e) {
       metrics.unread();
-      fail(ReadExecutor.cause(e));
+      fail(Async.unwrap(e));
       return;
     }
     try {
@@ -232,7 +211,7 @@ final class CommandRun<R extends Message> {
       ready.join();
     } catch (CompletionException e) {
       snapshot.close();
-      fail(ReadExecutor.cause(e));
+      fail(Async.unwrap(e));
       return;
     }
     process(snapshot, false);
@@ -243,7 +222,7 @@ final class CommandRun<R extends Message> {
     if (stage.isDone()) {
       step.run();
     } else {
-      Async.whenComplete(stage, (value, failure) -> pool.resume(priority, step));
+      Async.whenComplete(stage, (value, failure) -> dispatcher.resume(request, step));
     }
   }
 
@@ -256,8 +235,8 @@ final class CommandRun<R extends Message> {
       tracker.startProcessing();
       processed =
           inline
-              ? CacheOnlyReads.call(() -> execute(InlineReads.budgeted(snapshot)))
-              : execute(snapshot);
+              ? CacheOnlyReads.call(() -> execute(snapshot, true))
+              : execute(snapshot, false);
       tracker.endProcessing(processed.result.modifies().isEmpty() ? 0 : keys);
       metrics.processed(tracker.processingNanos(), tracker.statistics());
     } catch (IncompleteReadException e) {
@@ -270,12 +249,12 @@ final class CommandRun<R extends Message> {
       return;
     }
     if (inline) {
-      scheduler.parts().inline().onCompleted();
+      dispatcher.onInlineCompleted();
     }
     WriteResult<R> result = processed.result;
     LockWait wait = result.lockWait();
     if (wait != null) {
-      work.waitForLock(wait, reply, () -> scheduler.resume(work, reply, context, asker));
+      work.waitForLock(wait, reply, () -> scheduler.resume(work, reply, request));
       leave();
     } else if (processed.inMemory) {
       applied(result, null);
@@ -285,12 +264,11 @@ final class CommandRun<R extends Message> {
   }
 
   /** The lock table changes after the last read, so an abandoned attempt has not touched it. */
-  private Processed<R> execute(RegionSnapshot taken) {
-    try (RegionSnapshot snapshot = new LockSteppingSnapshot(taken)) {
+  private Processed<R> execute(RegionSnapshot region, boolean inline) {
+    try (RequestSnapshot snapshot = RequestSnapshot.forCommand(region, inline, memory)) {
       LockTable locks = scheduler.parts().lockTables().of(context.proto(), snapshot);
-      WriteResult<R> result =
-          work.process(
-              new MeteredSnapshot(locks.over(snapshot), memory), tracker.statistics(), memory);
+      snapshot.showLocks(locks.locks());
+      WriteResult<R> result = work.process(snapshot, tracker.statistics(), memory);
       boolean inMemory =
           result.modifies().isEmpty()
               || locks.apply(result.modifies(), result.amendable(), snapshot);
@@ -299,11 +277,11 @@ final class CommandRun<R extends Message> {
   }
 
   private void restartOnPool() {
-    scheduler.parts().inline().onAbandoned();
+    dispatcher.onInlineAbandoned();
     tracker.endProcessing(0);
     memory.close();
-    pool.resume(
-        priority,
+    dispatcher.resume(
+        request,
         () -> {
           tracker.onReadStarted();
           takeSnapshot(false);
@@ -331,7 +309,7 @@ final class CommandRun<R extends Message> {
             locks.onReplicated(result.modifies());
             applied(result, where.timeline());
           } else {
-            lost(result, ReadExecutor.cause(failure));
+            lost(result, Async.unwrap(failure));
           }
           settled.complete(null);
         });
@@ -339,7 +317,7 @@ final class CommandRun<R extends Message> {
 
   private void answerEarly(WriteResult<R> result, CompletableFuture<Void> settled) {
     scheduler.early().add(context.regionId(), settled);
-    pool.resume(priority, () -> reply.complete(withDetails(result, null)));
+    dispatcher.resume(request, () -> reply.complete(withDetails(result, null)));
   }
 
   /**
@@ -368,7 +346,7 @@ final class CommandRun<R extends Message> {
     Command<R> next = result.next();
     if (next != null && work instanceof CommandWork<R> command) {
       leave();
-      scheduler.resume(command.continuedBy(next), reply, context, asker);
+      scheduler.resume(command.continuedBy(next), reply, request);
     } else {
       answer(withDetails(result, timeline), null);
     }
@@ -410,7 +388,7 @@ final class CommandRun<R extends Message> {
   }
 
   private boolean expired() {
-    return ReadExecutor.expired(context, scheduler.parts().clock());
+    return context.isExpired(scheduler.parts().clock());
   }
 
   private DiskFull diskFull() {

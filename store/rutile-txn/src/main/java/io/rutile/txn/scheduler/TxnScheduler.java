@@ -6,19 +6,15 @@ import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.CommandPri;
 import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionGate;
 import io.rutile.txn.command.WriteResult;
-import io.rutile.txn.groups.ResourceGroups;
-import io.rutile.txn.groups.Turn;
+import io.rutile.txn.groups.TaskPriority;
 import io.rutile.txn.latch.Latches;
 import io.rutile.txn.locktable.LockTables;
-import io.rutile.txn.pool.TaskPool;
-import io.rutile.txn.read.Asker;
-import io.rutile.txn.read.InlineReads;
-import io.rutile.txn.read.ReadExecutor;
+import io.rutile.txn.request.Dispatcher;
+import io.rutile.txn.request.RequestContext;
 import io.rutile.txn.usage.Trackers;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Runs {@link Work}: one after the other where keys are shared, at the same time where not.
  *
  * <p>The way of a command: admission and latches on the calling thread; snapshot and {@code
- * process} in one task on the pool, or {@linkplain InlineReads on the calling thread}; the
+ * process} in one task on the pool, or {@linkplain Dispatcher on the calling thread}; the
  * proposal; then, on the thread that completes it, memory locks are taken back, waiters for
  * released locks are found, latches are given back (which passes the next commands to their event
  * loops or the pool) and the reply completes. The snapshot's term is fixed in the proposal, so that
@@ -45,15 +41,13 @@ public final class TxnScheduler {
   /**
    * What a scheduler works with.
    *
-   * @param groups tell whose commands run first
    * @param locks hears of locks that come and go
    * @param statuses is told which transactions were committed
    * @param memory limits what commands read
    */
   public record Parts(
       RegionGate gate,
-      TaskPool pool,
-      ResourceGroups groups,
+      Dispatcher dispatcher,
       Clock clock,
       Timers timers,
       FlowControl flow,
@@ -62,8 +56,7 @@ public final class TxnScheduler {
       TxnStatusCache statuses,
       SchedulerMetrics metrics,
       Trackers trackers,
-      MemoryQuota memory,
-      InlineReads inline) {}
+      MemoryQuota memory) {}
 
   /**
    * Limits ({@code storage.scheduler-concurrency}, {@code
@@ -72,7 +65,6 @@ public final class TxnScheduler {
   public record Limits(int latchSlots, long pendingWriteThreshold, long memoryQuota) {}
 
   private final Parts parts;
-  private final TaskPool metered;
   private final Latches latches;
   private final BatchLanes lanes = new BatchLanes();
   private final AdmissionControl admission;
@@ -81,7 +73,6 @@ public final class TxnScheduler {
 
   public TxnScheduler(Parts parts, Limits limits) {
     this.parts = parts;
-    this.metered = parts.groups().metered(parts.pool());
     this.latches = new Latches(limits.latchSlots());
     this.admission =
         new AdmissionControl(parts.flow(), limits.pendingWriteThreshold(), limits.memoryQuota());
@@ -138,34 +129,25 @@ public final class TxnScheduler {
 
   public <R extends Message> CompletionStage<R> schedule(Work<R> work) {
     CompletableFuture<R> reply = new CompletableFuture<>();
-    Turn turn = turn(work);
-    if (!turn.background()) {
-      begin(work, reply, turn);
-    } else if (!parts.groups().admit(() -> begin(work, reply, turn))) {
+    RequestContext request = parts.dispatcher().accept(work.context(), priorityOf(work));
+    if (!parts.dispatcher().admit(request, () -> begin(work, reply, request))) {
       reply.complete(work.regionError(tooBusy(work.tag()).error()));
     }
     return reply;
   }
 
-  private <R extends Message> void begin(Work<R> work, CompletableFuture<R> reply, Turn turn) {
+  private <R extends Message> void begin(Work<R> work, CompletableFuture<R> reply, RequestContext request) {
     RegionErrorException busy =
         enter(work.tag(), work.context(), work.writeBytes(), work.isSystem());
     if (busy == null) {
-      RegionContext context = ReadExecutor.withDeadline(work.context(), parts.clock());
-      new CommandRun<>(this, work, reply, context, turn, Asker.current()).start(false);
+      new CommandRun<>(this, work, reply, request).start(false);
     } else {
       reply.complete(work.regionError(busy.error()));
     }
   }
 
-  /** System commands finish the work of others, whoever sends them. */
-  private Turn turn(Work<?> work) {
-    return work.isSystem() ? Turn.FIRST : parts.groups().turn(work.context());
-  }
-
-  /** The pool on which such commands run. */
-  TaskPool pool(Turn turn) {
-    return turn.background() ? metered : parts.pool();
+  private TaskPriority priorityOf(Work<?> work) {
+    return work.isSystem() ? TaskPriority.SYSTEM : parts.dispatcher().priorityOf(work.context());
   }
 
   /**
@@ -196,9 +178,9 @@ public final class TxnScheduler {
 
   /** Runs work that follows from work admitted before; it is not refused for lack of room. */
   <R extends Message> void resume(
-      Work<R> work, CompletableFuture<R> reply, RegionContext context, Asker asker) {
+      Work<R> work, CompletableFuture<R> reply, RequestContext request) {
     admission.enter(work.writeBytes(), true);
-    new CommandRun<>(this, work, reply, context, turn(work), asker).start(true);
+    new CommandRun<>(this, work, reply, request.withPriority(priorityOf(work))).start(true);
   }
 
   Parts parts() {
@@ -210,7 +192,7 @@ public final class TxnScheduler {
   }
 
   List<byte[]> withLane(Work<?> work, List<byte[]> latchKeys) {
-    return lanes.withLane(work, latchKeys, parts.pool().threads());
+    return lanes.withLane(work, latchKeys, parts.dispatcher().threads());
   }
 
   AdmissionControl admission() {

@@ -9,7 +9,7 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.command.WriteResult.LockWait;
 import io.rutile.txn.mvcc.ReadStatistics;
-import io.rutile.txn.read.InlineReads;
+import io.rutile.txn.request.Dispatcher;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -32,7 +32,7 @@ public interface Work<R extends Message> {
   /** Approximate bytes that this adds to the pending writes. */
   long writeBytes();
 
-  /** Whether it is expected to be short enough to {@linkplain InlineReads run inline}. */
+  /** Whether it is expected to be short enough to {@linkplain Dispatcher run inline}. */
   default boolean isShort() {
     return false;
   }

@@ -7,6 +7,7 @@ import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
+import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionGate;
 import io.rutile.txn.command.Command;
@@ -14,7 +15,6 @@ import io.rutile.txn.command.FlashbackRewrite;
 import io.rutile.txn.command.FlashbackRollbackLocks;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
-import io.rutile.txn.read.ReadExecutor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -101,12 +101,12 @@ final class FlashbackRequests {
   }
 
   private CompletionStage<Void> change(Command<?> command, long startTs) {
-    return gate.setFlashback(ReadExecutor.withDeadline(command.context(), clock), startTs);
+    return gate.setFlashback(RegionContext.withDeadline(command.context(), clock), startTs);
   }
 
   private static <R extends Message> void refuse(
       Command<R> command, Throwable failure, CompletableFuture<R> reply) {
-    switch (ReadExecutor.cause(failure)) {
+    switch (Async.unwrap(failure)) {
       case RegionErrorException e -> reply.complete(command.regionError(e.error()));
       case Throwable broken -> reply.completeExceptionally(broken);
     }

@@ -1,7 +1,7 @@
 package io.rutile.txn.storage;
 
 import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.txn.groups.Turn;
+import io.rutile.txn.groups.TaskPriority;
 import io.rutile.txn.read.Read;
 import io.rutile.txn.read.ReadExecutor;
 import java.util.ArrayList;
@@ -27,10 +27,10 @@ final class GetGroups {
       long peerId,
       long storeId,
       long term,
-      Turn turn,
+      TaskPriority priority,
       long maxDurationMillis,
       int busyThresholdMillis) {
-    static Route of(Context context, Turn turn) {
+    static Route of(Context context, TaskPriority priority) {
       return new Route(
           context.getRegionId(),
           context.getRegionEpoch().getVersion(),
@@ -38,7 +38,7 @@ final class GetGroups {
           context.getPeer().getId(),
           context.getPeer().getStoreId(),
           context.getTerm(),
-          turn,
+          priority,
           context.getMaxExecutionDurationMs(),
           context.getBusyThresholdMs());
     }
@@ -84,7 +84,7 @@ final class GetGroups {
       if (last == null || !last.context.equals(context)) {
         last =
             byRoute.computeIfAbsent(
-                Route.of(context, executor.turn(context)),
+                Route.of(context, executor.priorityOf(context)),
                 route -> new Group<>(context, sink, broken));
       }
       last.add(indexes[i], reads.get(i));

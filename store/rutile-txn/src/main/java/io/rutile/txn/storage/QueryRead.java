@@ -5,10 +5,10 @@ import io.rutile.base.error.RutileException;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
-import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.read.AnswerRoom;
 import io.rutile.txn.read.Read;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.RequestMemory;
+import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.usage.Tracker;
 
 /**
@@ -44,7 +44,7 @@ record QueryRead<R extends Message>(
   }
 
   @Override
-  public R read(RegionSnapshot snapshot, RequestMemory memory) {
+  public R read(RequestSnapshot snapshot, RequestMemory memory) {
     R response = read.read(snapshot, memory);
     Tracker tracker = read.tracker();
     kind.read(

@@ -12,13 +12,13 @@ import io.rutile.proto.kvrpcpb.DeleteRangeResponse;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
 import io.rutile.region.Modify;
+import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionGate;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.WriteBatchData.DiskFull;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.gc.RangeDestroyer;
-import io.rutile.txn.read.ReadExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -63,14 +63,14 @@ final class RangeRequests {
     WriteBatchData data = WriteBatchData.of(modifies).withDiskFull(DiskFull.ALMOST_FULL);
     CompletableFuture<DeleteRangeResponse> reply = new CompletableFuture<>();
     Async.whenComplete(
-        gate.propose(ReadExecutor.withDeadline(context, clock), data),
+        gate.propose(RegionContext.withDeadline(context, clock), data),
         (applied, failure) -> completeDelete(reply, failure));
     return reply;
   }
 
   private static void completeDelete(
       CompletableFuture<DeleteRangeResponse> reply, @Nullable Throwable failure) {
-    switch (failure == null ? null : ReadExecutor.cause(failure)) {
+    switch (failure == null ? null : Async.unwrap(failure)) {
       case null -> reply.complete(DeleteRangeResponse.getDefaultInstance());
       case RegionErrorException e ->
           reply.complete(DeleteRangeResponse.newBuilder().setRegionError(e.error()).build());
@@ -97,7 +97,7 @@ final class RangeRequests {
 
   private static void completeDestroy(
       CompletableFuture<UnsafeDestroyRangeResponse> reply, @Nullable Throwable failure) {
-    switch (failure == null ? null : ReadExecutor.cause(failure)) {
+    switch (failure == null ? null : Async.unwrap(failure)) {
       case null -> reply.complete(UnsafeDestroyRangeResponse.getDefaultInstance());
       case RegionErrorException e ->
           reply.complete(UnsafeDestroyRangeResponse.newBuilder().setRegionError(e.error()).build());

@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import io.rutile.base.collect.SortedTree;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
@@ -16,10 +17,11 @@ import io.rutile.txn.gc.RetentionGuard;
 import io.rutile.txn.locktable.LockTables;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.read.Read;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.RequestMemory;
+import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.usage.Tracker;
 import io.rutile.txn.usage.Trackers;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A transactional read as the read pool runs it. Owned by one thread at a time. */
@@ -35,7 +37,7 @@ final class TxnRead<R> implements Read<R> {
   private final Services services;
   private final Tracker tracker;
   private final @Nullable TxnError refusal;
-  private UnaryOperator<RegionSnapshot> inMemoryLocks = UnaryOperator.identity();
+  private @Nullable Function<RegionSnapshot, SortedTree<byte[]>> inMemoryLocks;
 
   /**
    * @param refusal why the request is to be refused, null when it is not
@@ -79,15 +81,17 @@ final class TxnRead<R> implements Read<R> {
   }
 
   @Override
-  public R read(RegionSnapshot snapshot, RequestMemory memory) {
+  public R read(RequestSnapshot snapshot, RequestMemory memory) {
     long flashback = snapshot.flashbackStartTs();
     if (flashback != 0 && Long.compareUnsigned(command.readTs(), flashback) >= 0) {
       throw RegionErrors.flashbackInProgress(snapshot.regionId(), flashback);
     }
     tracker.startProcessing();
     try {
-      RegionSnapshot shown = inMemoryLocks.apply(snapshot);
-      R response = command.read(new TrackedEnv(shown, memory, tracker));
+      if (inMemoryLocks != null) {
+        snapshot.showLocks(inMemoryLocks.apply(snapshot));
+      }
+      R response = command.read(new TrackedEnv(snapshot, memory, tracker));
       checkRetention(snapshot);
       return response;
     } catch (TxnException e) {

@@ -35,8 +35,8 @@ import io.rutile.txn.raw.RawService;
 import io.rutile.txn.raw.RawVersionSweep;
 import io.rutile.txn.raw.TtlChecker;
 import io.rutile.txn.read.AnswerRoom;
-import io.rutile.txn.read.InlineReads;
 import io.rutile.txn.read.ReadExecutor;
+import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.resolvedts.PipelinedTxns;
 import io.rutile.txn.scheduler.EngineFlowControl;
 import io.rutile.txn.scheduler.SchedulerMetrics;
@@ -149,8 +149,7 @@ public final class TxnStorage implements AutoCloseable {
         new TxnScheduler(
             new TxnScheduler.Parts(
                 clientWrites,
-                schedulerPool,
-                groups,
+                dispatcher("scheduler", schedulerPool),
                 options.clock(),
                 options.timers(),
                 flow,
@@ -159,29 +158,14 @@ public final class TxnStorage implements AutoCloseable {
                 statuses,
                 metrics,
                 trackers,
-                options.memory(),
-                new InlineReads(options.metrics(), "scheduler")),
+                options.memory()),
             new TxnScheduler.Limits(
                 settings.writes().latchSlots(),
                 settings.writes().pendingWriteThreshold(),
                 settings.writes().memoryQuota()));
     setLocks(settings.locks());
-    ReadExecutor reads =
-        new ReadExecutor(
-            options.gate(),
-            readPool,
-            groups,
-            options.clock(),
-            options.memory(),
-            new InlineReads(options.metrics(), "read"));
-    queries =
-        new ReadExecutor(
-            options.gate(),
-            queryPool,
-            groups,
-            options.clock(),
-            options.memory(),
-            new InlineReads(options.metrics(), "query"));
+    var reads = new ReadExecutor(options.gate(), dispatcher("read", readPool), options.memory());
+    queries = new ReadExecutor(options.gate(), dispatcher("query", queryPool), options.memory());
     ReadPools readPools = new ReadPools(reads, queries);
     room = new AnswerRoom(options.memory(), options.clock());
     ApiVersionGate apiVersion = new ApiVersionGate(settings.apiVersion());
@@ -215,6 +199,10 @@ public final class TxnStorage implements AutoCloseable {
                 options.clock(),
                 metrics));
     registerGauges(options.metrics());
+  }
+
+  private Dispatcher dispatcher(String name, TaskPool pool) {
+    return new Dispatcher(name, pool, groups, options.clock(), options.metrics());
   }
 
   /** Starts the layer: its threads, and the watch over the oracle's timestamps. */

@@ -18,7 +18,6 @@ import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.resourcemanager.BackgroundSettings;
 import io.rutile.proto.resourcemanager.ResourceGroup;
 import io.rutile.txn.pool.Priority;
-import io.rutile.txn.testing.QueuePool;
 import io.rutile.txn.testing.TestStorage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -81,16 +80,16 @@ class ResourceGroupsTest {
       String group, long override, CommandPri priority, Priority expected) {
     groups.update(ALL);
 
-    assertThat(groups.turn(context(group, override, priority, "")).priority()).isEqualTo(expected);
+    assertThat(groups.priorityOf(context(group, override, priority, "")).queue()).isEqualTo(expected);
   }
 
   @Test
   void withoutGroupsTheRequestsOwnPriorityDecides() {
-    assertThat(groups.turn(context("high", 1, CommandPri.Normal, "internal_ddl")))
-        .isEqualTo(Turn.of(Priority.NORMAL, false));
+    assertThat(groups.priorityOf(context("high", 1, CommandPri.Normal, "internal_ddl")))
+        .isEqualTo(new TaskPriority(Priority.NORMAL, false));
     groups.update(List.of(group("default", 8)));
-    assertThat(groups.turn(context("default", 1, CommandPri.Normal, "internal_ddl")))
-        .isEqualTo(Turn.of(Priority.LOW, false));
+    assertThat(groups.priorityOf(context("default", 1, CommandPri.Normal, "internal_ddl")))
+        .isEqualTo(new TaskPriority(Priority.LOW, false));
   }
 
   /** The last part of the source counts; a group without a list of its own has the default one. */
@@ -109,7 +108,7 @@ class ResourceGroupsTest {
   void kindsOfBackgroundWork(String group, String source, boolean expected) {
     groups.update(ALL);
 
-    assertThat(groups.turn(context(group, 0, CommandPri.Normal, source)).background())
+    assertThat(groups.priorityOf(context(group, 0, CommandPri.Normal, source)).background())
         .isEqualTo(expected);
   }
 
@@ -139,7 +138,7 @@ class ResourceGroupsTest {
       limited.getBackgroundSettingsBuilder().setUtilizationLimit(1);
       known.update(List.of(limited.build()));
       Runnable longWork = () -> store.clock().advanceNanos(TimeUnit.MINUTES.toNanos(1));
-      known.metered(new QueuePool()).offer(Priority.NORMAL, longWork);
+      known.quota().metered(longWork).run();
 
       CompletableFuture<PrewriteResponse> late = prewrite(store, background);
       CompletableFuture<RawGetResponse> get = get(store, background);

@@ -15,11 +15,12 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.txn.read.LockSteppingSnapshot;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import io.rutile.txn.request.RequestMemory;
+import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.testing.SingleEngineGate;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -51,7 +52,7 @@ class ForwardPassTest {
   private static ReadStatistics compare(
       RegionSnapshot snapshot, int gapMax, SplittableRandom random) {
     ReadStatistics statistics = new ReadStatistics();
-    try (RegionSnapshot stepping = new LockSteppingSnapshot(snapshot);
+    try (RegionSnapshot stepping = RequestSnapshot.forCommand(snapshot, false, RequestMemory.unlimited());
         MvccReader pass = new MvccReader(stepping, statistics, random.nextBoolean() ? KEYS : 1)) {
       for (int key = 0; key < KEYS; key += 1 + random.nextInt(gapMax)) {
         // Now and then a command goes back to an earlier key.

@@ -7,6 +7,7 @@ import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.proto.kvrpcpb.ScanResponse;
+import io.rutile.txn.request.RequestMemory;
 import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -82,7 +82,7 @@ class InMemoryLockTest extends PessimisticLockFixture {
     try (var snapshot = await(store.gate().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER))) {
       await(store.storage().handOverLocks(REGION));
       assertThat(inMemory()).isZero();
-      assertThat(inMemoryLocks.apply(snapshot).unreplicatedLocks().size()).isEqualTo(1);
+      assertThat(inMemoryLocks.apply(snapshot).size()).isEqualTo(1);
     }
   }
 

@@ -30,7 +30,7 @@ import io.rutile.proto.kvrpcpb.ScanResponse;
 import io.rutile.txn.deadlock.DeadlockTransport;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
-import io.rutile.txn.read.Asker;
+import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.testing.SingleEngineGate;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -147,7 +147,7 @@ class InlineReadTest {
   @Test
   void theRestOfAMessageQueuesWhenItsTimeIsUsedUp() {
     List<CompletableFuture<GetResponse>> responses = new ArrayList<>();
-    Asker.askInline(
+    RequestScope.run(
         () -> {
           clock.advanceNanos(1_000_000); // The executor asks this while it runs a read.
           return false;
@@ -243,7 +243,7 @@ class InlineReadTest {
   private <R> CompletableFuture<R> submit(Supplier<CompletionStage<R>> read) {
     List<CompletionStage<R>> response = new ArrayList<>();
     long blockReads = engine.readCounters().blockReads();
-    Asker.askInline(() -> false, () -> false, Runnable::run, () -> response.add(read.get()));
+    RequestScope.run(() -> false, () -> false, Runnable::run, () -> response.add(read.get()));
     assertThat(engine.readCounters().blockReads()).isEqualTo(blockReads);
     return response.getFirst().toCompletableFuture();
   }

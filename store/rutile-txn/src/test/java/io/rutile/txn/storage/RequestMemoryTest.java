@@ -30,7 +30,7 @@ import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.region.RegionErrorException;
 import io.rutile.txn.raw.RawGet;
-import io.rutile.txn.read.RequestMemory;
+import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.testing.SingleEngineGate;
 import io.rutile.txn.testing.TestStorage;
 import java.time.Duration;

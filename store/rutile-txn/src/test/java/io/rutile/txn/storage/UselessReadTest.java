@@ -12,7 +12,7 @@ import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
 import io.rutile.proto.kvrpcpb.RawBatchPutRequest;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
-import io.rutile.txn.read.Asker;
+import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.testing.SingleEngineGate;
 import io.rutile.txn.testing.TestStorage;
 import java.util.List;
@@ -101,7 +101,7 @@ class UselessReadTest {
     for (Supplier<CompletionStage<Error>> read : reads) {
       looks.set(0);
       CompletableFuture<Error> error = new CompletableFuture<>();
-      Asker.ask(gone, () -> false, () -> read.get().thenAccept(error::complete));
+      RequestScope.run(gone, () -> false, null, () -> read.get().thenAccept(error::complete));
       assertThat(await(error).toString()).contains(text);
       assertThat(looks.get()).isEqualTo(LOOKS);
     }

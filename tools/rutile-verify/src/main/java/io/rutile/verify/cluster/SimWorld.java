@@ -5,7 +5,7 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.store.testing.SimCluster;
-import io.rutile.txn.read.Asker;
+import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.storage.TxnStorage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -208,7 +208,7 @@ final class SimWorld {
             .setPeer(asked)
             .build();
     List<CompletionStage<A>> submitted = new ArrayList<>(1);
-    Asker.askInline(
+    RequestScope.run(
         () -> false,
         () -> false,
         uppers[store].eventLoop(),

@@ -32,7 +32,7 @@ import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.pool.Priority;
-import io.rutile.txn.read.Asker;
+import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnKv;
@@ -123,7 +123,7 @@ final class StackUnderTest implements AutoCloseable {
   /** Runs code that sends requests, as an event loop does if inline requests are on. */
   void asClient(Runnable requests) {
     if (inline) {
-      Asker.askInline(
+      RequestScope.run(
           () -> false, () -> false, task -> pool.resume(Priority.NORMAL, task), requests);
     } else {
       requests.run();

@@ -1,16 +1,15 @@
-package io.rutile.txn.read;
+package io.rutile.txn.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.testing.FirstSeed;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-class InlineReadsTest {
+class InlineBackoffTest {
   private static final int REQUESTS = 100_000;
 
-  private final InlineReads inline = new InlineReads(new MetricRegistry(), "read");
+  private final InlineBackoff inline = new InlineBackoff();
   private final long seed = FirstSeed.get();
   private final Random random = new Random(seed);
 

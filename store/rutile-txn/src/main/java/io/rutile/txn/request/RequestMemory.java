@@ -1,4 +1,4 @@
-package io.rutile.txn.read;
+package io.rutile.txn.request;
 
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.memory.MemoryQuota;
@@ -43,7 +43,7 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
   }
 
   /** Whether it has reserved enough to count against the quota. */
-  boolean isLarge() {
+  public boolean isLarge() {
     return acquired > 0;
   }
 

@@ -1,0 +1,200 @@
+package io.rutile.txn.read;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.error.RutileException;
+import io.rutile.engine.api.CacheOnlyReads;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.IncompleteReadException;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.region.RegionGate;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.request.Dispatcher;
+import io.rutile.txn.request.RequestContext;
+import io.rutile.txn.request.RequestMemory;
+import io.rutile.txn.request.RequestSnapshot;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads that share a task and a snapshot, and which of them are still unanswered. Owned by the
+ * thread that runs the task.
+ */
+final class ReadGroup<R> {
+  private static final int[] NONE = {};
+  private static final String BACKLOGGED =
+      "unread responses exceed this connection's share of server.grpc-memory-pool-quota";
+
+  /** The values of the first keys. */
+  private record Prefetch(Cf cf, List<byte[]> keys, byte[] @Nullable [] values) {}
+
+  private final RegionGate gate;
+  private final List<Read<R>> reads;
+  private final ReadExecutor.Sink<R> sink;
+
+  /** Positions of the reads that are open, in order. */
+  private int[] open;
+
+  ReadGroup(RegionGate gate, List<Read<R>> reads, ReadExecutor.Sink<R> sink) {
+    this.gate = gate;
+    this.reads = reads;
+    this.sink = sink;
+    this.open = new int[reads.size()];
+    for (int i = 0; i < open.length; i++) {
+      open[i] = i;
+    }
+  }
+
+  boolean isShort() {
+    for (Read<R> read : reads) {
+      if (!read.isShort() || read.context().getNotFillCache()) {
+        return false;
+      }
+    }
+    return reads.size() <= Dispatcher.SHORT_KEYS_MAX;
+  }
+
+  boolean isEmpty() {
+    return open.length == 0;
+  }
+
+  Read<R> first() {
+    return reads.get(open[0]);
+  }
+
+  void beforeSnapshot() {
+    int kept = 0;
+    for (int index : open) {
+      try {
+        reads.get(index).beforeSnapshot();
+        open[kept++] = index;
+      } catch (RuntimeException | Error e) {
+        refuse(index, e);
+      }
+    }
+    if (kept < open.length) {
+      open = Arrays.copyOf(open, kept);
+      if (kept == 0) {
+        sink.settled();
+      }
+    }
+  }
+
+  /** Answers all reads, or leaves them open from the first one that is abandoned. */
+  void read(
+      RequestContext request, RequestSnapshot snapshot, RequestMemory memory, boolean cacheOnly) {
+    Prefetch prefetch = cacheOnly ? null : prefetch(snapshot);
+    for (int position = 0; position < open.length; position++) {
+      int index = open[position];
+      if (request.isBacklogged()) {
+        leaveOpen(position);
+        failAll(RegionErrors.serverIsBusy(BACKLOGGED));
+        return;
+      }
+      R response;
+      try {
+        if (prefetch != null && position < prefetch.values.length) {
+          snapshot.setPrefetched(prefetch.cf, prefetch.keys.get(position), prefetch.values[position]);
+        }
+        Read<R> read = reads.get(index);
+        response =
+            cacheOnly
+                ? CacheOnlyReads.call(() -> read.read(snapshot, memory))
+                : read.read(snapshot, memory);
+      } catch (RuntimeException | Error e) {
+        if (e instanceof IncompleteReadException || snapshot.isOverBudget()) {
+          leaveOpen(position);
+          return;
+        }
+        memory.close();
+        refuse(index, gate.onReadFailure(snapshot.regionId(), e));
+        sink.settled();
+        continue;
+      }
+      if (snapshot.isOverBudget()) {
+        leaveOpen(position);
+        return;
+      }
+      // The writer accounts for a large response from here on, so the next read starts at zero.
+      boolean large = memory.isLarge();
+      if (large) {
+        memory.close();
+      }
+      sink.answered(index, response);
+      if (large) {
+        sink.settled();
+      }
+    }
+    end();
+  }
+
+  private void leaveOpen(int position) {
+    open = Arrays.copyOfRange(open, position, open.length);
+    sink.settled();
+  }
+
+  /**
+   * Looks the keys of all reads up together when there are several in one family and all in the
+   * region; otherwise, or when that fails, each read finds its own value or its own error.
+   */
+  private @Nullable Prefetch prefetch(RegionSnapshot snapshot) {
+    if (open.length < 2) {
+      return null;
+    }
+    List<byte[]> keys = new ArrayList<>(open.length);
+    Cf cf = null;
+    for (int index : open) {
+      Read.PointKey point = reads.get(index).pointKey();
+      if (point == null
+          || (cf != null && cf != point.cf())
+          || !Bytes.inRange(point.key(), snapshot.startKey(), snapshot.endKey())) {
+        return null;
+      }
+      cf = point.cf();
+      keys.add(point.key());
+    }
+    try {
+      return cf == null ? null : new Prefetch(cf, keys, snapshot.multiGet(cf, keys));
+    } catch (RutileException e) {
+      return null;
+    }
+  }
+
+  /** What was answered so far need not wait for the rest. */
+  void flush() {
+    sink.settled();
+  }
+
+  void failAll(Throwable failure) {
+    for (int index : open) {
+      refuse(index, failure);
+    }
+    end();
+  }
+
+  private void end() {
+    open = NONE;
+    sink.settled();
+  }
+
+  private void refuse(int index, Throwable failure) {
+    Read<R> read = reads.get(index);
+    R response;
+    try {
+      switch (failure) {
+        case RegionErrorException e -> response = read.regionError(e.error());
+        case RutileException e -> response = read.refused(e);
+        default -> {
+          sink.broken(index, failure);
+          return;
+        }
+      }
+    } catch (RuntimeException | Error e) {
+      sink.broken(index, e);
+      return;
+    }
+    sink.answered(index, response);
+  }
+}

@@ -1,0 +1,176 @@
+package io.rutile.txn.request;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.metric.CompatCounter;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.engine.api.CacheOnlyReads;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.txn.groups.ResourceGroups;
+import io.rutile.txn.groups.TaskPriority;
+import io.rutile.txn.pool.Priority;
+import io.rutile.txn.pool.TaskPool;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides where the requests of one pool run:
+ *
+ * <ul>
+ *   <li><b>Inline</b>, on the event loop that decoded it, if a request is short and neither
+ *       low-priority nor background work. That saves a thread handoff or two. It may read {@linkplain
+ *       CacheOnlyReads only caches}. It is abandoned, and restarts on the pool, when it needs a file,
+ *       scans a few thousand entries, or outgrows the free part of its {@link RequestMemory}.
+ *   <li><b>On the pool</b> otherwise. Background work first waits for the background quota, and is
+ *       charged to it.
+ * </ul>
+ *
+ * <p>Thread-safe; nothing blocks.
+ */
+public final class Dispatcher {
+  /** The most keys or ranges that a short request asks for. */
+  public static final int SHORT_KEYS_MAX = 128;
+
+  private static final int SHORT_SCAN_ROWS_MAX = 64;
+
+  /** A step of a request, which is told where it runs. */
+  @FunctionalInterface
+  public interface Step {
+    void run(boolean inline);
+  }
+
+  private final TaskPool pool;
+  private final ResourceGroups groups;
+  private final Clock clock;
+  private final InlineBackoff backoff = new InlineBackoff();
+  private final CompatCounter.Child completed;
+  private final CompatCounter.Child abandoned;
+
+  /**
+   * @param name the pool's label in metrics
+   */
+  public Dispatcher(
+      String name, TaskPool pool, ResourceGroups groups, Clock clock, MetricRegistry registry) {
+    this.pool = pool;
+    this.groups = groups;
+    this.clock = clock;
+    CompatCounter tasks =
+        registry.counter(
+            "rutile_inline_tasks_total",
+            "Tasks that started on an event loop, by whether they completed there.",
+            "pool",
+            "result");
+    completed = tasks.labels(name, "completed");
+    abandoned = tasks.labels(name, "abandoned");
+  }
+
+  /**
+   * Whether a KV scan with this unsigned limit is short. A longer one gains more from the block
+   * reader, which only the pool may use.
+   */
+  public static boolean isShortScan(int limit) {
+    return Integer.compareUnsigned(limit, SHORT_SCAN_ROWS_MAX) <= 0;
+  }
+
+  public TaskPriority priorityOf(Context proto) {
+    return groups.priorityOf(proto);
+  }
+
+  /** Starts a request's deadline. Call on the thread that submits it. */
+  public RequestContext accept(Context proto, TaskPriority priority) {
+    return new RequestContext(
+        RegionContext.withDeadline(proto, clock), priority, RequestScope.current());
+  }
+
+  /**
+   * Runs a request's first step: at once, or when the background quota allows.
+   *
+   * @return false if too much background work is waiting; the step will not run
+   */
+  public boolean admit(RequestContext request, Runnable step) {
+    if (request.priority().background()) {
+      return groups.quota().admit(step);
+    }
+    step.run();
+    return true;
+  }
+
+  /**
+   * Runs a step of an admitted request inline, or queues it. Only the thread that submitted the
+   * request may pass {@code isShort}, unless it is background work.
+   *
+   * @return false if the pool is full; the step will not run
+   */
+  public boolean start(RequestContext request, boolean isShort, Step step) {
+    if (isShort && mayRunInline(request) && request.scope().hasInlineBudget() && !backoff.skips()) {
+      long began = clock.monotonicNanos();
+      step.run(true);
+      request.scope().chargeInline(clock.monotonicNanos() - began);
+      return true;
+    }
+    return pool.offer(request.priority().queue(), charged(request, () -> step.run(false)));
+  }
+
+  /** Continues a request after a wait: on its client's event loop if it is short. Never refused. */
+  public void resume(RequestContext request, boolean isShort, Step step) {
+    Runnable onEventLoop =
+        () -> {
+          if (backoff.skips()) {
+            resume(request, () -> step.run(false));
+          } else {
+            step.run(true);
+          }
+        };
+    if (!isShort || !mayRunInline(request) || !request.scope().resumeOnEventLoop(onEventLoop)) {
+      resume(request, () -> step.run(false));
+    }
+  }
+
+  /** Continues a request on the pool. Never refused. */
+  public void resume(RequestContext request, Runnable step) {
+    pool.resume(request.priority().queue(), charged(request, step));
+  }
+
+  public void onInlineCompleted() {
+    completed.increment();
+    backoff.onCompleted();
+  }
+
+  public void onInlineAbandoned() {
+    abandoned.increment();
+    backoff.onAbandoned();
+  }
+
+  /** Whether a read that turns out long should restart {@link RequestContext#inBackground}. */
+  public boolean demotesLongReads(RequestContext request) {
+    TaskPriority priority = request.priority();
+    return groups.quota().isPaced() && !priority.background() && priority.queue() != Priority.HIGH;
+  }
+
+  /** Why a read should end at once: its deadline, its client or the store's stop; else null. */
+  public @Nullable RegionErrorException cancellation(RequestContext request) {
+    if (pool.closed()) {
+      return RegionErrors.closing();
+    }
+    return request.region().isExpired(clock) || request.scope().isCancelled()
+        ? RegionErrors.deadlineExceeded()
+        : null;
+  }
+
+  public long estimatedWaitNanos() {
+    return pool.estimatedWaitNanos();
+  }
+
+  public int threads() {
+    return pool.threads();
+  }
+
+  private static boolean mayRunInline(RequestContext request) {
+    return !request.priority().background() && request.priority().queue() != Priority.LOW;
+  }
+
+  private Runnable charged(RequestContext request, Runnable task) {
+    return request.priority().background() ? groups.quota().metered(task) : task;
+  }
+}

@@ -1,0 +1,40 @@
+package io.rutile.txn.request;
+
+/**
+ * Keeps requests off the event loops while too many miss the cache there. An abandoned attempt
+ * costs more than a completed one saves, so once more than a fifth are abandoned, each sends the
+ * next requests straight to the pool.
+ *
+ * <p>Thread-safe. Lost updates only change the length of a backoff.
+ */
+final class InlineBackoff {
+  /** An abandoned attempt adds this to the debt, and a completed one takes one off. */
+  private static final int ABANDON_COST = 4;
+
+  private static final int DEBT_MAX = 128;
+
+  private volatile int debt;
+  private volatile int toSkip;
+
+  /** Whether the next request falls into a backoff. */
+  boolean skips() {
+    int left = toSkip;
+    if (left > 0) {
+      toSkip = left - 1;
+    }
+    return left > 0;
+  }
+
+  void onCompleted() {
+    int owed = debt;
+    if (owed > 0) {
+      debt = owed - 1;
+    }
+  }
+
+  void onAbandoned() {
+    int owed = debt;
+    toSkip = owed;
+    debt = Math.min(owed + ABANDON_COST, DEBT_MAX);
+  }
+}

@@ -1,0 +1,26 @@
+package io.rutile.txn.request;
+
+import io.rutile.region.RegionContext;
+import io.rutile.txn.groups.TaskPriority;
+
+/**
+ * A request as the store schedules it. Created by a {@link Dispatcher}, and kept until the response.
+ *
+ * @param region its region and deadline
+ * @param scope its client's call and inline budget
+ */
+public record RequestContext(RegionContext region, TaskPriority priority, RequestScope scope) {
+  public RequestContext withPriority(TaskPriority changed) {
+    return new RequestContext(region, changed, scope);
+  }
+
+  /** The same request, charged to the background quota. */
+  public RequestContext inBackground() {
+    return withPriority(new TaskPriority(priority.queue(), true));
+  }
+
+  /** Whether its client has so many unread responses that a read should be refused. */
+  public boolean isBacklogged() {
+    return scope.isBacklogged();
+  }
+}

@@ -1,0 +1,290 @@
+package io.rutile.txn.request;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
+import io.rutile.base.memory.MemoryAccount;
+import io.rutile.engine.api.CacheOnlyReads;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.ForwardingReader;
+import io.rutile.engine.api.HotRow;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.IncompleteReadException;
+import io.rutile.engine.api.NeighborLookup;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.region.Buckets;
+import io.rutile.region.RegionSnapshot;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A region snapshot as one request reads it. Every few hundred entries it checks whether the request
+ * is cancelled or over its work budget, and throws if so, so that no read loop has to.
+ *
+ * <p>Owned by the thread that runs the request. Closing it leaves the region's snapshot open.
+ */
+public final class RequestSnapshot extends ForwardingReader implements RegionSnapshot {
+  /** Lookups and cursor moves between two checks: some tenths of a millisecond. */
+  private static final int STEPS_PER_CHECK = 256;
+
+  /** The work budget, which is a few thousand entries. */
+  private static final int CHECKS_MAX = 16;
+
+  /** What only a write command needs. */
+  private record ForCommand(MemoryAccount memory, NeighborLookup locks) {}
+
+  private record Prefetched(Cf cf, byte[] key, byte @Nullable [] value) {}
+
+  private final RegionSnapshot snapshot;
+  private final boolean budgeted;
+  private final @Nullable Runnable cancellation;
+  private final @Nullable ForCommand command;
+  private SortedTree<byte[]> unreplicatedLocks;
+  private @Nullable Prefetched prefetched;
+  private int steps;
+  private int checks;
+
+  private RequestSnapshot(
+      RegionSnapshot snapshot,
+      boolean budgeted,
+      @Nullable Runnable cancellation,
+      @Nullable ForCommand command) {
+    super(snapshot);
+    this.snapshot = snapshot;
+    this.budgeted = budgeted;
+    this.cancellation = cancellation;
+    this.command = command;
+    this.unreplicatedLocks = snapshot.unreplicatedLocks();
+  }
+
+  /**
+   * @param budgeted whether a long read ends with {@link IncompleteReadException}, so that it can
+   *     restart where long reads belong
+   * @param cancellation throws if the read is cancelled
+   */
+  public static RequestSnapshot forRead(
+      RegionSnapshot snapshot, boolean budgeted, Runnable cancellation) {
+    return new RequestSnapshot(snapshot, budgeted, cancellation, null);
+  }
+
+  /**
+   * A command reads its locks in one forward pass. It may keep what it looks up, such as the values
+   * that a pessimistic lock returns, so each record is charged to {@code memory}.
+   */
+  public static RequestSnapshot forCommand(
+      RegionSnapshot snapshot, boolean budgeted, MemoryAccount memory) {
+    return new RequestSnapshot(
+        snapshot, budgeted, null, new ForCommand(memory, new NeighborLookup(snapshot, Cf.LOCK)));
+  }
+
+  /** Adds the pessimistic locks that the leader keeps in memory. */
+  public void showLocks(SortedTree<byte[]> locks) {
+    unreplicatedLocks = locks;
+  }
+
+  /** Answers gets of this key with a value that was looked up in the same snapshot. */
+  public void setPrefetched(Cf cf, byte[] key, byte @Nullable [] value) {
+    prefetched = new Prefetched(cf, key, value);
+  }
+
+  /** If so, the request's outcome is void, even if it has caught the exception. */
+  public boolean isOverBudget() {
+    return checks > CHECKS_MAX;
+  }
+
+  private void step(int count) {
+    steps += count;
+    if (steps >= STEPS_PER_CHECK) {
+      steps = 0;
+      check();
+    }
+  }
+
+  private void check() {
+    if (cancellation != null) {
+      cancellation.run();
+    }
+    if (budgeted && ++checks > CHECKS_MAX) {
+      throw CacheOnlyReads.isActive() ? CacheOnlyReads.abandon() : new IncompleteReadException();
+    }
+  }
+
+  @Override
+  public byte @Nullable [] get(Cf cf, byte[] key) {
+    if (prefetched != null && cf == prefetched.cf && Arrays.equals(key, prefetched.key)) {
+      return prefetched.value;
+    }
+    step(1);
+    if (command == null) {
+      return snapshot.get(cf, key);
+    }
+    byte[] value =
+        cf == Cf.LOCK && Bytes.inRange(key, startKey(), endKey())
+            ? command.locks.get(key)
+            : snapshot.get(cf, key);
+    if (value != null) {
+      command.memory.reserve(value.length);
+    }
+    return value;
+  }
+
+  @Override
+  public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
+    step(keys.size());
+    return snapshot.multiGet(cf, keys);
+  }
+
+  @Override
+  public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    return new Cursor(snapshot.iterator(cf, lower, upper, options));
+  }
+
+  /** Such a cursor is checked once per batch of rows. */
+  @Override
+  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    return snapshot.inPlace(cf, lower, upper, options).checkedBy(this::check);
+  }
+
+  @Override
+  public EngineIterator nearby(Cf cf) {
+    return new Cursor(snapshot.nearby(cf));
+  }
+
+  @Override
+  public EngineIterator versions() {
+    return new Cursor(snapshot.versions());
+  }
+
+  @Override
+  public void keep(Cf cf, byte[] key, HotRow row) {
+    snapshot.keep(cf, key, row);
+  }
+
+  @Override
+  public long regionId() {
+    return snapshot.regionId();
+  }
+
+  @Override
+  public byte[] startKey() {
+    return snapshot.startKey();
+  }
+
+  @Override
+  public byte[] endKey() {
+    return snapshot.endKey();
+  }
+
+  @Override
+  public long term() {
+    return snapshot.term();
+  }
+
+  @Override
+  public long dataVersion() {
+    return snapshot.dataVersion();
+  }
+
+  @Override
+  public long lastIndex() {
+    return snapshot.lastIndex();
+  }
+
+  @Override
+  public boolean maxTsSynced() {
+    return snapshot.maxTsSynced();
+  }
+
+  @Override
+  public @Nullable Buckets buckets() {
+    return snapshot.buckets();
+  }
+
+  @Override
+  public long flashbackStartTs() {
+    return snapshot.flashbackStartTs();
+  }
+
+  @Override
+  public SortedTree<byte[]> unreplicatedLocks() {
+    return unreplicatedLocks;
+  }
+
+  @Override
+  public void close() {
+    if (command != null) {
+      command.locks.close();
+    }
+  }
+
+  private final class Cursor implements EngineIterator {
+    private final EngineIterator cursor;
+
+    Cursor(EngineIterator cursor) {
+      this.cursor = cursor;
+    }
+
+    @Override
+    public boolean valid() {
+      return cursor.valid();
+    }
+
+    @Override
+    public boolean seek(byte[] key) {
+      step(1);
+      return cursor.seek(key);
+    }
+
+    @Override
+    public boolean seek(byte[] key, int prefix) {
+      step(1);
+      return cursor.seek(key, prefix);
+    }
+
+    @Override
+    public boolean seekForPrev(byte[] key) {
+      step(1);
+      return cursor.seekForPrev(key);
+    }
+
+    @Override
+    public boolean seekToFirst() {
+      step(1);
+      return cursor.seekToFirst();
+    }
+
+    @Override
+    public boolean seekToLast() {
+      step(1);
+      return cursor.seekToLast();
+    }
+
+    @Override
+    public boolean next() {
+      step(1);
+      return cursor.next();
+    }
+
+    @Override
+    public boolean prev() {
+      step(1);
+      return cursor.prev();
+    }
+
+    @Override
+    public byte[] key() {
+      return cursor.key();
+    }
+
+    @Override
+    public byte[] value() {
+      return cursor.value();
+    }
+
+    @Override
+    public void close() {
+      cursor.close();
+    }
+  }
+}
