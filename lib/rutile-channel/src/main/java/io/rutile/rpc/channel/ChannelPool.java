@@ -66,6 +66,7 @@ public final class ChannelPool implements AutoCloseable {
   private final Map<String, Long> lastMismatchNanos = new ConcurrentHashMap<>();
 
   private final Set<Channel> sockets = ConcurrentHashMap.newKeySet();
+  private volatile boolean directSenders;
 
   public ChannelPool(ChannelOptions options) {
     this(options, null);
@@ -157,6 +158,11 @@ public final class ChannelPool implements AutoCloseable {
     return withoutScheme(target.address()) + '#' + target.storeId() + '#';
   }
 
+  /** Turns {@link #directSender} on. */
+  public void allowDirectSenders() {
+    directSenders = true;
+  }
+
   /**
    * A shortcut for a call that has its connection to itself. No thread may send on the call
    * meanwhile, and from then on only the shortcut's event loop.
@@ -165,7 +171,7 @@ public final class ChannelPool implements AutoCloseable {
    *     compresses or has no event loops of its own
    */
   public @Nullable DirectSender directSender(ClientCall<?, ?> call) {
-    if (options.gzip() != null) {
+    if (!directSenders || options.gzip() != null) {
       return null;
     }
     Attributes transport = call.getAttributes();

@@ -1,5 +1,6 @@
 package io.rutile.rpc.channel;
 
+import io.grpc.netty.NettyChannelBuilder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -22,7 +23,18 @@ public final class DirectFrames {
   /** Every HTTP/2 peer accepts frames of this size. */
   public static final int MAX_PAYLOAD_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 
+  /** Direct frames rely on internals of these versions; docs/internals/unsafe-code.md lists them. */
+  private static final String AUDITED_NETTY = "4.2.17.Final";
+
+  private static final String AUDITED_GRPC = "1.85.1";
+
   private DirectFrames() {}
+
+  /** False if an embedding program brings its own versions of Netty or gRPC. */
+  public static boolean isSupported() {
+    return AUDITED_NETTY.equals(Http2Connection.class.getPackage().getImplementationVersion())
+        && AUDITED_GRPC.equals(NettyChannelBuilder.class.getPackage().getImplementationVersion());
+  }
 
   /**
    * Takes room for a message from the flow-control windows, if it can be sent at once in one frame.

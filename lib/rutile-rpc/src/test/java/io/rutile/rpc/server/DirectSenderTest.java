@@ -17,6 +17,7 @@ import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.testing.Seeds;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.DirectFrames;
 import io.rutile.rpc.channel.DirectSender;
 import io.rutile.rpc.netty.EventLoops;
 import java.time.Duration;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A client that takes the shortcut whenever it may, under a real gRPC server. */
@@ -47,12 +49,18 @@ class DirectSenderTest {
   private final Queue<BytesValue> received = new ConcurrentLinkedQueue<>();
   private final AtomicInteger sentDirectly = new AtomicInteger();
 
+  @Test
+  void theLibrariesAreTheAuditedOnes() {
+    assertThat(DirectFrames.isSupported()).as("see docs/internals/unsafe-code.md").isTrue();
+  }
+
   @Seeds(3)
   void messagesOfAllSizesArriveInOrderThroughASmallWindow(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     try (OnePortServer server = startServer();
         EventLoops loops = EventLoops.create("client", 1);
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT, loops)) {
+      channels.allowDirectSenders();
       ClientCall<BytesValue, BytesValue> call =
           channels.channel("127.0.0.1:" + server.port(), "sink").newCall(SINK, CallOptions.DEFAULT);
       call.start(new ClientCall.Listener<>() {}, new Metadata());

@@ -53,6 +53,22 @@ public record ServerSection(
             online = true)
         boolean simplifyMetrics,
     @Setting(
+            key = "enable-direct-frames",
+            about =
+                "Whether small BatchCommands and Raft messages bypass gRPC's own HTTP/2 framing.",
+            byDefault = "true")
+        boolean directFrames,
+    @Setting(
+            key = "enable-inline-execution",
+            about = "Whether short requests that hit the caches run on the network I/O threads.",
+            byDefault = "true")
+        boolean inlineExecution,
+    @Setting(
+            key = "enable-context-cache",
+            about = "Whether decoded request contexts are cached for BatchCommands.",
+            byDefault = "true")
+        boolean contextCache,
+    @Setting(
             about =
                 "Labels that describe this store's location for PD's replica placement, such as"
                     + " zone, rack and host.")

@@ -1,11 +1,8 @@
 package io.rutile.server.node;
 
-import io.rutile.base.clock.Clock;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
-import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.KvEngine;
-import io.rutile.server.config.LiveConfig;
 import io.rutile.store.transport.GrpcRaftTransport;
 import io.rutile.txn.groups.BackgroundQuota;
 import java.time.Duration;
@@ -21,8 +18,8 @@ final class BackgroundPacing {
   private static final Set<String> FOREGROUND =
       Set.of("kv_get", "kv_batch_get", "kv_prewrite", "kv_commit", "raw_get", "raw_put");
 
-  private final MetricRegistry metrics;
-  private final LiveConfig live;
+  private final NodeContext context;
+  private final Histogram durations;
   private final KvEngine engine;
   private final GrpcRaftTransport transport;
   private final BackgroundQuota quota;
@@ -30,45 +27,39 @@ final class BackgroundPacing {
   private final Gauge gauge;
   private long[] countsBefore = {};
 
-  BackgroundPacing(
-      MetricRegistry metrics,
-      LiveConfig live,
-      KvEngine engine,
-      GrpcRaftTransport transport,
-      BackgroundQuota quota) {
-    this.quota = quota;
-    this.metrics = metrics;
-    this.live = live;
+  /**
+   * @param durations the latency of requests, by their type
+   */
+  BackgroundPacing(NodeContext context, Histogram durations, KvEngine engine, StoreLayers layers) {
+    this.context = context;
+    this.durations = durations;
     this.engine = engine;
-    this.transport = transport;
+    this.transport = layers.transport();
+    this.quota = layers.storage().resourceGroups().quota();
     this.gauge =
-        metrics.gauge(
+        context.metrics().gauge(
             "rutile_background_budget_bytes",
             "Bytes per second to which compactions and snapshots are each held; 0 for no limit.");
   }
 
-  Repeating start(Clock clock) {
+  Repeating start() {
     return new Repeating(
-        "pacing", "failed to pace background work", Duration.ofSeconds(1), clock, _ -> review());
+        "pacing", "failed to pace background work", Duration.ofSeconds(1), context.clock(), _ -> review());
   }
 
   private void review() {
-    Histogram durations = metrics.findHistogram("tikv_grpc_msg_duration_seconds");
-    if (durations == null) {
-      return;
-    }
-    long[] counts = lastSecond(durations);
+    long[] counts = lastSecond();
     long requests = Arrays.stream(counts).sum();
     double p99 = percentile(durations.bounds(), counts, 0.99 * requests);
     long rate =
-        budget.review(requests, p99, live.current().storage().backgroundMinBytesPerSecond());
+        budget.review(requests, p99, context.live().current().storage().backgroundMinBytesPerSecond());
     gauge.set(rate);
     engine.paceCompactions(rate);
     transport.paceSnapshots(rate);
     quota.pace(BackgroundBudget.cpuShare(rate) * Runtime.getRuntime().availableProcessors());
   }
 
-  private long[] lastSecond(Histogram durations) {
+  private long[] lastSecond() {
     long[] totals = new long[durations.bounds().length + 1];
     durations
         .counts()

@@ -9,7 +9,6 @@ import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.store.Store;
 import io.rutile.store.StoreOptions;
 import io.rutile.store.transport.GrpcRaftTransport;
-import io.rutile.txn.groups.BackgroundQuota;
 import io.rutile.txn.pool.TaskPools;
 import io.rutile.txn.scheduler.EngineFlowControl;
 import io.rutile.txn.storage.StorageOptions;
@@ -22,7 +21,7 @@ import java.util.List;
  * the hooks and observers through which replication calls upward are bound once their layer exists.
  */
 record StoreLayers(
-    ClusterMembership member, Store store, TxnStorage storage, DataMovement movement) {
+    ClusterMembership member, GrpcRaftTransport transport, Store store, TxnStorage storage, DataMovement movement) {
   /**
    * @param links hears of failed connections to other stores
    */
@@ -47,7 +46,7 @@ record StoreLayers(
     member.bind(store, storage);
     hooks.bind(storage);
     leadership.bind(storage);
-    StoreLayers layers = new StoreLayers(member, store, storage, movement);
+    StoreLayers layers = new StoreLayers(member, transport, store, storage, movement);
     layers.startResolvedTs(context, wire, resolvedTs, hooks);
     layers.startDataMovement(context, wire, data, resolvedTs, hooks);
     var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
@@ -55,10 +54,6 @@ record StoreLayers(
         GcWiring.forCollection(member.pd(), config.storage().api(), member.memory().kept());
     hooks.bindCollection(
         GcWiring.start(storage, store, data.filter(), imports, safePoints, context.live()));
-    BackgroundQuota quota = storage.resourceGroups().quota();
-    context.opened(
-        new BackgroundPacing(context.metrics(), context.live(), data.engine(), transport, quota)
-            .start(context.clock()));
     return layers;
   }
 

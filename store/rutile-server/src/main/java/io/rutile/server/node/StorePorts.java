@@ -85,7 +85,14 @@ final class StorePorts {
   }
 
   private OnePortServer listen(Endpoint endpoint) {
-    return OnePortServer.builder()
+    OnePortServer.Builder builder = OnePortServer.builder();
+    if (wire.directFrames()) {
+      builder
+          .direct(TikvGrpc.getBatchCommandsMethod())
+          .direct(TikvGrpc.getBatchRaftMethod())
+          .direct(LivenessGrpc.getHeartbeatsMethod());
+    }
+    return builder
         .address(endpoint.host(), endpoint.port())
         .eventLoops(wire.loops())
         .tls(wire.tls())
@@ -93,9 +100,6 @@ final class StorePorts {
         .config(context.config().grpc())
         .memoryQuota(context.memory())
         .onEventLoop()
-        .direct(TikvGrpc.getBatchCommandsMethod())
-        .direct(TikvGrpc.getBatchRaftMethod())
-        .direct(LivenessGrpc.getHeartbeatsMethod())
         .notServingYet()
         .interceptor(new IdentityCheck(this::clusterId, this::storeId))
         .interceptor(
@@ -154,6 +158,8 @@ final class StorePorts {
             layers.movement().feeds()::status,
             layers.movement().backups().journal()::recent));
     StoreServices services = context.opened(services(layers, data, slowLog));
+    context.opened(
+        new BackgroundPacing(context, services.requestDurations(), data.engine(), layers).start());
     running.set(layers);
     services.services().forEach(server::addService);
     server.setServing(true);
@@ -192,6 +198,8 @@ final class StorePorts {
             wire.loops(),
             Wire.THREAD_NAME,
             context.memory(),
+            config.server().inlineExecution(),
+            config.server().contextCache(),
             movement.importer(),
             movement.backups(),
             movement.feeds(),

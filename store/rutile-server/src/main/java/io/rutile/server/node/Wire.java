@@ -3,6 +3,7 @@ package io.rutile.server.node;
 import io.rutile.base.clock.ThreadTimers;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.DirectFrames;
 import io.rutile.rpc.channel.Gzip;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -10,15 +11,20 @@ import io.rutile.server.config.TikvConfig;
 import io.rutile.store.transport.GrpcRaftTransport;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The threads and connections with which a store talks to others.
  *
  * @param tls null for none
+ * @param directFrames whether small messages bypass gRPC, in both directions
  */
 record Wire(
-    EventLoops loops, ThreadTimers timers, @Nullable TlsIdentity tls, ChannelPool channels) {
+    EventLoops loops, ThreadTimers timers, @Nullable TlsIdentity tls, ChannelPool channels, boolean directFrames) {
   static final String THREAD_NAME = "grpc-server";
+
+  private static final Logger LOG = LoggerFactory.getLogger(Wire.class);
 
   static Wire open(NodeContext context) throws IOException {
     TikvConfig config = context.config();
@@ -27,8 +33,14 @@ record Wire(
     ThreadTimers timers = context.opened(new ThreadTimers("store-timer"));
     TlsIdentity tls =
         config.security().tls().map(files -> context.opened(TlsIdentity.load(files))).orElse(null);
-    return new Wire(
-        loops, timers, tls, context.opened(new ChannelPool(ChannelOptions.of(tls), loops)));
+    ChannelPool channels = context.opened(new ChannelPool(ChannelOptions.of(tls), loops));
+    boolean directFrames = config.server().directFrames() && DirectFrames.isSupported();
+    if (directFrames) {
+      channels.allowDirectSenders();
+    } else if (config.server().directFrames()) {
+      LOG.warn("direct frames are off, since they do not support these versions of gRPC and Netty");
+    }
+    return new Wire(loops, timers, tls, channels, directFrames);
   }
 
   GrpcRaftTransport raftTransport(

@@ -132,7 +132,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       return false;
     }
     try {
-      take(BatchFrame.decode(message, context.memory().messageLimitBytes()));
+      take(BatchFrame.decode(message, context.memory().messageLimitBytes(), context.contexts()));
     } catch (IOException e) {
       return false;
     } catch (RuntimeException e) {
@@ -149,7 +149,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     Frame work = new Frame(frame, context.clock().monotonicNanos());
     if (context.memory().tryAcquire(work.memoryBytes)) {
       RequestScope.run(
-          call::isCancelled, writer::isOverShare, writer.eventLoop(), () -> serve(work, count));
+          call::isCancelled, writer::isOverShare, context.inline() ? writer.eventLoop() : null, () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }

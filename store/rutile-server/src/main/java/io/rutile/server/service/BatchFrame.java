@@ -61,7 +61,6 @@ final class BatchFrame {
       varint(BatchCommandsRequest.CLIENT_SEND_TIME_NS_FIELD_NUMBER);
   private static final int ITEMS_EXPECTED = 4;
 
-  private static final ContextCache CONTEXTS = new ContextCache();
   private static final byte[] NO_BYTES = {};
 
   /** Clients send about a hundred; each item needs an answer, even if it is refused. */
@@ -81,6 +80,7 @@ final class BatchFrame {
   private int idCount;
   private final Map<Integer, Skipped> skipped = new HashMap<>();
   private final long limitBytes;
+  private final @Nullable ContextCache contexts;
   private long decodedBytes;
 
   /** Where in {@link #encoded} the context lies that was read last, and what it says. */
@@ -89,7 +89,8 @@ final class BatchFrame {
   private int contextTo;
   private Context context = Context.getDefaultInstance();
 
-  private BatchFrame(byte[] encoded, long limitBytes) {
+  private BatchFrame(byte[] encoded, long limitBytes, @Nullable ContextCache contexts) {
+    this.contexts = contexts;
     this.limitBytes = limitBytes;
     this.encoded = encoded;
   }
@@ -100,8 +101,8 @@ final class BatchFrame {
    * @param limitBytes the memory that the items of a large frame may take; others are skipped
    * @throws InvalidProtocolBufferException when it is not a BatchCommandsRequest
    */
-  static BatchFrame decode(byte[] encoded, long limitBytes) throws IOException {
-    BatchFrame frame = new BatchFrame(encoded, limitBytes);
+  static BatchFrame decode(byte[] encoded, long limitBytes, @Nullable ContextCache contexts) throws IOException {
+    BatchFrame frame = new BatchFrame(encoded, limitBytes, contexts);
     frame.read(CodedInputStream.newInstance(encoded));
     return frame;
   }
@@ -314,7 +315,7 @@ final class BatchFrame {
     in.skipRawBytes(length);
     int to = from + length;
     if (!Arrays.equals(encoded, from, to, encoded, contextFrom, contextTo)) {
-      context = CONTEXTS.decode(encoded, from, length);
+      context = contexts == null ? Context.parser().parseFrom(encoded, from, length) : contexts.decode(encoded, from, length);
       contextFrom = from;
       contextTo = to;
     }

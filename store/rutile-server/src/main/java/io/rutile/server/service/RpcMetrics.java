@@ -85,6 +85,10 @@ final class RpcMetrics {
             "resource_group");
   }
 
+  Histogram durations() {
+    return durations;
+  }
+
   /** Counts a request by whom it is from. */
   void from(Context context) {
     String source = context.getRequestSource();

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the services of one store share. Immutable.
@@ -23,6 +24,8 @@ import java.util.function.Supplier;
  * @param metrics counts and times requests
  * @param memory limits what requests and responses under way hold
  * @param streams those that clients keep open
+ * @param inline whether short requests may run on the event loop
+ * @param contexts null if request contexts are not cached
  */
 record ServiceContext(
     ClusterGuard cluster,
@@ -34,4 +37,6 @@ record ServiceContext(
     Timers delays,
     RpcMetrics metrics,
     MemoryQuota memory,
-    OpenStreams streams) {}
+    OpenStreams streams,
+    boolean inline,
+    @Nullable ContextCache contexts) {}

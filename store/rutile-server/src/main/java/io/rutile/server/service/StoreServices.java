@@ -13,6 +13,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.log.Logging;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.cdc.ChangeFeeds;
 import io.rutile.cdc.service.ChangeDataService;
@@ -47,6 +48,7 @@ public final class StoreServices implements AutoCloseable {
 
   private final ExecutorService blocking;
   private final List<BindableService> services;
+  private final RpcMetrics metrics;
   private final OpenStreams streams = new OpenStreams();
 
   /**
@@ -72,6 +74,8 @@ public final class StoreServices implements AutoCloseable {
       EventLoops loops,
       String transportThreads,
       MemoryQuota memory,
+      boolean inlineExecution,
+      boolean contextCache,
       Importer importer,
       BackupEndpoint backups,
       ChangeFeeds feeds,
@@ -83,6 +87,7 @@ public final class StoreServices implements AutoCloseable {
     this.blocking =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("store-rpc-", 0).factory());
     Store store = parts.store();
+    this.metrics = new RpcMetrics(parts.metrics(), parts.clock(), parts.slowLog());
     ServiceContext context =
         new ServiceContext(
             new ClusterGuard(store.clusterId()),
@@ -92,9 +97,11 @@ public final class StoreServices implements AutoCloseable {
             new HealthReporter(store.storeId(), store::slowScore),
             HEALTH_FEEDBACK_INTERVAL,
             parts.timers(),
-            new RpcMetrics(parts.metrics(), parts.clock(), parts.slowLog()),
+            metrics,
             parts.memory(),
-            streams);
+            streams,
+            parts.inlineExecution(),
+            parts.contextCache() ? new ContextCache() : null);
     this.services =
         List.of(
             new TikvService(
@@ -130,6 +137,11 @@ public final class StoreServices implements AutoCloseable {
 
   public List<BindableService> services() {
     return services;
+  }
+
+  /** The latency of requests; its first label is their type. */
+  public Histogram requestDurations() {
+    return metrics.durations();
   }
 
   /** Ends the streams that clients keep open, each when its requests are answered. */

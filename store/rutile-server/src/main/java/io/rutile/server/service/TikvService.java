@@ -64,7 +64,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     methods.add(
         ServerMethodDefinition.create(
             TikvGrpc.getBatchCommandsMethod().toBuilder(
-                    WireMarshallers.frames(context.memory()), WireMarshallers.ANSWERS)
+                    WireMarshallers.frames(context.memory(), context.contexts()), WireMarshallers.ANSWERS)
                 .build(),
             JavaClients.detect(
                 ServerCalls.asyncBidiStreamingCall(
@@ -157,7 +157,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     RequestScope.run(
         client::isCancelled,
         UnsentResponses.ofCurrentCall(context.memory())::isOverShare,
-        context.eventLoop().get(),
+        context.inline() ? context.eventLoop().get() : null,
         () -> serve(command, request, call, beginNanos));
   }
 

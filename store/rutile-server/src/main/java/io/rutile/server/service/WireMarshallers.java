@@ -12,6 +12,7 @@ import io.rutile.txn.read.Encoded;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
 
 /** How gRPC reads and writes the messages that the store encodes by itself. Stateless. */
 final class WireMarshallers {
@@ -34,7 +35,7 @@ final class WireMarshallers {
   private WireMarshallers() {}
 
   /** Decodes no more of a frame than the quota allows for one message. */
-  static Marshaller<BatchFrame> frames(MemoryQuota memory) {
+  static Marshaller<BatchFrame> frames(MemoryQuota memory, @Nullable ContextCache contexts) {
     return new Marshaller<>() {
       @Override
       public InputStream stream(BatchFrame frame) {
@@ -44,7 +45,7 @@ final class WireMarshallers {
       @Override
       public BatchFrame parse(InputStream stream) {
         try {
-          return BatchFrame.decode(bytes(stream), memory.messageLimitBytes());
+          return BatchFrame.decode(bytes(stream), memory.messageLimitBytes(), contexts);
         } catch (IOException e) {
           throw Status.INTERNAL
               .withDescription("Invalid protobuf byte sequence")

@@ -54,9 +54,9 @@ class BatchAnswerTest {
     byte[] bytes = {10, 0, 18, 1, 5};
     BatchAnswer answer = WireMarshallers.ANSWERS.parse(new ByteArrayInputStream(bytes));
     assertThat(WireMarshallers.ANSWERS.stream(answer)).hasBinaryContent(bytes);
-    BatchFrame frame = BatchFrame.decode(bytes, Long.MAX_VALUE);
+    BatchFrame frame = BatchFrame.decode(bytes, Long.MAX_VALUE, null);
     ByteArrayOutputStream copy = new ByteArrayOutputStream();
-    try (InputStream stream = WireMarshallers.frames(MemoryQuota.unlimited()).stream(frame)) {
+    try (InputStream stream = WireMarshallers.frames(MemoryQuota.unlimited(), null).stream(frame)) {
       assertThat(stream.available()).isEqualTo(bytes.length);
       stream.transferTo(copy);
     }

@@ -88,7 +88,9 @@ class BatchCommandsTest {
             delays,
             new RpcMetrics(new MetricRegistry(), clock, new SlowLog(clock)),
             memory,
-            streams);
+            streams,
+            true,
+            new ContextCache());
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()

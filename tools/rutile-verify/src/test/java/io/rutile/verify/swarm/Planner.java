@@ -41,13 +41,18 @@ final class Planner {
 
   static Plan draw(long seed) {
     Planner planner = new Planner(seed);
-    return new Plan(
-        seed,
-        planner.members.size(),
-        planner.pds,
-        planner.settings,
-        planner.loads(),
-        planner.rounds());
+    Plan plan =
+        new Plan(
+            seed,
+            planner.members.size(),
+            planner.pds,
+            planner.settings,
+            planner.loads(),
+            planner.rounds());
+    if (plan.has(Plan.Kind.UPGRADE)) {
+      plan.settings().removeAll(Setting.UNRELEASED);
+    }
+    return plan;
   }
 
   private Set<Plan.Load> loads() {

@@ -49,6 +49,9 @@ enum Setting {
       """),
   /** On in production, but the short Raft ticks would turn it off. */
   STORE_LIVENESS(70, "raftstore.store-liveness-timeout = \"1s\""),
+  NO_DIRECT_FRAMES("server.enable-direct-frames = false"),
+  NO_INLINE_EXECUTION("server.enable-inline-execution = false"),
+  NO_CONTEXT_CACHE("server.enable-context-cache = false"),
   NO_BLOCK_READER("rocksdb.enable-block-reader = false"),
   NO_ROW_CACHE("rocksdb.enable-row-cache = false"),
   NO_DEAD_RANGE_INDEX("rocksdb.enable-dead-range-index = false"),
@@ -64,6 +67,10 @@ enum Setting {
   NO_COMMAND_BATCHING("raftstore.cmd-batch = false"),
   NO_HIBERNATION("raftstore.hibernate-regions = false"),
   NO_PACING("storage.background-min-bytes-per-sec = \"0KB\"");
+
+  /** The last release refuses these keys. */
+  static final Set<Setting> UNRELEASED =
+      Set.of(NO_DIRECT_FRAMES, NO_INLINE_EXECUTION, NO_CONTEXT_CACHE);
 
   /** Short timers, so that a minute sees what takes an hour in production. */
   private static final String ALWAYS =
