@@ -28,6 +28,10 @@ final class LogFormat {
     CRC32C crc = new CRC32C();
     crc.update(type);
     crc.update(payload, from, length);
+    return masked(crc);
+  }
+
+  static int masked(CRC32C crc) {
     return Integer.rotateRight((int) crc.getValue(), 15) + CRC_MASK;
   }
 

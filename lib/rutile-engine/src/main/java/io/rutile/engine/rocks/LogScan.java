@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.CRC32C;
 
 /**
  * One pass over a WAL or MANIFEST. As in RocksDB's reader, an invalid fragment ends its block, and
@@ -107,7 +108,8 @@ final class LogScan {
           || block.getInt(at)
               != LogFormat.checksum(type, block.array(), at + HEADER_BYTES, length)) {
         badHeaders.add(new BadHeader(offset + at, type, length));
-        boolean cut = expected && next > block.limit() && next <= BLOCK_BYTES;
+        boolean cut =
+            expected && next > block.limit() && next <= BLOCK_BYTES && !hasCorruptLength(block, at);
         endWith(cut ? cutEnd() : End.GARBAGE);
         return;
       }
@@ -124,7 +126,19 @@ final class LogScan {
     }
   }
 
-  /** A corrupt length can point past the end of the file too, so the file's size decides. */
+  /** Whether the fragment's checksum fits a payload that ends within the file. */
+  private static boolean hasCorruptLength(ByteBuffer block, int at) {
+    CRC32C crc = new CRC32C();
+    for (int i = at + TYPE_OFFSET; i < block.limit(); i++) {
+      crc.update(block.get(i));
+      if (LogFormat.masked(crc) == block.getInt(at)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** A garbled header can point past the end of the file too, so the file's size decides. */
   private End cutEnd() {
     return diskBytes % MIN_DISK_BLOCK_BYTES == 0 ? End.HALF_RECORD : End.GARBAGE;
   }

@@ -201,7 +201,13 @@ class WalRecoveryTest {
 
   @Test
   void aCorruptLengthIsNotHalfARecord() throws IOException {
-    Path wal = writePartlyFlushed();
+    try (RocksKvEngine engine = open()) {
+      write(engine, 0, 898);
+      write(engine, 1, 91);
+      engine.flush(Cf.DEFAULT);
+    }
+    Path wal = wals().getFirst();
+    assertThat(files().size(wal)).as("a size that a full disk can leave").isEqualTo(3 << 10);
     flip(wal, headers(wal).getFirst() + LogFormat.LENGTH_OFFSET + 1, 0x10);
 
     assertRefused();
