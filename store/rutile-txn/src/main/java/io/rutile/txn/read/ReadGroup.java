@@ -6,7 +6,6 @@ import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.IncompleteReadException;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.request.Dispatcher;
@@ -24,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadGroup<R> {
   private static final int[] NONE = {};
-  private static final String BACKLOGGED =
-      "unread responses exceed this connection's share of server.grpc-memory-pool-quota";
 
   /** The values of the first keys. */
   private record Prefetch(Cf cf, List<byte[]> keys, byte[] @Nullable [] values) {}
@@ -90,7 +87,7 @@ final class ReadGroup<R> {
       int index = open[position];
       if (request.isBacklogged()) {
         leaveOpen(position);
-        failAll(RegionErrors.serverIsBusy(BACKLOGGED));
+        failAll(RequestContext.backloggedError());
         return;
       }
       R response;

@@ -1,6 +1,8 @@
 package io.rutile.txn.request;
 
 import io.rutile.region.RegionContext;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
 import io.rutile.txn.groups.TaskPriority;
 
 /**
@@ -10,6 +12,11 @@ import io.rutile.txn.groups.TaskPriority;
  * @param scope its client's call and inline budget
  */
 public record RequestContext(RegionContext region, TaskPriority priority, RequestScope scope) {
+  public static RegionErrorException backloggedError() {
+    return RegionErrors.serverIsBusy(
+        "unread responses exceed this connection's share of server.grpc-memory-pool-quota");
+  }
+
   public RequestContext withPriority(TaskPriority changed) {
     return new RequestContext(region, changed, scope);
   }
@@ -19,7 +26,7 @@ public record RequestContext(RegionContext region, TaskPriority priority, Reques
     return withPriority(new TaskPriority(priority.queue(), true));
   }
 
-  /** Whether its client has so many unread responses that a read should be refused. */
+  /** Whether its client has so many unread responses that it should be refused. */
   public boolean isBacklogged() {
     return scope.isBacklogged();
   }

@@ -19,18 +19,34 @@ import io.rutile.txn.error.TxnError;
  * Owned by one thread at a time.
  */
 public final class RequestMemory implements MemoryAccount, AutoCloseable {
-  /** Taken from the quota at once, so that rows seldom touch it; the first step is free. */
-  private static final long STEP_BYTES = 256 << 10;
+  /** Reads are as few as the threads that run them, so each may hold this much for free. */
+  private static final long READ_STEP_BYTES = 256 << 10;
+
+  /** Tens of thousands of commands may be waiting for their proposals. */
+  private static final long COMMAND_STEP_BYTES = 1 << 10;
 
   /** The objects around a row. */
   private static final int ROW_OVERHEAD_BYTES = 128;
 
   private final MemoryQuota quota;
+
+  /** Taken from the quota at once, so that rows seldom touch it; the first step is free. */
+  private final long stepBytes;
+
   private long reserved;
   private long acquired;
 
   public RequestMemory(MemoryQuota quota) {
+    this(quota, READ_STEP_BYTES);
+  }
+
+  private RequestMemory(MemoryQuota quota, long stepBytes) {
     this.quota = quota;
+    this.stepBytes = stepBytes;
+  }
+
+  public static RequestMemory forCommand(MemoryQuota quota) {
+    return new RequestMemory(quota, COMMAND_STEP_BYTES);
   }
 
   public static RequestMemory unlimited() {
@@ -55,20 +71,20 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
   @Override
   public void reserve(long bytes) {
     long wanted = reserved + bytes;
-    if (wanted > acquired + STEP_BYTES) {
+    if (wanted > acquired + stepBytes) {
       acquire(wanted);
     }
     reserved = wanted;
   }
 
   private void acquire(long wanted) {
-    if (CacheOnlyReads.isActive()) {
+    if (wanted > READ_STEP_BYTES && CacheOnlyReads.isActive()) {
       throw CacheOnlyReads.abandon(); // Too large for an event loop.
     }
     if (wanted > quota.limitBytes()) {
       throw new TxnError.RequestTooLarge(quota.tooLarge(wanted)).exception();
     }
-    long more = Math.ceilDiv(wanted - acquired - STEP_BYTES, STEP_BYTES) * STEP_BYTES;
+    long more = Math.ceilDiv(wanted - acquired - stepBytes, stepBytes) * stepBytes;
     if (!quota.tryGrow(acquired, more)) {
       throw RegionErrors.serverIsBusy(quota.refusal());
     }
@@ -78,7 +94,7 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
   @Override
   public void release(long bytes) {
     reserved = Math.max(0, reserved - bytes);
-    if (acquired - reserved >= STEP_BYTES) {
+    if (acquired - reserved >= stepBytes) {
       quota.release(acquired - reserved);
       acquired = reserved;
     }

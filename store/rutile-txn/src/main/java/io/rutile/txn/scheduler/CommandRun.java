@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.IncompleteReadException;
 import io.rutile.region.Applied;
@@ -77,7 +78,9 @@ final class CommandRun<R extends Message> {
     this.request = request;
     this.context = request.region();
     this.dispatcher = scheduler.parts().dispatcher();
-    this.memory = new RequestMemory(scheduler.parts().memory());
+    MemoryQuota quota = scheduler.parts().memory();
+    // System commands return no values, and free what others wait for.
+    this.memory = work.isSystem() ? new RequestMemory(quota) : RequestMemory.forCommand(quota);
     List<byte[]> latchKeys = work.latchKeys();
     this.keys = latchKeys.size();
     this.latches = scheduler.latches().prepare(scheduler.withLane(work, latchKeys), this::latched);
@@ -231,6 +234,9 @@ final class CommandRun<R extends Message> {
     try (snapshot) {
       if (expired()) {
         throw RegionErrors.deadlineExceeded();
+      }
+      if (!work.isSystem() && request.isBacklogged()) {
+        throw RequestContext.backloggedError();
       }
       tracker.startProcessing();
       processed =

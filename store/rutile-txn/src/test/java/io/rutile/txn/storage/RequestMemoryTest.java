@@ -17,6 +17,7 @@ import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
+import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
 import io.rutile.proto.kvrpcpb.RawBatchScanRequest;
@@ -31,9 +32,11 @@ import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.region.RegionErrorException;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.request.RequestMemory;
+import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.testing.SingleEngineGate;
 import io.rutile.txn.testing.TestStorage;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -179,6 +182,34 @@ class RequestMemoryTest {
     assertTooLarge(answerTo(txn.pessimisticLock(lock.build())).getErrors(0));
     assertThat(answerTo(txn.pessimisticLock(lock.setReturnValues(false).build())).getErrorsList())
         .isEmpty();
+  }
+
+  @Test
+  void aCommandThatReturnsAValueIsBusyWhileResponsesPileUp() {
+    TxnKv txn = store.storage().txn();
+    PrewriteRequest.Builder put = prewrite(KEYS.getFirst()).setTryOnePc(true);
+    put.addMutationsBuilder().setOp(Op.Put).setKey(KEYS.getFirst()).setValue(VALUE);
+    assertThat(answerTo(txn.prewrite(put.build())).getOnePcCommitTs()).isPositive();
+    long lockTs = store.tso();
+    PessimisticLockRequest lock =
+        PessimisticLockRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartVersion(lockTs)
+            .setForUpdateTs(lockTs)
+            .setPrimaryLock(KEYS.getFirst())
+            .setReturnValues(true)
+            .addMutations(Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(KEYS.getFirst()))
+            .build();
+
+    memory.charge(memory.limitBytes());
+    assertThat(await(txn.pessimisticLock(lock)).getRegionError()).matches(Error::hasServerIsBusy);
+    memory.release(memory.limitBytes());
+
+    List<CompletionStage<PessimisticLockResponse>> backlogged = new ArrayList<>();
+    RequestScope.run(() -> false, () -> true, null, () -> backlogged.add(txn.pessimisticLock(lock)));
+    assertThat(await(backlogged.getFirst()).getRegionError()).matches(Error::hasServerIsBusy);
+
+    assertThat(answerTo(txn.pessimisticLock(lock)).getValuesList()).containsExactly(VALUE);
   }
 
   @Test
