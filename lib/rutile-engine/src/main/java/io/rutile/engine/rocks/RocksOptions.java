@@ -176,7 +176,7 @@ final class RocksOptions implements AutoCloseable {
         .setCompactionReadaheadSize(config.compactionReadaheadBytes())
         .setWritableFileMaxBufferSize(config.writeBlockBytes())
         .setMaxTotalWalSize(config.maxTotalWalBytes())
-        .setDbWriteBufferSize(config.dbWriteBufferBytes())
+        .setDbWriteBufferSize(MemtableLimit.flushBytes(config.dbWriteBufferBytes()))
         .setWalTtlSeconds(WalArchive.TTL_SECONDS)
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setEnablePipelinedWrite(false)

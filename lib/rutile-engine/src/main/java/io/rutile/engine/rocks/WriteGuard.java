@@ -5,7 +5,6 @@ import io.rutile.engine.api.EngineException;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.function.LongSupplier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -37,7 +36,8 @@ final class WriteGuard implements AutoCloseable {
   private final RocksDB database;
   private final RocksCalls calls;
   private final boolean encrypted;
-  private final LongSupplier maxMemtableBytes;
+  private final LiveOptions options;
+  private final MemtableLimit memtables;
   private final Clock clock;
   private final WriteOptions unsynced = new WriteOptions().setNoSlowdown(true);
   private final WriteOptions synced = new WriteOptions().setNoSlowdown(true).setSync(true);
@@ -49,21 +49,19 @@ final class WriteGuard implements AutoCloseable {
 
   private volatile long resumableSinceNanos;
 
-  /**
-   * @param maxMemtableBytes the largest write buffer size of any column family
-   */
   WriteGuard(
       Path directory,
       RocksDB database,
       RocksCalls calls,
       boolean encrypted,
-      LongSupplier maxMemtableBytes,
+      LiveOptions options,
       Clock clock) {
     this.directory = directory;
     this.database = database;
     this.calls = calls;
     this.encrypted = encrypted;
-    this.maxMemtableBytes = maxMemtableBytes;
+    this.options = options;
+    this.memtables = new MemtableLimit(database, options.current().dbWriteBufferBytes());
     this.clock = clock;
   }
 
@@ -74,6 +72,7 @@ final class WriteGuard implements AutoCloseable {
     run(
         "write failed",
         () -> {
+          memtables.admit(batch.length);
           try (WriteBatch changes = new WriteBatch(batch)) {
             write(changes, sync);
           }
@@ -161,7 +160,7 @@ final class WriteGuard implements AutoCloseable {
     long unflushed = database.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables");
     return database.getLongProperty("rocksdb.num-running-compactions") == 0
         && database.getLongProperty("rocksdb.num-running-flushes") == 0
-        && freeBytes() >= 2 * (unflushed + maxMemtableBytes.getAsLong());
+        && freeBytes() >= 2 * (unflushed + options.maxMemtableBytes());
   }
 
   private long freeBytes() {

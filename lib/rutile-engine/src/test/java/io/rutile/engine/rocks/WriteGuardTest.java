@@ -1,6 +1,7 @@
 package io.rutile.engine.rocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
@@ -9,11 +10,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@link DiskFullTest} covers full disks. */
 class WriteGuardTest {
+  private static final int VALUE_BYTES = 200_000;
+
   @TempDir Path directory;
 
   @Test
@@ -39,8 +43,40 @@ class WriteGuardTest {
     }
   }
 
+  @Test
+  void writesWaitForAFlushAtTheMemtableLimit() throws Exception {
+    long limit = 8 << 20;
+    RocksConfig config =
+        RocksConfig.small()
+            .with(
+                Map.of(
+                    "rocksdb.write-buffer-limit", "8MB",
+                    "rocksdb.defaultcf.write-buffer-size", "4MB",
+                    "rocksdb.defaultcf.max-write-buffer-number", "10"));
+    try (RocksKvEngine engine = RocksKvEngine.open(directory, config)) {
+      engine.configure(config.with(Map.of("rocksdb.rate-bytes-per-sec", "1KB")));
+      AtomicLong written = new AtomicLong();
+      Thread writer =
+          Thread.ofPlatform()
+              .start(() -> {
+                for (int i = 0; i < 100; i++) {
+                  write(engine, i);
+                  written.addAndGet(VALUE_BYTES);
+                }
+              });
+      try {
+        await().until(() -> writer.getState() == Thread.State.TIMED_WAITING || !writer.isAlive());
+        assertThat(written.get()).isLessThan(limit + (2 << 20));
+      } finally {
+        engine.configure(config.with(Map.of("rocksdb.rate-bytes-per-sec", "0")));
+        writer.join();
+      }
+      assertThat(written).hasValue(100L * VALUE_BYTES);
+    }
+  }
+
   private static void write(RocksKvEngine engine, int key) {
-    byte[] value = new byte[200_000];
+    byte[] value = new byte[VALUE_BYTES];
     new SplittableRandom(key).nextBytes(value);
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.put(Cf.DEFAULT, new byte[] {(byte) key}, value);
