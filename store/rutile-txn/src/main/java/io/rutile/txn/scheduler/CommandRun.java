@@ -79,8 +79,7 @@ final class CommandRun<R extends Message> {
     this.context = request.region();
     this.dispatcher = scheduler.parts().dispatcher();
     MemoryQuota quota = scheduler.parts().memory();
-    // System commands return no values, and free what others wait for.
-    this.memory = work.isSystem() ? new RequestMemory(quota) : RequestMemory.forCommand(quota);
+    this.memory = work.settlesLocks() ? new RequestMemory(quota) : RequestMemory.forCommand(quota);
     List<byte[]> latchKeys = work.latchKeys();
     this.keys = latchKeys.size();
     this.latches = scheduler.latches().prepare(scheduler.withLane(work, latchKeys), this::latched);
@@ -173,10 +172,11 @@ final class CommandRun<R extends Message> {
     }
     CompletableFuture<RegionSnapshot> snapshot =
         scheduler.parts().gate().snapshot(context, ReadGuard.LEADER).toCompletableFuture();
-    if (inline && snapshot.isDone()) {
-      prepare(snapshot, true);
+    if (snapshot.isDone()) {
+      prepare(snapshot, inline);
     } else {
-      onPool(snapshot, () -> prepare(snapshot, false));
+      Async.whenComplete(
+          snapshot, (_, _) -> dispatcher.resume(request, () -> prepare(snapshot, false)));
     }
   }
 
@@ -235,7 +235,7 @@ final class CommandRun<R extends Message> {
       if (expired()) {
         throw RegionErrors.deadlineExceeded();
       }
-      if (!work.isSystem() && request.isBacklogged()) {
+      if (!work.settlesLocks() && request.isBacklogged()) {
         throw RequestContext.backloggedError();
       }
       tracker.startProcessing();

@@ -79,6 +79,11 @@ public record CommandWork<R extends Message>(
   }
 
   @Override
+  public boolean settlesLocks() {
+    return command.isSystem() || command.allowedOnAlmostFullDisk();
+  }
+
+  @Override
   public boolean allowedOnAlmostFullDisk() {
     return command.allowedOnAlmostFullDisk();
   }

@@ -40,6 +40,11 @@ public interface Work<R extends Message> {
   /** System work finishes other work: high priority, never refused for pressure. */
   boolean isSystem();
 
+  /** Whether it settles or maintains a transaction's locks, and returns no values. */
+  default boolean settlesLocks() {
+    return false;
+  }
+
   /** Whether an almost full disk must take the write. */
   boolean allowedOnAlmostFullDisk();
 

@@ -17,7 +17,7 @@ import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
-import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
 import io.rutile.proto.kvrpcpb.RawBatchScanRequest;
@@ -40,6 +40,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -205,11 +206,25 @@ class RequestMemoryTest {
     assertThat(await(txn.pessimisticLock(lock)).getRegionError()).matches(Error::hasServerIsBusy);
     memory.release(memory.limitBytes());
 
-    List<CompletionStage<PessimisticLockResponse>> backlogged = new ArrayList<>();
-    RequestScope.run(() -> false, () -> true, null, () -> backlogged.add(txn.pessimisticLock(lock)));
-    assertThat(await(backlogged.getFirst()).getRegionError()).matches(Error::hasServerIsBusy);
+    assertThat(whileBacklogged(() -> txn.pessimisticLock(lock)).getRegionError())
+        .matches(Error::hasServerIsBusy);
 
     assertThat(answerTo(txn.pessimisticLock(lock)).getValuesList()).containsExactly(VALUE);
+
+    PessimisticRollbackRequest unlock =
+        PessimisticRollbackRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartVersion(lockTs)
+            .setForUpdateTs(lockTs)
+            .addKeys(KEYS.getFirst())
+            .build();
+    assertThat(whileBacklogged(() -> txn.pessimisticRollback(unlock)).hasRegionError()).isFalse();
+  }
+
+  private static <R> R whileBacklogged(Supplier<CompletionStage<R>> request) {
+    List<CompletionStage<R>> response = new ArrayList<>();
+    RequestScope.run(() -> false, () -> true, null, () -> response.add(request.get()));
+    return await(response.getFirst());
   }
 
   @Test
