@@ -78,8 +78,17 @@ public record StoreInfo(
     return Math.max(0, nowNanos - heardNanos);
   }
 
+  /**
+   * Whether the store is too corrupt to start. It sends heartbeats, which report no disk, but it is
+   * out of Raft and its peers serve nothing.
+   */
+  public boolean isRebuilding() {
+    return stats.getIsBusy() && stats.getCapacity() == 0;
+  }
+
+  /** Whether the store is silent or {@linkplain #isRebuilding rebuilding}. */
   public boolean isDisconnected(long nowNanos) {
-    return silentNanos(nowNanos) > DISCONNECT_NANOS;
+    return silentNanos(nowNanos) > DISCONNECT_NANOS || isRebuilding();
   }
 
   public boolean isUnhealthy(long nowNanos) {
@@ -93,10 +102,9 @@ public record StoreInfo(
   /** The state that operators see: Up, Disconnected, Down, Offline or Tombstone. */
   public String stateName(long nowNanos, long maxDownNanos) {
     if (isUp()) {
-      long silent = silentNanos(nowNanos);
-      return silent > maxDownNanos
+      return silentNanos(nowNanos) > maxDownNanos
           ? "Down"
-          : silent > DISCONNECT_NANOS ? "Disconnected" : StoreState.Up.name();
+          : isDisconnected(nowNanos) ? "Disconnected" : StoreState.Up.name();
     }
     return meta.getState().name();
   }

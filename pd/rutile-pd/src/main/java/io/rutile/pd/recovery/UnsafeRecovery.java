@@ -108,7 +108,8 @@ public final class UnsafeRecovery {
    * @param stores the lost stores; ignored with {@code detect}
    * @param timeoutSeconds time for the whole of it
    * @param detect whether every store that PD does not know as living counts as lost
-   * @throws RecoveryException when one runs already, or a named store is unknown or alive
+   * @throws RecoveryException when one runs already, a named store is unknown or alive, or a store
+   *     is rebuilding
    */
   public void begin(Set<Long> stores, long timeoutSeconds, boolean detect) {
     lock.lock();
@@ -118,6 +119,7 @@ public final class UnsafeRecovery {
       }
       Set<Long> lost = detect ? Set.of() : Set.copyOf(stores);
       ClusterImage image = cluster.image();
+      checkNoneRebuilding(image);
       if (!detect) {
         checkLost(lost, image);
         lost.forEach(cluster::bury);
@@ -135,6 +137,21 @@ public final class UnsafeRecovery {
       enter(RecoveryStage.COLLECT_REPORT, Map.of());
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** Such a store never sends a report, and its heartbeat would end the recovery if it is named. */
+  private static void checkNoneRebuilding(ClusterImage image) {
+    for (StoreInfo store : image.liveStores()) {
+      if (store.isUp()
+          && store.isRebuilding()
+          && store.silentNanos(image.nowNanos()) <= StoreInfo.DISCONNECT_NANOS) {
+        throw RecoveryException.invalid(
+            Texts.format(
+                "store %d is waiting to be rebuilt; stop it, wait 20 seconds, and list it among"
+                    + " the failed stores",
+                store.id()));
+      }
     }
   }
 

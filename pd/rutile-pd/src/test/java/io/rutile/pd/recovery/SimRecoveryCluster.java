@@ -20,6 +20,7 @@ import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreReport;
 import io.rutile.proto.pdpb.StoreStats;
+import io.rutile.proto.pdpb.StoreStats;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -69,6 +70,11 @@ final class SimRecoveryCluster implements RecoveryCluster {
     if (!lost) {
       stores.put(id, new TreeMap<>());
     }
+  }
+
+  void reportRebuilding(long id) {
+    StoreStats stats = StoreStats.newBuilder().setStoreId(id).setIsBusy(true).build();
+    infos = infos.put(id, infos.get(id).withHeartbeat(stats, 0, clock.monotonicNanos()));
   }
 
   void addLiving(long... ids) {

@@ -259,6 +259,20 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  void aRebuildingStoreHasToBeStoppedFirst() {
+    cluster.addLiving(1);
+    cluster.addLost(2, 3);
+    cluster.reportRebuilding(2);
+    for (Set<Long> failed : List.of(Set.of(2L, 3L), Set.of(3L))) {
+      assertThatThrownBy(() -> cluster.recovery.begin(failed, 600, false))
+          .hasMessageContaining("store 2 is waiting to be rebuilt; stop it");
+    }
+    cluster.clock.advanceNanos(21_000_000_000L);
+    cluster.recovery.begin(Set.of(2L, 3L), 600, false);
+    assertThat(cluster.image().store(2).isRemoved()).isTrue();
+  }
+
+  @Test
   void refusesWhatMustNotBegin() {
     cluster.addLiving(1);
     cluster.addLost(3);

@@ -107,6 +107,7 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
   /** A new PD leader loads heartbeat times that are minutes old, so it first awaits new ones. */
   private static boolean mayBeUp(StoreInfo store, long nowNanos) {
     return !store.isDisconnected(nowNanos)
-        || nowNanos - store.persistedNanos() <= StoreInfo.DISCONNECT_NANOS;
+        || (!store.isRebuilding()
+            && nowNanos - store.persistedNanos() <= StoreInfo.DISCONNECT_NANOS);
   }
 }
