@@ -49,7 +49,7 @@ public record ClusterImage(
     if (regions.onStore(store.id()).regionCount() > 0) {
       return false;
     }
-    return store.hasReported() && store.stats().getRegionCount() == 0
+    return store.hasReported() && !store.isRebuilding() && store.stats().getRegionCount() == 0
         || store.isDisconnected(nowNanos) && regions.isComplete();
   }
 
@@ -71,6 +71,18 @@ public record ClusterImage(
   public boolean isDamaged(RegionInfo region, Peer peer) {
     StoreInfo store = store(peer.getStoreId());
     return store != null && store.damagedRegions().contains(region.id());
+  }
+
+  /** The region's voters that are not corrupt, on stores with that label. */
+  public List<Peer> intactVoters(RegionInfo region, String labelKey, String value) {
+    List<Peer> found = new ArrayList<>();
+    for (Peer voter : region.voters()) {
+      StoreInfo store = store(voter.getStoreId());
+      if (store != null && store.label(labelKey).equals(value) && !isDamaged(region, voter)) {
+        found.add(voter);
+      }
+    }
+    return found;
   }
 
   public ClusterImage withStore(StoreInfo store) {

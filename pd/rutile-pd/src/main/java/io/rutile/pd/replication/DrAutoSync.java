@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>sync: a commit needs both. When one of them fails and a majority is still there:
- *       async_wait.
+ *       async_wait. When one has only corrupt voters of a region: sync_recover, since async would
+ *       keep the new replica from it.
  *   <li>async_wait: the stores that go on alone learn of it; when all have said so: async.
  *   <li>async: a commit needs a majority. When both data centres are there again: sync_recover.
  *   <li>sync_recover: new commits need both again; when every region has caught up, since all
@@ -49,13 +50,16 @@ final class DrAutoSync {
     boolean canSync = sites.canSync(config);
     List<Long> survivors = sites.survivors();
     return switch (now.state()) {
-      case SYNC ->
-          !canSync && sites.hasMajority(config)
-              ? new Change(DRAutoSyncState.ASYNC_WAIT, survivors)
-              : null;
+      case SYNC -> {
+        if (canSync) {
+          yield sites.corruptCopy() ? new Change(DRAutoSyncState.SYNC_RECOVER, List.of()) : null;
+        }
+        yield sites.hasMajority(config) ? new Change(DRAutoSyncState.ASYNC_WAIT, survivors) : null;
+      }
       case ASYNC_WAIT -> {
         if (canSync) {
-          yield new Change(DRAutoSyncState.SYNC, List.of());
+          yield new Change(
+              sites.corruptCopy() ? DRAutoSyncState.SYNC_RECOVER : DRAutoSyncState.SYNC, List.of());
         }
         if (!survivors.equals(now.availableStores())) {
           yield new Change(DRAutoSyncState.ASYNC_WAIT, survivors);

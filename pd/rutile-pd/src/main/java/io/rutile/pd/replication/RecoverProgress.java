@@ -1,6 +1,8 @@
 package io.rutile.pd.replication;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.pd.config.DrAutoSyncConfig;
+import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.replicationmodepb.RegionReplicationState;
@@ -10,6 +12,7 @@ import java.util.List;
  * How many regions have caught up under one state id. All regions before the cursor have; since a
  * region that has will not fall back under the same id, none is looked at twice. That holds once
  * all stores know the id: a leader on one that does not would commit by a majority alone.
+ * Corruption is the exception: the owner starts over when a data center's copy is corrupt.
  *
  * <p>Guarded by its owner.
  */
@@ -27,7 +30,8 @@ final class RecoverProgress {
   }
 
   /** Moves the cursor over the regions that have caught up, up to the first one that has not. */
-  void advance(RegionImage regions) {
+  void advance(ClusterImage image, DrAutoSyncConfig config) {
+    RegionImage regions = image.regions();
     total = regions.size();
     while (!complete) {
       List<RegionInfo> batch = regions.tree().scan(cursor, Bytes.EMPTY, BATCH);
@@ -35,7 +39,9 @@ final class RecoverProgress {
         return;
       }
       for (RegionInfo region : batch) {
-        if (!hasRecovered(region)) {
+        if (!hasRecovered(region)
+            || image.intactVoters(region, config.labelKey(), config.primary()).isEmpty()
+            || image.intactVoters(region, config.labelKey(), config.dr()).isEmpty()) {
           return;
         }
         cursor = region.endKey();

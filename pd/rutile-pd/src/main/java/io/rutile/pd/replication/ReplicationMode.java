@@ -29,7 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
  * DrAutoSync} says; a state is durable before it is told.
  *
  * <p>For a minute after this member began to lead nothing is changed: stores that have not reported
- * to it yet would look lost.
+ * to it yet would look lost. Only reported corruption ends sync during that time.
  *
  * <p>Changes are made under a lock by virtual threads; the status is one published value.
  */
@@ -135,13 +135,18 @@ public final class ReplicationMode {
   public void tick(ClusterImage image) {
     lock.lock();
     try {
-      if (!config.isDrAutoSync() || clock.monotonicNanos() - startNanos < SETTLE_NANOS) {
+      if (!config.isDrAutoSync()) {
         return;
       }
       SiteView sites = SiteView.of(image, config.drAutoSync());
-      if (state.state() == DRAutoSyncState.SYNC_RECOVER
+      if (clock.monotonicNanos() - startNanos < SETTLE_NANOS && !mustLeaveSync(sites)) {
+        return;
+      }
+      if (sites.corruptCopy()) {
+        progress = new RecoverProgress(state.stateId());
+      } else if (state.state() == DRAutoSyncState.SYNC_RECOVER
           && DrAutoSync.allKnow(sites.up(), state, reported)) {
-        progress.advance(image.regions());
+        progress.advance(image, config.drAutoSync());
       }
       DrAutoSync.Change next =
           DrAutoSync.next(
@@ -155,6 +160,12 @@ public final class ReplicationMode {
     } finally {
       lock.unlock();
     }
+  }
+
+  private boolean mustLeaveSync(SiteView sites) {
+    return state.state() == DRAutoSyncState.SYNC
+        && sites.corruptCopy()
+        && sites.canSync(config.drAutoSync());
   }
 
   private void change(DrAutoSync.Change change) {

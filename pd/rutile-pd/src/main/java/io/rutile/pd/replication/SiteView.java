@@ -2,29 +2,37 @@ package io.rutile.pd.replication;
 
 import io.rutile.pd.config.DrAutoSyncConfig;
 import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Who is up in the two data centres. Stores of neither, and columnar ones, do not count.
+ * Which stores are up in the two data centers. A rebuilding store is down. Stores of neither, and
+ * columnar ones, do not count.
  *
  * @param primaryUp ids, in order
  * @param drUp ids, in order
+ * @param corruptCopy whether corruption leaves a region with no intact voter in one data center
  */
-record SiteView(List<Long> primaryUp, int primaryDown, List<Long> drUp, int drDown) {
+record SiteView(
+    List<Long> primaryUp, int primaryDown, List<Long> drUp, int drDown, boolean corruptCopy) {
   static SiteView of(ClusterImage image, DrAutoSyncConfig config) {
     List<Long> primaryUp = new ArrayList<>();
     List<Long> drUp = new ArrayList<>();
     int primaryDown = 0;
     int drDown = 0;
+    boolean corruptCopy = false;
     long patience = config.waitStoreTimeout().duration().toNanos();
     for (StoreInfo store : image.liveStores()) {
       String site = store.label(config.labelKey());
-      boolean up = store.silentNanos(image.nowNanos()) < patience;
+      boolean up = !store.isRebuilding() && store.silentNanos(image.nowNanos()) < patience;
       if (store.isTiFlash() || site.isEmpty()) {
         continue;
+      }
+      if (site.equals(config.primary()) || site.equals(config.dr())) {
+        corruptCopy = corruptCopy || holdsCorruptCopy(image, store, config.labelKey());
       }
       if (site.equals(config.primary())) {
         primaryDown += up ? 0 : 1;
@@ -38,7 +46,19 @@ record SiteView(List<Long> primaryUp, int primaryDown, List<Long> drUp, int drDo
         }
       }
     }
-    return new SiteView(primaryUp, primaryDown, drUp, drDown);
+    return new SiteView(primaryUp, primaryDown, drUp, drDown, corruptCopy);
+  }
+
+  private static boolean holdsCorruptCopy(ClusterImage image, StoreInfo store, String labelKey) {
+    for (long regionId : store.damagedRegions()) {
+      RegionInfo region = image.regions().region(regionId);
+      if (region != null
+          && region.peerOnStore(store.id()) != null
+          && image.intactVoters(region, labelKey, store.label(labelKey)).isEmpty()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Whether every region surely has a living voter in both data centres. */

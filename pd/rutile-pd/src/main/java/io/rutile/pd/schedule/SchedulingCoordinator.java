@@ -278,7 +278,7 @@ public final class SchedulingCoordinator implements Coordinator {
       LOG.atWarn()
           .addKeyValue("store_id", storeId)
           .addKeyValue("reason", obstacle)
-          .log("keeping corrupt replicas that could not be added back; fix that, or add a store");
+          .log("keeping corrupt replicas that cannot be removed safely; fix that, or add a store");
     }
   }
 

@@ -18,6 +18,7 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreLabel;
+import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.proto.replicationmodepb.DRAutoSyncState;
 import io.rutile.proto.replicationmodepb.RegionReplicationState;
 import io.rutile.proto.replicationmodepb.RegionReplicationStatus;
@@ -25,6 +26,7 @@ import io.rutile.proto.replicationmodepb.StoreDRAutoSyncStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -44,6 +46,9 @@ class ReplicationModeTest {
 
   private final ManualClock clock = new ManualClock(1_700_000_000_000L);
   private final long[] heard = {0, 0, 0, 0};
+  private final StoreStats.Builder[] stats =
+      Stream.generate(StoreStats::newBuilder).limit(4).toArray(StoreStats.Builder[]::new);
+  private List<Long> voters = List.of(1L, 2L, 3L);
   private RegionImage regions = RegionImage.EMPTY;
   private long lastId = 100;
   private byte @Nullable [] saved;
@@ -82,7 +87,8 @@ class ReplicationModeTest {
     }
     LongTree<StoreInfo> stores = LongTree.empty();
     for (long id = 1; id <= 3; id++) {
-      stores = stores.put(id, StoreInfo.of(store(id), heard[(int) id], clock.monotonicNanos()));
+      StoreInfo store = StoreInfo.of(store(id), heard[(int) id], clock.monotonicNanos());
+      stores = stores.put(id, store.withHeartbeat(stats[(int) id].build(), 0, heard[(int) id]));
     }
     mode.tick(new ClusterImage(PdConfig.DEFAULT, stores, regions, clock.monotonicNanos()));
   }
@@ -122,7 +128,10 @@ class ReplicationModeTest {
             .setId(id)
             .setStartKey(ByteString.copyFromUtf8(start))
             .setEndKey(ByteString.copyFromUtf8(end))
-            .addPeers(Peer.newBuilder().setId(id).setStoreId(1))
+            .addAllPeers(
+                voters.stream()
+                    .map(on -> Peer.newBuilder().setId(10 * id + on).setStoreId(on).build())
+                    .toList())
             .build();
     regions =
         regions.put(
@@ -195,6 +204,46 @@ class ReplicationModeTest {
                     .contains("state=sync_recover", "acid_consistent=false")
                     .contains("total_regions=2", "synced_regions=1"));
     report(8, "m", "", stateId());
+    pass(1, 1, 2, 3);
+    assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
+  }
+
+  @Test
+  void aRebuildingStoreIsDown() {
+    toSync();
+    stats[3].setIsBusy(true).addDamagedRegionsId(7);
+    pass(1, 1, 2, 3);
+    assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC_WAIT);
+    storesKnowTheState(1, 2);
+    pass(1, 1, 2, 3);
+    pass(400, 1, 2, 3);
+    assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC);
+  }
+
+  @Test
+  void isNotSyncFromTheCorruptionOfASitesLastVoterUntilItIsReplaced() {
+    toSync();
+    stats[1].addDamagedRegionsId(7);
+    pass(1, 1, 2, 3);
+    assertThat(state()).as("store 2 has an intact copy").isEqualTo(DRAutoSyncState.SYNC);
+
+    mode = open(ON);
+    stats[3].addDamagedRegionsId(7);
+    pass(1, 1, 2, 3);
+    assertThat(state()).as("even on a new leader").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
+    storesKnowTheState(1, 2, 3);
+    report(7, "", "", stateId());
+    pass(61, 1, 2, 3);
+    assertThat(state()).as("still corrupt").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
+
+    stats[3].clear();
+    voters = List.of(1L, 2L);
+    report(7, "", "", stateId());
+    pass(1, 1, 2, 3);
+    assertThat(state()).as("removed").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
+
+    voters = List.of(1L, 2L, 3L);
+    report(7, "", "", stateId());
     pass(1, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
   }

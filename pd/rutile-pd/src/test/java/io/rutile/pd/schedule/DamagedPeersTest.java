@@ -284,6 +284,72 @@ class DamagedPeersTest {
     assertThat(sim.regions).isEqualTo(before);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theLastVoterOfADataCenterIsKeptUntilTheOperatorGivesItUp(boolean rules) {
+    startTwoSites(rules, "east", "west", "east");
+    assertKept();
+    assertThat(force(2)).isNull();
+    sim.runSeconds(120);
+    assertRepaired();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theLastVoterOfADataCenterIsReplacedOnlyWithinIt(boolean rules) {
+    startTwoSites(rules, "east", "west", "east", "east");
+    assertKept();
+    sim.addStore(5, "zone", "west");
+    sim.runSeconds(120);
+    assertRepaired();
+    assertThat(sim.image().regions().onStore(5).regionCount()).isEqualTo(3);
+  }
+
+  @Test
+  void aRebuildingStoreDoesNotWaitForASpareThatAsyncCutsOff() {
+    startTwoSites(true, "east", "west", "east", "west");
+    sim.rebuilding.add(2L);
+    damage(2, 1);
+    sim.reportStore(2);
+    sim.loop.turn();
+    assertThat(sim.regions.get(1L).getPeersList()).hasSize(3);
+    assertThat(voters(sim.regions.get(1L))).isEqualTo(2);
+  }
+
+  @Test
+  void aRebuildingStoreIsNoPartOfTheQuorumForAForcedRemoval() {
+    start(3, true);
+    damage(1, 1, 2, 3);
+    damage(2, 1, 2, 3);
+    sim.rebuilding.add(1L);
+    sim.runSeconds(20);
+    assertThat(force(2)).contains("nothing was removed");
+  }
+
+  private void startTwoSites(boolean rules, String... zones) {
+    Map<String, Object> sites =
+        Map.of(
+            "label-key", "zone",
+            "primary", "east",
+            "dr", "west",
+            "primary-replicas", 2,
+            "dr-replicas", 1);
+    sim =
+        new PdSim(
+            PdConfig.DEFAULT.with(
+                Map.of(
+                    "replication", Map.of("enable-placement-rules", rules),
+                    "schedule", Map.of("region-schedule-limit", 0),
+                    "replication-mode",
+                        Map.of("replication-mode", "dr-auto-sync", "dr-auto-sync", sites))),
+            FirstSeed.get());
+    for (int i = 0; i < zones.length; i++) {
+      sim.addStore(i + 1, "zone", zones[i]);
+    }
+    sim.addRegions(3, 1, 1, 2, 3);
+    sim.runSeconds(5);
+  }
+
   private void start(int stores, boolean rules) {
     start(stores, rules, Map.of(), Map.of());
   }

@@ -1,5 +1,7 @@
 package io.rutile.pd.schedule.checker;
 
+import io.rutile.pd.config.DrAutoSyncConfig;
+import io.rutile.pd.config.ReplicationModeConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * caught up and not corrupt. A store takes no new peer until all replicas in the corrupt file have
  * left, so these removals begin only when all of them can, and PD {@linkplain #obstacle would add
  * them back}. That includes free space on the remaining voters, without which a leader refuses.
+ *
+ * <p>In dr-auto-sync, a data center's last voter is replaced only within that data center, and is
+ * otherwise kept unless its store is rebuilding.
  *
  * <p>Used by the cluster loop.
  */
@@ -109,7 +114,7 @@ public final class DamagedPeers {
             .filter(
                 one -> RegionInfo.isLearner(one.peer()) || (allCanLeave && !isBusy(one.region())))
             .filter(one -> !isBeingRemoved(one))
-            .filter(one -> isRebuilding(store) || !isSuccessor(one, firstReported))
+            .filter(one -> store.isRebuilding() || !isSuccessor(one, firstReported))
             .map(one -> plan(REMOVAL, one.region()).removeDamaged(store.id()).build())
             .filter(Objects::nonNull)
             .toList();
@@ -120,7 +125,16 @@ public final class DamagedPeers {
   private @Nullable String obstacle(
       StoreInfo store, Damaged damaged, @Nullable String makeUpObstacle) {
     RegionInfo region = damaged.region();
-    if (isRebuilding(store) || isSurplus(region, damaged.peer())) {
+    if (store.isRebuilding()) {
+      return null;
+    }
+    if (soleSite(region, damaged.peer()) != null) {
+      return "dr-auto-sync needs a sound voter in this data center; add a store there, or run"
+          + " `pd-ctl operator add remove-damaged-peers "
+          + store.id()
+          + "`";
+    }
+    if (isSurplus(region, damaged.peer())) {
       return null;
     }
     if (makeUpObstacle != null) {
@@ -150,9 +164,20 @@ public final class DamagedPeers {
     return withSpace > (voters.size() - 1) / 2;
   }
 
-  /** Such a store is out of Raft, so its peers serve nothing. It reports no disk. */
-  private static boolean isRebuilding(StoreInfo store) {
-    return store.stats().getIsBusy() && store.stats().getCapacity() == 0;
+  /** The voter's data center in dr-auto-sync, if the region has no sound voter there; else null. */
+  private @Nullable String soleSite(RegionInfo region, Peer peer) {
+    ReplicationModeConfig mode = image.config().replicationMode();
+    StoreInfo store = image.store(peer.getStoreId());
+    if (!mode.isDrAutoSync() || store == null || RegionInfo.isLearner(peer)) {
+      return null;
+    }
+    DrAutoSyncConfig sites = mode.drAutoSync();
+    String site = store.label(sites.labelKey());
+    boolean sole =
+        (site.equals(sites.primary()) || site.equals(sites.dr()))
+            && image.intactVoters(region, sites.labelKey(), site).stream()
+                .noneMatch(voter -> isSound(region, voter));
+    return sole ? site : null;
   }
 
   private boolean isSurplus(RegionInfo region, Peer peer) {
@@ -268,7 +293,17 @@ public final class DamagedPeers {
   }
 
   /** Prefers an extra peer, such as an interrupted operator leaves behind, to a new one. */
-  private Choice spare(PeerPlaces places, Peer old, List<Peer> placed, List<Peer> extra) {
+  private Choice spare(PeerPlaces anywhere, Peer old, List<Peer> placed, List<Peer> extra) {
+    PeerPlaces places = anywhere;
+    String site = soleSite(places.region(), old);
+    if (site != null) {
+      if (Objects.requireNonNull(image.store(old.getStoreId())).isRebuilding()) {
+        // In async, no snapshot reaches that data center until this store is gone.
+        return Choice.NONE;
+      }
+      String labelKey = image.config().replicationMode().drAutoSync().labelKey();
+      places = places.only(store -> store.label(labelKey).equals(site));
+    }
     for (Peer peer : extra) {
       StoreInfo store = image.store(peer.getStoreId());
       if (store != null

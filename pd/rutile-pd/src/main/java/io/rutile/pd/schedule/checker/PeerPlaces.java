@@ -53,12 +53,11 @@ record PeerPlaces(
 
   /** Leaves out stores with corrupt files, which accept no snapshot in those files' ranges. */
   PeerPlaces intactOnly() {
-    return new PeerPlaces(
-        planning,
-        region,
-        labels,
-        isolationLevel,
-        admits.and(store -> store.damagedRegions().isEmpty()));
+    return only(store -> store.damagedRegions().isEmpty());
+  }
+
+  PeerPlaces only(Predicate<StoreInfo> stores) {
+    return new PeerPlaces(planning, region, labels, isolationLevel, admits.and(stores));
   }
 
   /** Whether the store's labels allow a peer there, given those on the other stores. */
