@@ -86,7 +86,13 @@ public record StoreAssembly(
     PeerBurial.finishInterrupted(options.engine(), storeId);
     new SnapshotRecovery(options).run();
     StoreAgents agents =
-        new StoreAgents(context, starts, options.transport(), options.metrics(), options.fatal());
+        new StoreAgents(
+            context,
+            starts,
+            options.transport(),
+            options.metrics(),
+            options.fatal(),
+            options.rebuildObstacle());
     for (RegionLocalState state : starts.stored()) {
       agents.load(state);
     }

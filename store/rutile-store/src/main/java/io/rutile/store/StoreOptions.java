@@ -15,6 +15,8 @@ import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.transport.RaftTransport;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Everything a store is given. The engine, the log and the gateway belong to the caller, who closes
@@ -26,7 +28,8 @@ import java.util.List;
  *     earlier ones of the store, so it must differ after every restart
  * @param disk how full the disk is
  * @param fatal ends the process when an owner thread dies; where it does not, the store closes
- * @param imports files of clients that regions take in
+ * @param imports files of clients that regions ingest
+ * @param rebuildObstacle why the caller would refuse to rebuild the store; may block on disk
  */
 public record StoreOptions(
     RaftstoreConfig config,
@@ -44,4 +47,5 @@ public record StoreOptions(
     List<RegionObserver> observers,
     MetricRegistry metrics,
     Fatal fatal,
-    ImportedFiles imports) {}
+    ImportedFiles imports,
+    Supplier<Optional<String>> rebuildObstacle) {}

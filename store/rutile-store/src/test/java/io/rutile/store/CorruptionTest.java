@@ -172,6 +172,24 @@ class CorruptionTest {
   }
 
   @Test
+  void corruptMetadataCostsNoReplicaWhileTheRebuildWouldBeRefused() {
+    config = config.with("raftstore.rebuild-corrupt-store", false);
+    start(3, true);
+    KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
+    cluster.data(BAD).corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
+    Quarantine quarantine = cluster.store(BAD).quarantine();
+    cluster.store(BAD).scrubber().request();
+    cluster.runNanos(5 * SECOND);
+
+    assertThat(quarantine.causes()).singleElement().asString().contains("rebuild-corrupt-store");
+    assertThat(reported()).isEmpty();
+
+    cluster.store(BAD).configure(config.with("raftstore.rebuild-corrupt-store", true));
+    assertThat(cluster.runUntil(() -> reported().size() == KEYS.size(), 30 * SECOND)).isTrue();
+    assertThat(quarantine.causes()).hasSize(1);
+  }
+
+  @Test
   void aSnapshotThatCannotBeBuiltDoesNotStopTheStore() {
     start(2, false);
     corruptFile("za");

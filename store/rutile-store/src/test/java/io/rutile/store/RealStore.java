@@ -23,6 +23,7 @@ import io.rutile.store.testing.SimDisk;
 import io.rutile.store.testing.SimPd;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -62,7 +63,8 @@ final class RealStore {
             List.of(),
             new MetricRegistry(),
             fatal,
-            ImportedFiles.NONE));
+            ImportedFiles.NONE,
+            Optional::empty));
   }
 
   /** Waits for something that the store's threads bring about. */

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.spi.FileSystemProvider;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -32,9 +33,16 @@ final class CorruptFiles {
     return config.raftLogDir().resolve(DIRECTORY);
   }
 
-  /** Whether the files of an earlier rebuild are still there. */
-  static boolean exist(TikvConfig config) {
-    return EngineDirectory.exists(ofEngine(config));
+  /** Why a rebuild is refused, if the files of an earlier one are still there. */
+  static Optional<String> rebuildObstacle(TikvConfig config) {
+    if (!EngineDirectory.exists(ofEngine(config))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "it was rebuilt before. Check the disk, then delete "
+            + ofEngine(config)
+            + " and "
+            + ofRaftLog(config));
   }
 
   /** Fails on a dangling link or a wrong permission, which can look like corruption. */

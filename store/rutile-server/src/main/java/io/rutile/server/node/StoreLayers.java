@@ -82,7 +82,8 @@ record StoreLayers(
             observers,
             context.metrics(),
             member.fatal(),
-            data.imports());
+            data.imports(),
+            () -> CorruptFiles.rebuildObstacle(config));
     Store store = context.opened(Store.open(options));
     context.live().onChange(changed -> store.configure(changed.raftstore()));
     return store;

@@ -121,12 +121,9 @@ public final class StoreRebuild {
 
   private void checkFiles() throws IOException {
     CorruptFiles.requireAccess(config);
-    if (CorruptFiles.exist(config)) {
-      throw refusal(
-          "it was rebuilt before. Check the disk, then delete "
-              + CorruptFiles.ofEngine(config)
-              + " and "
-              + CorruptFiles.ofRaftLog(config));
+    Optional<String> obstacle = CorruptFiles.rebuildObstacle(config);
+    if (obstacle.isPresent()) {
+      throw refusal(obstacle.get());
     }
     try {
       FileEncryption.prepare(config, clock);

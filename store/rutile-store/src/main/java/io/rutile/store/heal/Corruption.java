@@ -5,6 +5,9 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CorruptFile;
 import io.rutile.store.region.DataKeys;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Confirmed corruption on this store. It is tied to a key range, not to a region, so it follows
@@ -20,11 +23,16 @@ sealed interface Corruption {
   /** The label of the metrics. */
   String type();
 
-  static Corruption of(CorruptFile file) {
+  /** If not, the corruption is only reported to the operator, and the replicas stay. */
+  default boolean isRepairable() {
+    return true;
+  }
+
+  static Corruption of(CorruptFile file, Supplier<Optional<String>> rebuildObstacle) {
     byte[] start = file.range().start();
     byte[] end = file.range().end();
     if (file.cf() == Cf.RAFT || start.length == 0 || start[0] < DataKeys.PREFIX) {
-      return new OfMetadata(file);
+      return new OfMetadata(file, rebuildObstacle.get().orElse(null));
     }
     // A file's range includes the end of a range deletion, which may be the end of all data.
     byte[] from = start[0] == DataKeys.PREFIX ? DataKeys.origin(start) : Bytes.EMPTY;
@@ -61,8 +69,17 @@ sealed interface Corruption {
     }
   }
 
-  /** An SST file of the store's own records. All replicas leave, and the store is rebuilt. */
-  record OfMetadata(CorruptFile file) implements Corruption {
+  /**
+   * An SST file of the store's own records. All replicas leave, and the store is rebuilt.
+   *
+   * @param obstacle why the rebuild would be refused; null if it would not
+   */
+  record OfMetadata(CorruptFile file, @Nullable String obstacle) implements Corruption {
+    @Override
+    public boolean isRepairable() {
+      return obstacle == null;
+    }
+
     @Override
     public KeyRange range() {
       return new KeyRange(Bytes.EMPTY, Bytes.EMPTY);
@@ -70,7 +87,9 @@ sealed interface Corruption {
 
     @Override
     public String cause() {
-      return file.reason() + " (the store's own metadata)";
+      return file.reason()
+          + " (the store's own metadata"
+          + (obstacle == null ? ")" : "; the store is not rebuilt because " + obstacle + ")");
     }
 
     @Override

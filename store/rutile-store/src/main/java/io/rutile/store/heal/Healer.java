@@ -28,6 +28,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -45,7 +46,8 @@ import org.slf4j.LoggerFactory;
  *   <li>It asks the replicas in that range to transfer their leadership, again and again.
  *   <li>PD hears of them in the store heartbeat, and moves or removes them where that is safe.
  *   <li>Once no replica is left in the range, the corrupt file is dropped and the range released.
- *       If the file holds the store's own records, the whole store is rebuilt instead.
+ *       If the file holds the store's own records, the whole store is rebuilt instead. While the
+ *       rebuild would be refused, nothing is quarantined.
  *   <li>If there was no spare store, PD adds new peers here, with new IDs.
  * </ol>
  *
@@ -68,6 +70,7 @@ public final class Healer implements Agent {
    * @param evacuate has the leader of a region offer it to the other voters
    * @param background runs a compaction
    * @param compare has the replicas of a region compared, if this store leads it
+   * @param rebuildObstacle why a rebuild of the store would be refused
    * @param stateDir where the list of corrupt data is kept
    */
   public record Parts(
@@ -79,6 +82,7 @@ public final class Healer implements Agent {
       Consumer<Runnable> background,
       LongConsumer compare,
       Supplier<Duration> recheckDelay,
+      Supplier<Optional<String>> rebuildObstacle,
       Path stateDir) {}
 
   private record Recheck(long regionId, long disputedNanos) {}
@@ -170,6 +174,7 @@ public final class Healer implements Agent {
       if (due || known.size() > before) {
         evacuate();
         List.copyOf(known).forEach(this::removeIfUnused);
+        reopenToDropFiles();
         rereadOne(now);
       }
     } catch (EngineException e) {
@@ -208,13 +213,19 @@ public final class Healer implements Agent {
 
   /** A corrupt file may also vanish by itself, when its range is destroyed or was compacted. */
   private void inspectFiles() {
-    List<Corruption> files = engine.integrity().inspect().stream().map(Corruption::of).toList();
-    for (Corruption old : List.copyOf(known)) {
-      if (fileOf(old) != null && !files.contains(old)) {
+    List<CorruptFile> corrupt = engine.integrity().inspect();
+    List<Corruption> files =
+        corrupt.stream().map(file -> Corruption.of(file, parts.rebuildObstacle())).toList();
+    List<Corruption> outdated =
+        known.stream().filter(old -> fileOf(old) != null && !files.contains(old)).toList();
+    files.forEach(this::add);
+    for (Corruption old : outdated) {
+      if (corrupt.contains(fileOf(old))) {
+        forget(old); // only the obstacle to a rebuild has changed
+      } else {
         release(old);
       }
     }
-    files.forEach(this::add);
     if (engine.integrity().takeBlobSuspicion() && known.isEmpty() && !quarantine.hasSuspects()) {
       parts.directory().images().forEach(image -> quarantine.suspect(image.id(), ""));
     }
@@ -318,7 +329,8 @@ public final class Healer implements Agent {
       }
       case Corruption.OfMetadata _ -> {
         // The stored states may be unreadable; the rebuild asks PD before it sets anything aside.
-        if (parts.directory().images().stream().noneMatch(RegionImage::initialized)) {
+        if (corruption.isRepairable()
+            && parts.directory().images().stream().noneMatch(RegionImage::initialized)) {
           quarantine.needReopen();
         }
       }
@@ -360,6 +372,12 @@ public final class Healer implements Agent {
           .addKeyValue("file", file.name())
           .log("no replica needs the corrupt file any more; a restart of the store drops it");
       awaitingClose.add(file.name());
+    }
+  }
+
+  /** A store with corrupt metadata that cannot be rebuilt might not start again. */
+  private void reopenToDropFiles() {
+    if (!awaitingClose.isEmpty() && known.stream().allMatch(Corruption::isRepairable)) {
       quarantine.needReopen();
     }
   }
@@ -386,7 +404,10 @@ public final class Healer implements Agent {
     LOG.atError()
         .addKeyValue("cause", corruption.cause())
         .addKeyValue("corrupt_replicas", quarantine.regionIds().size())
-        .log("corruption confirmed; asking PD to replace the affected replicas");
+        .log(
+            corruption.isRepairable()
+                ? "corruption confirmed; asking PD to replace the affected replicas"
+                : "corruption confirmed; keeping the replicas until the store can be rebuilt");
   }
 
   private void forget(Corruption corruption) {

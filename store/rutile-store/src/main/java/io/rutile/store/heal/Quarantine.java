@@ -184,6 +184,6 @@ public final class Quarantine {
   }
 
   private static List<KeyRange> ranges(List<Corruption> corruptions) {
-    return corruptions.stream().map(Corruption::range).toList();
+    return corruptions.stream().filter(Corruption::isRepairable).map(Corruption::range).toList();
   }
 }

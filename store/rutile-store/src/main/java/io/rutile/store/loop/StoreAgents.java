@@ -31,6 +31,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +73,8 @@ public final class StoreAgents implements AutoCloseable {
       PeerStarts starts,
       RaftTransport transport,
       MetricRegistry metrics,
-      Fatal fatal) {
+      Fatal fatal,
+      Supplier<Optional<String>> rebuildObstacle) {
     this.context = context;
     this.starts = starts;
     this.transport = new SiteTransport(transport, context.replication());
@@ -118,7 +120,7 @@ public final class StoreAgents implements AutoCloseable {
     standalone.add(context.liveness());
     standalone.addAll(context.workers().all());
     standalone.add(new HealthWatch(context, loopMailboxes, context.liveness()::setUnfit));
-    this.healer = healer(metrics);
+    this.healer = healer(metrics, rebuildObstacle);
     standalone.add(healer);
     this.scrubber =
         new Scrubber(
@@ -133,7 +135,7 @@ public final class StoreAgents implements AutoCloseable {
     agents.addAll(standalone);
   }
 
-  private Healer healer(MetricRegistry metrics) {
+  private Healer healer(MetricRegistry metrics, Supplier<Optional<String>> rebuildObstacle) {
     return new Healer(
         new Healer.Parts(
             context.engine(),
@@ -145,6 +147,10 @@ public final class StoreAgents implements AutoCloseable {
             regionId ->
                 toLoop(new PeerCommand.CheckConsistency(regionId, true, new CompletableFuture<>())),
             () -> context.config().scrub().recheckDelay(),
+            () ->
+                context.config().scrub().rebuildCorruptStore()
+                    ? rebuildObstacle.get()
+                    : Optional.of("raftstore.rebuild-corrupt-store is off"),
             context.snapshotRegistry().directory()),
         metrics);
   }

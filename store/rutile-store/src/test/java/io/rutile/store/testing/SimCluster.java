@@ -26,6 +26,7 @@ import io.rutile.store.snapshot.SnapshotSource;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -340,7 +341,8 @@ public final class SimCluster implements AutoCloseable {
             (reason, cause) -> {
               throw new IllegalStateException(reason, cause);
             },
-            upper.imports());
+            upper.imports(),
+            Optional::empty);
     StoreAssembly assembly = StoreAssembly.of(options);
     node.running = assembly;
     node.latency =

@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -97,7 +98,8 @@ final class BenchStore implements AutoCloseable {
                 List.of(),
                 new MetricRegistry(),
                 Fatal.haltProcess(),
-                ImportedFiles.NONE));
+                ImportedFiles.NONE,
+                Optional::empty));
     opened.set(store);
   }
 
