@@ -122,20 +122,19 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   @Override
   public void onNext(byte[] encoded) {
-    long bytes =
-        encoded.length < DecodedSize.ESTIMATED_FROM_BYTES
-            ? encoded.length
-            : DecodedSize.of(prototype().getDescriptorForType(), encoded, 0, encoded.length);
-    if (bytes > memory.messageLimitBytes()) {
-      refuse(Status.INVALID_ARGUMENT.withDescription(memory.tooLarge(bytes)));
+    int length = encoded.length;
+    long decoded = DecodedSize.of(prototype().getDescriptorForType(), encoded, 0, length);
+    long bytes = memory.messageBytes(length, decoded);
+    if (decoded > memory.messageLimitBytes()) {
+      refuse(Status.INVALID_ARGUMENT.withDescription(memory.tooLarge(decoded)));
     } else if (!memory.tryAcquire(bytes)) {
       refuse(Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
     } else {
-      onQueueChanged(1, bytes);
+      onQueueChanged(1, length);
       work =
           work.thenRunAsync(() -> taker.take(decode(encoded)), executor)
               .whenComplete((done, failure) -> memory.release(bytes))
-              .thenRun(() -> onQueueChanged(-1, -bytes));
+              .thenRun(() -> onQueueChanged(-1, -length));
     }
     Async.whenComplete(
         work,

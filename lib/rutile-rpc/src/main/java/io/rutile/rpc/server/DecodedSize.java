@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * encoded size alone is no bound: a key of ten bytes becomes twenty times as much in objects.
  */
 public final class DecodedSize {
-  /** Smaller messages count with their encoded size, which keeps the usual ones fast. */
-  public static final int ESTIMATED_FROM_BYTES = 1 << 20;
+  /** Smaller messages are taken to be all small fields, which keeps the usual ones fast. */
+  static final int SCANNED_FROM_BYTES = 4 << 10;
 
   /** The message, the decoded values, and the write or response that is made from them. */
   private static final int COPIES = 3;
@@ -36,8 +36,17 @@ public final class DecodedSize {
 
   private DecodedSize() {}
 
-  /** The estimate for a message of that type. A malformed one counts up to its first fault. */
+  /** The estimate for a message of that type. */
   public static long of(Descriptor type, byte[] encoded, int from, int length) {
+    return length < SCANNED_FROM_BYTES ? ofSmall(length) : scan(type, encoded, from, length);
+  }
+
+  static long ofSmall(int length) {
+    return FIELD_BYTES + (long) SMALL_FIELD_EXPANSION * length;
+  }
+
+  /** The estimate from a message's fields. A malformed one counts up to its first fault. */
+  public static long scan(Descriptor type, byte[] encoded, int from, int length) {
     DecodedSize size = new DecodedSize();
     size.add(type, encoded, from, length, 0);
     return FIELD_BYTES + (long) COPIES * length + size.bytes;

@@ -13,8 +13,8 @@ import java.io.InputStream;
 import java.util.Objects;
 
 /**
- * Reserves the {@link DecodedSize} of a large request before decoding it. If that fails the request
- * is left empty, and {@link MemoryQuotaInterceptor} ends the call.
+ * Reserves the {@link DecodedSize} of a request before decoding it. If that fails the request is
+ * left empty, and {@link MemoryQuotaInterceptor} ends the call.
  */
 record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain) implements PrototypeMarshaller<Q> {
   /** The service, with this marshaller for each method that takes one protobuf request. */
@@ -44,8 +44,10 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain) implements Prototype
   public Q parse(InputStream stream) {
     try {
       boolean knownLength = stream instanceof KnownLength;
-      if (knownLength && stream.available() < DecodedSize.ESTIMATED_FROM_BYTES) {
-        return plain.parse(stream);
+      if (knownLength && stream.available() < DecodedSize.SCANNED_FROM_BYTES) {
+        return MemoryQuotaTracer.reserveForCurrentCall(DecodedSize.ofSmall(stream.available()))
+            ? plain.parse(stream)
+            : getMessagePrototype();
       }
       if (MemoryQuotaTracer.currentRefusal() != null) {
         return getMessagePrototype();
@@ -65,11 +67,9 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain) implements Prototype
 
   private Q parse(byte[] encoded) throws InvalidProtocolBufferException {
     Message prototype = (Message) getMessagePrototype();
-    if (encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES) {
-      long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
-      if (!MemoryQuotaTracer.reserveForCurrentCall(size)) {
-        return getMessagePrototype();
-      }
+    long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
+    if (!MemoryQuotaTracer.reserveForCurrentCall(size)) {
+      return getMessagePrototype();
     }
     return getMessageClass().cast(prototype.getParserForType().parseFrom(encoded));
   }

@@ -15,9 +15,13 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.config.ConfigRecords;
+import io.rutile.proto.coprocessor.Request;
+import io.rutile.proto.coprocessor.Response;
 import io.rutile.proto.pdpb.GetMembersRequest;
 import io.rutile.proto.pdpb.GetMembersResponse;
 import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.http.HttpResponse;
@@ -195,6 +199,36 @@ class OnePortServerTest {
       third.onNext(new byte[1]);
       third.onCompleted();
       again.get(10, TimeUnit.SECONDS);
+    }
+  }
+
+  @Test
+  void chargesTheDecodedPlanOfAQueryOfAnySize() throws Exception {
+    LinkedBlockingQueue<StreamObserver<Response>> held = new LinkedBlockingQueue<>();
+    TikvGrpc.TikvImplBase store =
+        new TikvGrpc.TikvImplBase() {
+          @Override
+          public void coprocessor(Request request, StreamObserver<Response> response) {
+            held.add(response);
+          }
+        };
+    try (OnePortServer server = start(OnePortServer.builder().service(store))) {
+      for (int values : new int[] {100, 1_000, 15_000}) {
+        DAGRequest.Builder plan = DAGRequest.newBuilder();
+        var in = plan.addExecutorsBuilder().getSelectionBuilder().addConditionsBuilder();
+        for (int i = 0; i < values; i++) {
+          in.addChildrenBuilder().setVal(ByteString.copyFrom(new byte[8]));
+        }
+        Request request = Request.newBuilder().setData(plan.build().toByteString()).build();
+        var answer = TikvGrpc.newFutureStub(channel(server)).coprocessor(request);
+        StreamObserver<Response> response = held.take();
+        assertThat(server.memoryQuota().usedBytes())
+            .isGreaterThan(10L * request.getSerializedSize());
+        response.onNext(Response.getDefaultInstance());
+        response.onCompleted();
+        answer.get();
+        await(() -> server.memoryQuota().usedBytes() == 0);
+      }
     }
   }
 

@@ -1,6 +1,7 @@
 package io.rutile.server.service;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
@@ -61,10 +62,14 @@ final class BatchFrame {
       varint(BatchCommandsRequest.CLIENT_SEND_TIME_NS_FIELD_NUMBER);
   private static final int ITEMS_EXPECTED = 4;
 
+  private static final Descriptor ITEM = Request.getDescriptor();
   private static final byte[] NO_BYTES = {};
 
   /** Clients send about a hundred; each item needs an answer, even if it is refused. */
   private static final int ITEMS_MAX = 1 << 17;
+
+  /** In such a frame, a rough estimate of its small items would add up to needless refusals. */
+  private static final int SCANNED_FROM_BYTES = 256 << 10;
 
   /**
    * An item that was not decoded, because the frame would have taken too much memory.
@@ -98,7 +103,7 @@ final class BatchFrame {
   /**
    * Decodes a message, which belongs to the frame from now on.
    *
-   * @param limitBytes the memory that the items of a large frame may take; others are skipped
+   * @param limitBytes the memory that the items may take; others are skipped
    * @throws InvalidProtocolBufferException when it is not a BatchCommandsRequest
    */
   static BatchFrame decode(byte[] encoded, long limitBytes, @Nullable ContextCache contexts) throws IOException {
@@ -112,7 +117,7 @@ final class BatchFrame {
     return encoded;
   }
 
-  /** The {@link DecodedSize} of the items of a large frame; 0 for a small one. */
+  /** The {@link DecodedSize} of the items that were not skipped. */
   long decodedBytes() {
     return decodedBytes;
   }
@@ -183,7 +188,7 @@ final class BatchFrame {
     int from = in.getTotalBytesRead();
     int tag = length > 0 ? in.readTag() : 0;
     checkCount(points.size());
-    if (encoded.length >= DecodedSize.ESTIMATED_FROM_BYTES && !reserve(tag, from, length)) {
+    if (!reserve(tag, from, length)) {
       points.add(null);
       in.skipRawBytes(in.getBytesUntilLimit());
       in.popLimit(outer);
@@ -246,7 +251,10 @@ final class BatchFrame {
 
   /** Counts the next item against the limit, or notes it as skipped. */
   private boolean reserve(int tag, int from, int length) {
-    long bytes = DecodedSize.of(Request.getDescriptor(), encoded, from, length);
+    long bytes =
+        encoded.length < SCANNED_FROM_BYTES
+            ? DecodedSize.of(ITEM, encoded, from, length)
+            : DecodedSize.scan(ITEM, encoded, from, length);
     if (decodedBytes + bytes <= limitBytes) {
       decodedBytes += bytes;
       return true;

@@ -265,6 +265,18 @@ class BatchFrameTest {
   }
 
   @Test
+  void countsTheDecodedItemsOfAFrameOfAnySize() throws IOException {
+    for (int keys : new int[] {10, 1_000, 50_000}) {
+      BatchCommandsRequest.Builder request = BatchCommandsRequest.newBuilder().addRequestIds(1);
+      var commit = request.addRequestsBuilder().getCommitBuilder();
+      for (int i = 0; i < keys; i++) {
+        commit.addKeys(ByteString.copyFrom(new byte[10]));
+      }
+      assertThat(decode(request.build().toByteArray()).decodedBytes()).isGreaterThan(160L * keys);
+    }
+  }
+
+  @Test
   void skipsTheItemsThatWouldPassItsMemoryLimit() throws IOException {
     BatchCommandsRequest.Builder request = BatchCommandsRequest.newBuilder();
     for (int valueBytes : new int[] {1 << 20, 2 << 20, 1 << 20, 10}) {
