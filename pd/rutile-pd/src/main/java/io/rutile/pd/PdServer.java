@@ -177,6 +177,8 @@ public final class PdServer implements AutoCloseable {
                   .address(peerListen.host(), Math.max(0, peerListen.port()))
                   .tls(tls)
                   .access(access.peerPort())
+                  .peerStream(PdPeerGrpc.getSendMethod())
+                  .peerStream(PdPeerGrpc.getInstallFileMethod())
                   .onEventLoop(PdPeerGrpc.getSendMethod())
                   .start());
       this.peerUrl = advertised(config.advertisePeerUrl(), peerListen, peerServer.port());

@@ -25,6 +25,7 @@ import io.rutile.rpc.netty.ServerStartException;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -59,6 +60,7 @@ public final class OnePortServer implements AutoCloseable {
   private final Server server;
   private final HealthStatusManager health;
   private final MemoryQuota quota;
+  private final ReceiveQuota receiving;
   private final LateServices lateServices;
   private final ExecutorService virtualThreads;
 
@@ -66,11 +68,13 @@ public final class OnePortServer implements AutoCloseable {
       Server server,
       HealthStatusManager health,
       MemoryQuota quota,
+      ReceiveQuota receiving,
       LateServices lateServices,
       ExecutorService virtualThreads) {
     this.server = server;
     this.health = health;
     this.quota = quota;
+    this.receiving = receiving;
     this.lateServices = lateServices;
     this.virtualThreads = virtualThreads;
   }
@@ -86,6 +90,11 @@ public final class OnePortServer implements AutoCloseable {
 
   public MemoryQuota memoryQuota() {
     return quota;
+  }
+
+  /** What is reserved for partly received messages. */
+  long receivingBytes() {
+    return receiving.usedBytes();
   }
 
   /**
@@ -158,6 +167,7 @@ public final class OnePortServer implements AutoCloseable {
     private Executor executor = virtualThreads;
     private final Set<String> onEventLoop = new HashSet<>();
     private final Set<String> direct = new HashSet<>();
+    private final Set<String> peerPaths = new HashSet<>();
     private int maxRequestBytes = Integer.MAX_VALUE;
     private int maxConnections = ConnectionLimit.shareOfOpenFiles(8);
     private boolean serving = true;
@@ -260,10 +270,21 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Exempts a method from the {@link ReceiveQuota}: one that only the cluster's servers call, on
+     * a few streams each, and that has to work under any client load.
+     */
+    public Builder peerStream(MethodDescriptor<?, ?> method) {
+      peerPaths.add("/" + method.getFullMethodName());
+      return this;
+    }
+
     /** The first one is next to gRPC. */
-    private List<ChannelHandler> beforeGrpc(GrpcHttp2ConnectionHandler grpc, MemoryQuota limit) {
-      ChannelHandler stalls =
-          new StalledStreams(grpc, limit, config.keepAlive().plus(config.keepAliveTimeout()));
+    private List<ChannelHandler> beforeGrpc(
+        GrpcHttp2ConnectionHandler grpc, MemoryQuota limit, ReceiveQuota receiving) {
+      Duration stallTimeout = config.keepAlive().plus(config.keepAliveTimeout());
+      PartialMessages.install(grpc, receiving, stallTimeout);
+      ChannelHandler stalls = new StalledStreams(grpc, limit, stallTimeout);
       return direct.isEmpty()
           ? List.of(stalls)
           : List.of(stalls, new DirectStreams(grpc.connection(), config.streamWindowBytes()));
@@ -290,6 +311,7 @@ public final class OnePortServer implements AutoCloseable {
       MalformedRequests.install();
       DepartedClients.install();
       MemoryQuota limit = quota == null ? new MemoryQuota(config.memoryQuotaBytes()) : quota;
+      ReceiveQuota receiving = new ReceiveQuota(limit, messageBytesMax(limit), peerPaths);
       HealthStatusManager health = new HealthStatusManager();
       LateServices late = new LateServices(serving);
       NettyServerBuilder builder =
@@ -300,7 +322,7 @@ public final class OnePortServer implements AutoCloseable {
                           router, virtualThreads, HttpServer.MAX_BODY_BYTES, tls, access),
                       tls,
                       new ConnectionLimit(maxConnections),
-                      grpc -> beforeGrpc(grpc, limit)))
+                      grpc -> beforeGrpc(grpc, limit, receiving)))
               .executor(executor)
               .fallbackHandlerRegistry(late)
               .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));
@@ -334,7 +356,7 @@ public final class OnePortServer implements AutoCloseable {
       services.forEach(service -> builder.addService(ReservingMarshaller.install(service)));
       builder.addService(health.getHealthService());
       builder.addService(ProtoReflectionServiceV1.newInstance());
-      return listen(builder.build(), health, limit, late);
+      return listen(builder.build(), health, limit, receiving, late);
     }
 
     private void checkCallers(NettyServerBuilder builder, TlsIdentity identity) {
@@ -347,7 +369,11 @@ public final class OnePortServer implements AutoCloseable {
     }
 
     private OnePortServer listen(
-        Server server, HealthStatusManager health, MemoryQuota limit, LateServices late) {
+        Server server,
+        HealthStatusManager health,
+        MemoryQuota limit,
+        ReceiveQuota receiving,
+        LateServices late) {
       try {
         server.start();
       } catch (IOException e) {
@@ -355,13 +381,13 @@ public final class OnePortServer implements AutoCloseable {
         throw ServerStartException.cannotListen(host, port, e);
       }
       health.setStatus("", serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
-      return new OnePortServer(server, health, limit, late, virtualThreads);
+      return new OnePortServer(server, health, limit, receiving, late, virtualThreads);
     }
 
     /** A message is on the heap before it can be refused, so it gets less than a large quota. */
-    private static int messageBytesMax(MemoryQuota limit) {
+    private int messageBytesMax(MemoryQuota limit) {
       long most = Math.min(limit.messageLimitBytes(), limit.limitBytes());
-      return Math.clamp(most, 1, Integer.MAX_VALUE);
+      return Math.clamp(most, 1, maxRequestBytes);
     }
 
     private void limits(NettyServerBuilder builder, MemoryQuota limit) {
@@ -376,7 +402,7 @@ public final class OnePortServer implements AutoCloseable {
           .maxConcurrentCallsPerConnection(config.concurrentStreams())
           .flowControlWindow(config.streamWindowBytes())
           .maxInboundMetadataSize(MAX_METADATA_BYTES)
-          .maxInboundMessageSize(Math.min(messageBytesMax(limit), maxRequestBytes))
+          .maxInboundMessageSize(messageBytesMax(limit))
           .withOption(ChannelOption.SO_REUSEADDR, true)
           .withChildOption(ChannelOption.TCP_NODELAY, true);
     }

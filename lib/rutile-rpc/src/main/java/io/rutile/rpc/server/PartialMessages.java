@@ -1,0 +1,233 @@
+package io.rutile.rpc.server;
+
+import static io.rutile.rpc.channel.DirectFrames.PREFIX_BYTES;
+
+import io.grpc.Status;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds a connection's partly received messages to the {@link ReceiveQuota}. gRPC buffers a message
+ * until it is complete and keeps reopening the stream's window, so flow control does not bound it.
+ *
+ * <p>A message that does not end in the DATA frame of its length prefix reserves its whole length
+ * there, or its call ends with {@code RESOURCE_EXHAUSTED}. An admitted message thus never competes
+ * for buffers again. It loses them only if its client stops sending it.
+ *
+ * <p>Owned by the connection's event loop.
+ */
+final class PartialMessages extends Http2FrameListenerDecorator {
+  private static final String NO_ROOM =
+      "memory quota exceeded: too many large requests are being received"
+          + " (server.grpc-memory-pool-quota); retry later";
+  private static final String STALLED = "the client stopped sending in the middle of a message";
+
+  private static final class Call {
+    final @Nullable CharSequence path;
+    int prefixBytes;
+
+    /** The last four bytes of the prefix, unsigned. */
+    int length;
+
+    long missingBytes;
+    long reservedBytes;
+    boolean hasDelivered;
+    boolean progressed;
+
+    Call(@Nullable CharSequence path) {
+      this.path = path;
+    }
+  }
+
+  private final GrpcHttp2ConnectionHandler grpc;
+  private final Http2Connection connection;
+  private final Http2Connection.PropertyKey callKey;
+  private final ReceiveQuota quota;
+  private final long stallNanos;
+  private long reservedBytes;
+  private boolean checkScheduled;
+
+  private PartialMessages(GrpcHttp2ConnectionHandler grpc, ReceiveQuota quota, Duration stall) {
+    super(grpc.decoder().frameListener());
+    this.grpc = grpc;
+    this.connection = grpc.connection();
+    this.callKey = connection.newKey();
+    this.quota = quota;
+    this.stallNanos = stall.toNanos();
+  }
+
+  static void install(GrpcHttp2ConnectionHandler grpc, ReceiveQuota quota, Duration stall) {
+    PartialMessages messages = new PartialMessages(grpc, quota, stall);
+    grpc.decoder().frameListener(messages);
+    grpc.connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                Call call = stream.removeProperty(messages.callKey);
+                if (call != null) {
+                  messages.release(call);
+                }
+              }
+            });
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean last)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    if (stream != null && stream.getProperty(callKey) == null) {
+      stream.setProperty(callKey, new Call(headers.path()));
+    }
+    super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, last);
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean last)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    Call call = stream == null ? null : stream.getProperty(callKey);
+    if (stream == null || call == null) {
+      return super.onDataRead(ctx, streamId, data, padding, last);
+    }
+    if (advance(call, data) && !last && !reserve(ctx, stream, call)) {
+      refuse(ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
+      return 0; // closing the stream has returned its bytes to the connection's window
+    }
+    if (call.reservedBytes == 0) {
+      return super.onDataRead(ctx, streamId, data, padding, last);
+    }
+    // gRPC keeps the frame, which would pin a read buffer many times its size.
+    ByteBuf copy = data.copy();
+    try {
+      return super.onDataRead(ctx, streamId, copy, padding, last);
+    } finally {
+      copy.release();
+    }
+  }
+
+  /** Follows the message boundaries; returns whether a message starts but does not end here. */
+  private boolean advance(Call call, ByteBuf data) {
+    call.progressed |= data.isReadable();
+    boolean started = false;
+    int at = data.readerIndex();
+    while (at < data.writerIndex()) {
+      if (call.prefixBytes < PREFIX_BYTES) {
+        call.length = call.length << 8 | data.getUnsignedByte(at++);
+        if (++call.prefixBytes < PREFIX_BYTES) {
+          continue;
+        }
+        call.missingBytes = Integer.toUnsignedLong(call.length);
+        started = true;
+      }
+      int taken = (int) Math.min(call.missingBytes, data.writerIndex() - at);
+      at += taken;
+      call.missingBytes -= taken;
+      if (call.missingBytes == 0) {
+        call.prefixBytes = 0;
+        call.hasDelivered = true;
+        started = false;
+        release(call);
+      }
+    }
+    return started;
+  }
+
+  private boolean reserve(ChannelHandlerContext ctx, Http2Stream stream, Call call) {
+    long bytes = Integer.toUnsignedLong(call.length);
+    if (!quota.appliesTo(call.path, bytes)) {
+      return true;
+    }
+    // Messages of a direct stream may have bypassed this listener, but they were answered.
+    if (!quota.tryAcquire(bytes, reservedBytes, call.hasDelivered || stream.isHeadersSent())) {
+      return false;
+    }
+    call.reservedBytes = bytes;
+    reservedBytes += bytes;
+    scheduleCheck(ctx);
+    return true;
+  }
+
+  private void release(Call call) {
+    if (call.reservedBytes > 0) {
+      quota.release(call.reservedBytes);
+      reservedBytes -= call.reservedBytes;
+      call.reservedBytes = 0;
+    }
+  }
+
+  private void scheduleCheck(ChannelHandlerContext ctx) {
+    if (!checkScheduled && reservedBytes > 0) {
+      checkScheduled = true;
+      var _ = ctx.executor().schedule(() -> endStalled(ctx), stallNanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void endStalled(ChannelHandlerContext ctx) {
+    checkScheduled = false;
+    List<Http2Stream> stalled = new ArrayList<>();
+    try {
+      connection.forEachActiveStream(stream -> {
+        Call call = stream.getProperty(callKey);
+        if (call != null && call.reservedBytes > 0) {
+          boolean pausedByServer = connection.local().flowController().unconsumedBytes(stream) > 0;
+          if (!call.progressed && !pausedByServer) {
+            stalled.add(stream);
+          }
+          call.progressed = pausedByServer;
+        }
+        return true;
+      });
+      for (Http2Stream stream : stalled) {
+        refuse(ctx, stream, Status.Code.UNAVAILABLE, STALLED);
+      }
+    } catch (Http2Exception | RuntimeException e) {
+      grpc.onError(ctx, false, e);
+    }
+    scheduleCheck(ctx);
+  }
+
+  /** Ends a call below gRPC, which has no way to refuse a message before it is complete. */
+  private void refuse(ChannelHandlerContext ctx, Http2Stream stream, Status.Code code, String why)
+      throws Http2Exception {
+    listener.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code()); // tells the service
+    // Trailers cannot overtake queued responses. Clients read this reset as RESOURCE_EXHAUSTED.
+    Http2Error reset = Http2Error.ENHANCE_YOUR_CALM;
+    if (!connection.remote().flowController().hasFlowControlled(stream)
+        && stream.state().localSideOpen()) {
+      Http2Headers trailers = new DefaultHttp2Headers();
+      if (!stream.isHeadersSent()) {
+        trailers.status("200").set("content-type", "application/grpc");
+      }
+      trailers.setInt("grpc-status", code.value()).set("grpc-message", why);
+      var _ = grpc.encoder().writeHeaders(ctx, stream.id(), trailers, 0, true, ctx.newPromise());
+      reset = Http2Error.NO_ERROR;
+    }
+    var _ = grpc.resetStream(ctx, stream.id(), reset.code(), ctx.newPromise());
+    stream.close();
+    grpc.flush(ctx);
+  }
+}

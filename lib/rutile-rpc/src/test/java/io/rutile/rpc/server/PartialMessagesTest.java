@@ -1,0 +1,177 @@
+package io.rutile.rpc.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.rutile.base.config.ConfigRecords;
+import io.rutile.base.memory.MemoryQuota;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class PartialMessagesTest {
+  private static final int MB = 1 << 20;
+  private static final String OK = "0";
+  private static final String RESOURCE_EXHAUSTED = "8";
+  private static final String UNAVAILABLE = "14";
+
+  /** Leaves 48 MB for partial messages, 36 MB of them for new calls. */
+  private static OnePortServer.Builder server() {
+    return OnePortServer.builder()
+        .memoryQuota(new MemoryQuota(64 * MB))
+        .service(EchoService.echo());
+  }
+
+  @Test
+  void refusesOnlyTheCallThatPassesItsConnectionsShare() throws Exception {
+    try (OnePortServer server = server().start();
+        Client greedy = new Client(server);
+        Client other = new Client(server)) {
+      for (int i = 0; i < 4; i++) {
+        greedy.announce(4 * MB);
+      }
+      assertThat(greedy.status(greedy.announce(4 * MB))).isEqualTo(RESOURCE_EXHAUSTED);
+      assertThat(greedy.echo(10)).isEqualTo(OK);
+      assertThat(other.echo(30_000)).isEqualTo(OK);
+      assertThat(server.receivingBytes()).isEqualTo(16 * MB);
+    }
+  }
+
+  @Test
+  void keepsRoomForSmallMessagesAndRecoversWhenClientsLeave() throws Exception {
+    try (OnePortServer server = server().start();
+        Client late = new Client(server)) {
+      try (Client first = new Client(server);
+          Client second = new Client(server)) {
+        first.announce(18 * MB);
+        second.announce(18 * MB);
+        await(() -> server.receivingBytes() == 36 * MB);
+        assertThat(late.echo(30_000)).isEqualTo(RESOURCE_EXHAUSTED);
+        assertThat(late.echo(1_000)).isEqualTo(OK);
+      }
+      await(() -> server.receivingBytes() == 0);
+      assertThat(late.echo(30_000)).isEqualTo(OK);
+    }
+  }
+
+  @Test
+  void neverRefusesPeerStreams() throws Exception {
+    try (OnePortServer server = server().peerStream(EchoService.ECHO).start();
+        Client peer = new Client(server)) {
+      peer.announce(30 * MB);
+      peer.announce(30 * MB);
+      assertThat(peer.echo(30_000)).isEqualTo(OK);
+      assertThat(server.receivingBytes()).isZero();
+    }
+  }
+
+  @Test
+  void endsACallWhoseClientStopsInTheMiddleOfAMessage() throws Exception {
+    GrpcServerConfig config =
+        ConfigRecords.with(
+            GrpcServerConfig.defaults(),
+            Map.of(
+                "server.grpc-keepalive-time", Duration.ofSeconds(1),
+                "server.grpc-keepalive-timeout", Duration.ofMillis(100)));
+    try (OnePortServer server = server().config(config).start();
+        Client client = new Client(server)) {
+      assertThat(client.status(client.announce(MB))).isEqualTo(UNAVAILABLE);
+      await(() -> server.receivingBytes() == 0);
+    }
+  }
+
+  private static void await(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      assertThat(Thread.currentThread().isInterrupted()).isFalse();
+      Thread.yield();
+    }
+  }
+
+  /** Speaks HTTP/2 frame by frame, because a gRPC client never sends half a message. */
+  private static final class Client implements AutoCloseable {
+    private final Socket socket;
+    private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
+    private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
+    private int lastStream = -1;
+
+    Client(OnePortServer server) throws IOException {
+      socket = new Socket("127.0.0.1", server.port());
+      socket.setSoTimeout(30_000);
+      byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+      socket.getOutputStream().write(preface);
+      send(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
+    }
+
+    /** Starts a call and sends only its length prefix, split over two frames. */
+    int announce(int length) throws Exception {
+      lastStream += 2;
+      Http2Headers headers =
+          new DefaultHttp2Headers()
+              .method("POST")
+              .scheme("http")
+              .authority("test")
+              .path("/" + EchoService.ECHO.getFullMethodName())
+              .set("content-type", "application/grpc")
+              .set("te", "trailers");
+      ByteBuf block = Unpooled.buffer();
+      encoder.encodeHeaders(lastStream, headers, block);
+      byte[] encoded = new byte[block.readableBytes()];
+      block.readBytes(encoded);
+      send(Http2FrameTypes.HEADERS, 4, lastStream, encoded);
+      send(Http2FrameTypes.DATA, 0, lastStream, new byte[1]);
+      send(Http2FrameTypes.DATA, 0, lastStream, ByteBuffer.allocate(4).putInt(length).array());
+      return lastStream;
+    }
+
+    String echo(int length) throws Exception {
+      int stream = announce(length);
+      send(Http2FrameTypes.DATA, 0, stream, new byte[length / 2]);
+      send(Http2FrameTypes.DATA, 1, stream, new byte[length - length / 2]);
+      return status(stream);
+    }
+
+    /** The next status to arrive, which must be that of this stream. */
+    String status(int stream) throws Exception {
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      while (true) {
+        int lengthAndType = in.readInt();
+        in.readByte();
+        int id = in.readInt();
+        byte[] payload = in.readNBytes(lengthAndType >>> 8);
+        if ((byte) lengthAndType == Http2FrameTypes.HEADERS) {
+          CharSequence status =
+              decoder.decodeHeaders(id, Unpooled.wrappedBuffer(payload)).get("grpc-status");
+          if (status != null) {
+            assertThat(id).isEqualTo(stream);
+            return status.toString();
+          }
+        }
+      }
+    }
+
+    private void send(byte type, int flags, int stream, byte[] payload) throws IOException {
+      ByteBuffer frame = ByteBuffer.allocate(9 + payload.length);
+      frame.putInt(payload.length << 8 | type).put((byte) flags).putInt(stream).put(payload);
+      socket.getOutputStream().write(frame.array());
+    }
+
+    @Override
+    public void close() throws IOException {
+      socket.close();
+    }
+  }
+}
