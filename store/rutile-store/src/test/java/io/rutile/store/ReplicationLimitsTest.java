@@ -19,6 +19,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -123,6 +125,54 @@ class ReplicationLimitsTest {
             .isTrue();
       }
     }
+  }
+
+  @Test
+  void pagesFetchedForAFollowerDoNotPileUpBeforeASlowLoop() {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults()
+            .with("raftstore.entry-cache-bytes", 4096)
+            .with("raftstore.append-backlog-bytes", 4096)
+            .with("raftstore.store-io-pool-size", 0);
+    try (SimCluster cluster = new SimCluster(88, 3, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      List<String> keys = List.of("bcdefghijklmnopqrstuvwxyz".split(""));
+      for (String key : keys.reversed()) {
+        MergeTest.split(cluster, "a", key);
+        client.put("a", key);
+      }
+      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      int behind = (leader + 1) % cluster.size();
+      List<Long> regions =
+          keys.stream().map(k -> ReplicationTest.where(cluster, k).getRegion().getId()).toList();
+      BooleanSupplier caughtUp =
+          () -> regions.stream().allMatch(id -> hasApplied(cluster, behind, leader, id));
+      assertThat(cluster.runUntil(caughtUp, 60 * SECOND)).isTrue();
+      cluster.crash(behind);
+      for (int round = 0; round < 2; round++) {
+        keys.forEach(key -> client.put(key, "x".repeat(1000)));
+      }
+
+      SimLatency slow = cluster.latency(leader);
+      slow.set(Io.LOG, SECOND / 100);
+      slow.cacheLogReads();
+      cluster.start(behind);
+      LongAccumulator peak = new LongAccumulator(Math::max, 0);
+      BooleanSupplier done =
+          () -> {
+            peak.accumulate(slow.queuedBytes());
+            return caughtUp.getAsBoolean();
+          };
+      assertThat(cluster.runUntil(done, 60 * SECOND)).isTrue();
+      assertThat(peak.get()).isBetween(1000L, 8192L);
+    }
+  }
+
+  private static boolean hasApplied(SimCluster cluster, int follower, int leader, long region) {
+    long applied = cluster.store(leader).region(region).orElseThrow().appliedIndex();
+    return cluster.store(follower).region(region).map(r -> r.appliedIndex()).orElse(0L) >= applied;
   }
 
   @Test

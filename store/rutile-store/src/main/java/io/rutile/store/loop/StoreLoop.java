@@ -47,9 +47,7 @@ public final class StoreLoop implements Agent, PeerHost {
   private final int index;
   private final StoreContext store;
   private final LoopLinks links;
-  private final Mailbox<StoreCommand> mailbox =
-      new Mailbox<>(
-          command -> command instanceof StoreCommand.Messages frame ? frame.entryBytes() : 0);
+  private final Mailbox<StoreCommand> mailbox = new Mailbox<>(StoreCommand::entryBytes);
   private final Long2ObjectHashMap<Peer> peers = new Long2ObjectHashMap<>(8, 0.65f, false);
   private final LongHashSet removing = new LongHashSet();
   private final Map<Long, StoreCommand.CatchUp> awaited = new HashMap<>();
@@ -456,6 +454,11 @@ public final class StoreLoop implements Agent, PeerHost {
   @Override
   public long unpersistedBytes() {
     return log.unpersistedBytes();
+  }
+
+  @Override
+  public long queuedBytes() {
+    return mailbox.bytes();
   }
 
   @Override

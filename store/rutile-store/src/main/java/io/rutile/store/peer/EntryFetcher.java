@@ -14,6 +14,9 @@ import java.util.Set;
  *
  * <p>A page counts only in the term it was requested in: a leader never rewrites its log, but the
  * next one may.
+ *
+ * <p>While the loop's mailbox is backlogged, the worker posts an empty page instead of reading. The
+ * peer asks again when the loop gets to it, which is after the pages queued before it.
  */
 final class EntryFetcher {
   private final Replica replica;
@@ -35,14 +38,19 @@ final class EntryFetcher {
     long regionId = replica.regionId();
     long term = replica.node().term();
     long first = Math.max(low - 1, storage.firstIndex()); // an append names the preceding term
+    // Half of the backlog at which the store drops incoming appends.
+    long queuedBytesMax = replica.store().config().loopBacklogBytes() / 4;
     replica
         .store()
         .workers()
         .fetch(() -> {
           PeerCommand.EntriesFetched result;
           try {
-            List<Entry> page = new ArrayList<>(storage.read(first, low, maxBytes));
-            page.addAll(storage.read(low, high, maxBytes));
+            List<Entry> page = new ArrayList<>();
+            if (host.queuedBytes() <= queuedBytesMax) {
+              page.addAll(storage.read(first, low, maxBytes));
+              page.addAll(storage.read(low, high, maxBytes));
+            }
             result = new PeerCommand.EntriesFetched(regionId, term, low, first, page, null);
           } catch (RutileException e) {
             result = new PeerCommand.EntriesFetched(regionId, term, low, first, List.of(), e);

@@ -131,7 +131,12 @@ public sealed interface PeerCommand extends StoreCommand {
       long firstRead,
       List<Entry> entries,
       @Nullable RutileException failure)
-      implements PeerCommand {}
+      implements PeerCommand {
+    @Override
+    public long entryBytes() {
+      return StoreCommand.bytesOf(entries);
+    }
+  }
 
   /** A snapshot was built; null when the region could not be copied. Never lost. */
   record SnapshotBuilt(long regionId, @Nullable Snapshot snapshot) implements PeerCommand {}

@@ -20,6 +20,9 @@ public interface PeerHost {
   /** Bytes of this loop's entries that wait for the log writer. */
   long unpersistedBytes();
 
+  /** Bytes of the entries in this loop's mailbox. Any thread. */
+  long queuedBytes();
+
   /**
    * Whether the region's apply worker has too many bytes queued to take more entries. Half of its
    * queue is reserved for regions that have waited, or those it has just served would keep it full.

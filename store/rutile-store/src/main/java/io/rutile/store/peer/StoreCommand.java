@@ -31,14 +31,26 @@ public sealed interface StoreCommand
         StoreCommand.LivenessChanged,
         StoreCommand.Unreachable {
 
+  /** The size of the Raft entries that the command keeps in memory while it is queued. */
+  default long entryBytes() {
+    return 0;
+  }
+
+  static long bytesOf(List<Entry> entries) {
+    long bytes = 0;
+    for (Entry entry : entries) {
+      bytes += entry.getData().size();
+    }
+    return bytes;
+  }
+
   /** What one frame brought for the regions of this loop. May be lost: Raft sends again. */
   record Messages(List<RaftMessage> messages) implements StoreCommand {
+    @Override
     public long entryBytes() {
       long bytes = 0;
       for (RaftMessage message : messages) {
-        for (var entry : message.getMessage().getEntriesList()) {
-          bytes += entry.getData().size();
-        }
+        bytes += bytesOf(message.getMessage().getEntriesList());
       }
       return bytes;
     }
@@ -78,7 +90,12 @@ public sealed interface StoreCommand
    * @param entries the end of its log, which its peer may lack
    */
   record CatchUp(long regionId, long targetId, long commit, List<Entry> entries)
-      implements StoreCommand {}
+      implements StoreCommand {
+    @Override
+    public long entryBytes() {
+      return bytesOf(entries);
+    }
+  }
 
   /**
    * A region under a snapshot of {@code regionId} has given way, or stays. Never lost.

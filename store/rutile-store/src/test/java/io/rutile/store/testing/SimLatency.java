@@ -28,6 +28,7 @@ public final class SimLatency {
   private final boolean loopsWriteLog;
   private final Map<Io, Long> latencies = new EnumMap<>(Io.class);
   private final Map<Agent, Waiting> waiting = new LinkedHashMap<>();
+  private boolean logReadsCached;
 
   SimLatency(Clock clock, DiskActivity activity, boolean loopsWriteLog) {
     this.clock = clock;
@@ -38,6 +39,11 @@ public final class SimLatency {
   /** Also applies to operations in flight. */
   public void set(Io io, long nanos) {
     latencies.put(io, nanos);
+  }
+
+  /** From now on, the page cache serves reads of the log, however slow its disk is. */
+  public void cacheLogReads() {
+    logReadsCached = true;
   }
 
   /** Both disks hang, as in a frozen file system. */
@@ -100,7 +106,7 @@ public final class SimLatency {
       case LogWriter _ -> Io.LOG;
       case StoreLoop _ -> loopsWriteLog ? Io.LOG : null;
       case ApplyWorker _ -> Io.DATA;
-      case Worker worker when worker.name().startsWith("log-fetch") -> Io.LOG;
+      case Worker worker when worker.name().startsWith("log-fetch") && !logReadsCached -> Io.LOG;
       case Worker worker when worker.name().startsWith("background") -> Io.DATA_SYNC;
       default -> null;
     };
