@@ -46,7 +46,9 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     long missingBytes;
     long reservedBytes;
     boolean hasDelivered;
-    boolean progressed;
+
+    /** Whether the service was not reading the stream at the last check. */
+    boolean wasPaused;
 
     Call(@Nullable CharSequence path) {
       this.path = path;
@@ -60,6 +62,9 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   private final long stallNanos;
   private long reservedBytes;
   private boolean checkScheduled;
+
+  /** Not per call: a client with many messages may leave one waiting while it sends the others. */
+  private boolean progressed;
 
   private PartialMessages(GrpcHttp2ConnectionHandler grpc, ReceiveQuota quota, Duration stall) {
     super(grpc.decoder().frameListener());
@@ -120,6 +125,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (call.reservedBytes == 0) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
+    progressed |= data.isReadable();
     // gRPC keeps the frame, which would pin a read buffer many times its size.
     ByteBuf copy = data.copy();
     try {
@@ -131,7 +137,6 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
   /** Follows the message boundaries; returns whether a message starts but does not end here. */
   private boolean advance(Call call, ByteBuf data) {
-    call.progressed |= data.isReadable();
     boolean started = false;
     int at = data.readerIndex();
     while (at < data.writerIndex()) {
@@ -188,16 +193,18 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
   private void endStalled(ChannelHandlerContext ctx) {
     checkScheduled = false;
+    boolean idle = !progressed;
+    progressed = false;
     List<Http2Stream> stalled = new ArrayList<>();
     try {
       connection.forEachActiveStream(stream -> {
         Call call = stream.getProperty(callKey);
         if (call != null && call.reservedBytes > 0) {
-          boolean pausedByServer = connection.local().flowController().unconsumedBytes(stream) > 0;
-          if (!call.progressed && !pausedByServer) {
+          boolean paused = connection.local().flowController().unconsumedBytes(stream) > 0;
+          if (idle && !paused && !call.wasPaused) {
             stalled.add(stream);
           }
-          call.progressed = pausedByServer;
+          call.wasPaused = paused;
         }
         return true;
       });
