@@ -6,7 +6,6 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.proto.raftserverpb.RaftApplyState;
-import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.region.ApplyStates;
 import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
@@ -43,15 +42,9 @@ final class EngineLossCheck {
       if (firstIndex > expected && log.lastIndex(regionId) >= ApplyStates.durableIndex(applied)) {
         throw lost(start + ", but the engine expects entry " + expected);
       }
-    } else if (firstIndex > InitialStates.LOG_INDEX + 1) { // otherwise a replayed split creates it
-      RegionLocalState state = LocalRecords.regionState(engine, regionId);
-      if (state == null) {
-        throw lost(start + ", but the engine does not have the region");
-      }
-      long removedAt = state.getTabletIndex();
-      if (removedAt > 0 && firstIndex > removedAt + 1) {
-        throw lost(start + ", but the engine has only the tombstone of an earlier peer");
-      }
+    } else if (firstIndex > InitialStates.LOG_INDEX + 1 // otherwise a replayed split creates it
+        && LocalRecords.regionState(engine, regionId) == null) {
+      throw lost(start + ", but the engine does not have the region");
     }
   }
 

@@ -1,7 +1,6 @@
 package io.rutile.store;
 
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.api.RaftLogBatch;
@@ -12,12 +11,10 @@ import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.region.ApplyStates;
-import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotInstaller;
-import java.util.List;
 
 /**
  * Finishes what a crash interrupted while snapshots were put in place: data that is half there is
@@ -38,41 +35,13 @@ final class SnapshotRecovery {
 
   void run() {
     RaftLogBatch batch = log.newBatch();
-    List<RegionLocalState> states = LocalRecords.regionStates(engine);
-    for (RegionLocalState state : states) {
+    for (RegionLocalState state : LocalRecords.regionStates(engine)) {
       recover(state, batch);
     }
     if (!batch.isEmpty()) {
       log.write(batch, true);
     }
-    indexTombstones(states);
     SnapshotFiles.deleteAll(options.snapshotDir());
-  }
-
-  /**
-   * Gives an index to the tombstones of older releases and offline repairs, for {@link
-   * EngineLossCheck}. Their logs are gone by now, and a merged region never returns.
-   */
-  private void indexTombstones(List<RegionLocalState> states) {
-    try (WriteBatch write = engine.newWriteBatch()) {
-      for (RegionLocalState state : states) {
-        if (state.getState() == PeerState.Tombstone
-            && state.getTabletIndex() == 0
-            && !state.hasMergeState()) {
-          write.put(
-              Cf.RAFT,
-              LocalKeys.regionState(state.getRegion().getId()),
-              state.toBuilder().setTabletIndex(InitialStates.LOG_INDEX).build().toByteArray());
-        }
-      }
-      if (write.count() > 0) {
-        engine.write(write, true);
-      }
-    } catch (EngineException e) {
-      if (e.kind() != EngineException.Kind.NO_SPACE) { // a full disk leaves it to the next start
-        throw e;
-      }
-    }
   }
 
   private void recover(RegionLocalState state, RaftLogBatch batch) {

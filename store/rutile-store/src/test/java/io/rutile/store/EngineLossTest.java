@@ -3,7 +3,6 @@ package io.rutile.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.engine.api.Cf;
@@ -12,10 +11,6 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
-import io.rutile.proto.metapb.Peer;
-import io.rutile.proto.metapb.Region;
-import io.rutile.proto.raftserverpb.RegionLocalState;
-import io.rutile.store.region.LocalKeys;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
@@ -25,12 +20,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A corrupt WAL takes the engine back to an earlier state, while the Raft log stays as it is. */
 class EngineLossTest {
-  private static final long MINUTE = 60 * SimClient.SECOND;
   private static final byte[] FIRST = {};
   private static final byte[] LAST = {(byte) 0xFF};
 
@@ -42,12 +34,8 @@ class EngineLossTest {
 
   @BeforeEach
   void start() {
-    start(1);
-  }
-
-  private void start(int stores) {
     RaftstoreConfig config = RaftstoreConfig.defaults().with("raftstore.raft-log-gc-threshold", 5);
-    cluster = new SimCluster(FirstSeed.get(), stores, config, directory.resolve("of-" + stores));
+    cluster = new SimCluster(FirstSeed.get(), 1, config, directory);
     client = new SimClient(cluster);
     client.put("a", "old");
   }
@@ -87,46 +75,6 @@ class EngineLossTest {
   void anEngineThatLostEverythingDoesNotBecomeANewStore() {
     client.put("a", "new");
     refusedUntilRestored(List.of(), "the engine has no store ID");
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void theLogOfAPeerThatReplacedATombstoneIsKept(boolean buriedByAnOlderRelease)
-      throws InvalidProtocolBufferException {
-    cluster.close();
-    start(3);
-    ReplicationTest.replicate(cluster, "a");
-    Region region = ReplicationTest.where(cluster, "a").getRegion();
-    Peer other =
-        region.getPeersList().stream()
-            .filter(peer -> peer.getStoreId() != cluster.storeId(0))
-            .findFirst()
-            .orElseThrow();
-    ReplicationTest.transferLeader(cluster, region.getId(), other);
-    assertThat(
-            cluster.runUntil(
-                () -> ReplicationTest.where(cluster, "a").getLeader().equals(other), MINUTE))
-        .isTrue();
-    client.put("a", "led"); // a leader changes membership only after a commit in its term
-    MergeTest.remove(cluster, "a", 0);
-    assertThat(cluster.runUntil(() -> cluster.log(0).lastIndex(region.getId()) == 0, MINUTE))
-        .isTrue();
-    if (buriedByAnOlderRelease) {
-      cluster.stop(0);
-      byte[] key = LocalKeys.regionState(region.getId());
-      RegionLocalState tombstone = RegionLocalState.parseFrom(cluster.engine(0).get(Cf.RAFT, key));
-      try (WriteBatch batch = cluster.engine(0).newWriteBatch()) {
-        batch.put(Cf.RAFT, key, tombstone.toBuilder().clearTabletIndex().build().toByteArray());
-        cluster.engine(0).write(batch, true);
-      }
-      cluster.start(0);
-    }
-    List<Row> old = rows();
-
-    ReplicationTest.replicate(cluster, "a");
-    client.put("a", "new");
-    ReplicationTest.awaitEqualReplicas(cluster);
-    refusedUntilRestored(old, "only the tombstone of an earlier peer");
   }
 
   private void truncateLog() {

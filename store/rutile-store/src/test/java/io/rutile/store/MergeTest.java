@@ -451,7 +451,7 @@ class MergeTest {
     }
   }
 
-  static void remove(SimCluster cluster, String key, int store) {
+  private static void remove(SimCluster cluster, String key, int store) {
     Region region = where(cluster, key).getRegion();
     for (Peer peer : region.getPeersList()) {
       if (peer.getStoreId() == cluster.storeId(store)) {

@@ -5,7 +5,6 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.PeerState;
-import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.DataKeys;
@@ -20,9 +19,6 @@ import org.slf4j.LoggerFactory;
  * that was added anew. Durable before the peer's log goes, so that a crash in between finds either
  * the whole peer or the tombstone. It may wait for a flush, so it runs on a background worker. The
  * engine frees the space later. Stateless.
- *
- * <p>The tombstone's {@code tablet_index} is the peer's applied index, which tells its log from that
- * of a later peer.
  */
 public final class PeerBurial {
   private static final Logger LOG = LoggerFactory.getLogger(PeerBurial.class);
@@ -69,7 +65,6 @@ public final class PeerBurial {
   private static void bury(KvEngine engine, Region region) {
     byte[] start = DataKeys.of(region.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
-    RaftApplyState applied = LocalRecords.applyState(engine, region.getId());
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (Cf cf : Cf.data()) {
         batch.deleteRange(cf, start, end);
@@ -81,7 +76,6 @@ public final class PeerBurial {
           RegionLocalState.newBuilder()
               .setState(PeerState.Tombstone)
               .setRegion(region)
-              .setTabletIndex(applied == null ? 0 : applied.getAppliedIndex())
               .build()
               .toByteArray());
       engine.write(batch, true);
