@@ -307,9 +307,9 @@ final class PeerMerge {
       return;
     }
     if (replica.node().commitIndex() < request.commit()) {
-      boolean taken = replica.node().catchUp(request.entries(), request.commit());
-      replica.markDirty();
-      if (!taken) {
+      if (replica.node().catchUp(request.entries(), request.commit())) {
+        replica.markDirty();
+      } else {
         LOG.atInfo()
             .addKeyValue("region_id", replica.regionId())
             .log("merge is waiting for the source peer to catch up on its log");
