@@ -38,7 +38,12 @@ public final class MarkFile implements AutoCloseable {
    * @param count how many numbers the mark holds
    */
   public MarkFile(Path directory, int count) {
-    this.path = directory.resolve(NAME);
+    this(directory, NAME, count);
+  }
+
+  /** For a directory's second mark. */
+  public MarkFile(Path directory, String name, int count) {
+    this.path = directory.resolve(name);
     this.buffer = ByteBuffer.allocateDirect(count * Long.BYTES + Integer.BYTES);
   }
 

@@ -22,6 +22,9 @@ public final class EngineDirectory {
   /** Names the MANIFEST; RocksDB takes a directory without it for an empty one. */
   public static final String CURRENT = "CURRENT";
 
+  /** The file of the {@link WalMark}. */
+  public static final String WAL_MARK = "SYNCED-WAL";
+
   private static final Pattern DATA = Pattern.compile("\\d+\\.(sst|blob|log)");
   private static final Pattern METADATA =
       Pattern.compile("CURRENT|IDENTITY|(MANIFEST|OPTIONS)-\\d+|.+\\.dbtmp");

@@ -119,7 +119,7 @@ public final class RocksKvEngine implements KvEngine {
     this.live = new LiveOptions(database, families, options, config);
     this.writes =
         new WriteGuard(
-            path, database, calls, files instanceof EncryptedFiles, live, clock);
+            path, database, calls, options, live, clock);
     this.archive = new WalArchive(path);
     this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =

@@ -67,6 +67,7 @@ final class RocksOpener {
       } else {
         EngineDirectory.requireNoData(path);
         options.manifest().check();
+        options.wal().reset();
         writeFormat(path);
         Directories.force(Objects.requireNonNull(path.toAbsolutePath().getParent()));
       }
@@ -91,8 +92,8 @@ final class RocksOpener {
       keepWal(path, options);
       opened = openFamilies(path, options, wanted, halfRecords);
     }
-    requireNumbers(path, opened);
     options.manifest().advance();
+    check(path, opened, options);
     return opened;
   }
 
@@ -210,14 +211,20 @@ final class RocksOpener {
     }
   }
 
-  private static void requireNumbers(Path path, Opened opened) {
-    for (Cf cf : Cf.values()) {
-      int number = opened.families[cf.ordinal()].getID();
-      if (number != cf.ordinal()) {
-        NativeObjects.closeAll(List.of(opened.families));
-        opened.database.close();
-        throw refused(path, "column family " + cf.wireName() + " has unexpected ID " + number);
+  /** Closes the database if it fails. */
+  private static void check(Path path, Opened opened, RocksOptions options) {
+    try {
+      for (Cf cf : Cf.values()) {
+        int number = opened.families[cf.ordinal()].getID();
+        if (number != cf.ordinal()) {
+          throw refused(path, "column family " + cf.wireName() + " has unexpected ID " + number);
+        }
       }
+      options.wal().check(opened.database.getLatestSequenceNumber());
+    } catch (EngineException | IOException e) {
+      NativeObjects.closeAll(List.of(opened.families));
+      opened.database.close();
+      throw e instanceof IOException io ? ioFailure(path, io) : (EngineException) e;
     }
   }
 

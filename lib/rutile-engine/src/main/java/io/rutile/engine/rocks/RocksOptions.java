@@ -68,6 +68,7 @@ final class RocksOptions implements AutoCloseable {
   private final Map<Cf, ColumnFamilyOptions> families = new EnumMap<>(Cf.class);
   private final DataFiles files;
   private final ManifestMark manifest;
+  private final WalMark wal;
   private final DBOptions database;
   private final Cache blockCache;
   private final WriteRate writeRate;
@@ -87,6 +88,7 @@ final class RocksOptions implements AutoCloseable {
       DataFiles files) {
     this.files = files;
     manifest = own(new ManifestMark(directory, files));
+    wal = own(new WalMark(directory));
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
     blockCache =
         own(new HyperClockCache(config.blockCacheBytes(), AUTOMATIC_TABLE_SIZE, -1, false));
@@ -133,6 +135,10 @@ final class RocksOptions implements AutoCloseable {
 
   ManifestMark manifest() {
     return manifest;
+  }
+
+  WalMark wal() {
+    return wal;
   }
 
   WriteRate writeRate() {

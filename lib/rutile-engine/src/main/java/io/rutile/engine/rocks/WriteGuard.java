@@ -2,6 +2,7 @@ package io.rutile.engine.rocks;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,6 +38,7 @@ final class WriteGuard implements AutoCloseable {
   private final RocksCalls calls;
   private final boolean encrypted;
   private final LiveOptions options;
+  private final WalMark mark;
   private final MemtableLimit memtables;
   private final Clock clock;
   private final WriteOptions unsynced = new WriteOptions().setNoSlowdown(true);
@@ -53,14 +55,15 @@ final class WriteGuard implements AutoCloseable {
       Path directory,
       RocksDB database,
       RocksCalls calls,
-      boolean encrypted,
+      RocksOptions fixed,
       LiveOptions options,
       Clock clock) {
     this.directory = directory;
     this.database = database;
     this.calls = calls;
-    this.encrypted = encrypted;
+    this.encrypted = fixed.files() instanceof EncryptedFiles;
     this.options = options;
+    this.mark = fixed.wal();
     this.memtables = new MemtableLimit(database, options.current().dbWriteBufferBytes());
     this.clock = clock;
   }
@@ -80,7 +83,14 @@ final class WriteGuard implements AutoCloseable {
   }
 
   private void write(WriteBatch changes, boolean sync) throws RocksDBException {
-    database.write(sync ? synced : unsynced, changes);
+    if (sync) {
+      // Concurrent writes may come first, but only those after this one are left unsynced.
+      long sequence = database.getLatestSequenceNumber() + changes.count();
+      database.write(synced, changes);
+      mark.advance(sequence);
+    } else {
+      database.write(unsynced, changes);
+    }
     if (appendFailed || resumable) {
       appendFailed = false;
       resumable = false;
@@ -94,7 +104,9 @@ final class WriteGuard implements AutoCloseable {
   private void syncWal() throws RocksDBException {
     try {
       if (!appendFailed) {
+        long sequence = database.getLatestSequenceNumber();
         database.syncWal();
+        mark.advance(sequence);
         return;
       }
     } catch (RocksDBException e) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.testing.SeedRange;
 import io.rutile.engine.api.Cf;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whatever happens to the WAL, the engine opens with a prefix of its writes, or not at all. */
@@ -142,6 +144,52 @@ class WalRecoveryTest {
     Files.write(wal, bytes);
 
     assertRefused();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theLossOfASyncedWriteIsRefusedUntilTheMarkIsDeleted(boolean syncedWithTheWrite)
+      throws IOException {
+    try (RocksKvEngine engine = open();
+        WriteBatch last = engine.newWriteBatch()) {
+      write(engine, 0, 100);
+      last.put(Cf.LOCK, key(1), key(1));
+      engine.write(last, syncedWithTheWrite);
+      if (!syncedWithTheWrite) {
+        engine.sync();
+      }
+    }
+    Path wal = wals().getLast();
+    flip(wal, headers(wal).getLast(), 1);
+
+    assertRefused();
+    assertThatThrownBy(() -> open().close()).hasMessageContaining(EngineDirectory.WAL_MARK);
+    Files.delete(db.resolve(EngineDirectory.WAL_MARK));
+    try (RocksKvEngine engine = open()) {
+      assertThat(recovered(engine, Cf.LOCK, 2)).containsExactly(0);
+    }
+  }
+
+  /** The sequence number must outlive the WAL, and the files that held the last writes. */
+  @Test
+  void writesThatLeaveNoDataAreNotTakenForLost() {
+    for (int keyCount : new int[] {0, 1, 5_000}) {
+      try (RocksKvEngine engine = open();
+          WriteBatch deletion = engine.newWriteBatch()) {
+        IntStream.range(0, keyCount).forEach(i -> write(engine, i, 1));
+        for (Cf cf : FAMILIES) {
+          deletion.deleteRange(cf, key(0), key(keyCount));
+          deletion.deleteRange(cf, key(0), key(0));
+        }
+        engine.write(deletion, true);
+        engine.flush();
+        FAMILIES.forEach(cf -> engine.compactRange(cf, Bytes.EMPTY, Bytes.EMPTY, true));
+        engine.sync();
+      }
+      try (RocksKvEngine engine = open()) {
+        assertThat(engine.integrity().files()).isEmpty();
+      }
+    }
   }
 
   @Test

@@ -79,7 +79,8 @@ final class CorruptFiles {
   private static boolean isEngineFile(String name) {
     return EngineDirectory.isEncryptable(name)
         || name.startsWith("LOG")
-        || name.equals(MarkFile.NAME);
+        || name.equals(MarkFile.NAME)
+        || name.equals(EngineDirectory.WAL_MARK);
   }
 
   private static void move(Path directory, Predicate<String> names) throws IOException {

@@ -31,7 +31,7 @@ final class FileDamage {
     WAL(2, "db/\\d+\\.log"),
     MANIFEST(2, "db/MANIFEST-\\d+"),
     RAFT_LOG(3, "raft-engine/\\d+\\.raftlog"),
-    ENGINE_OTHER(2, "db/(CURRENT|IDENTITY|RUTILE|SYNCED|OPTIONS-\\d+)"),
+    ENGINE_OTHER(2, "db/(CURRENT|IDENTITY|RUTILE|SYNCED(-WAL)?|OPTIONS-\\d+)"),
     STORE_OTHER(1, "generation|pd-metadata|encryption\\.keys|raft-engine/SYNCED"),
     PD_RAFT_LOG(2, "pd/raft/\\d+\\.raftlog"),
     PD_SNAPSHOT(1, "pd/snapshot"),
