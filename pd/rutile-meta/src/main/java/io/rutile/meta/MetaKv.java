@@ -81,6 +81,11 @@ public final class MetaKv {
     return store;
   }
 
+  /** The heap that the stored data takes; 0 without a quota. */
+  public long heapBytes() {
+    return quota == null ? 0 : quota.heapBytes();
+  }
+
   public static ByteString key(String path) {
     return ByteString.copyFromUtf8(path);
   }

@@ -179,6 +179,11 @@ public final class RaftMetaStore implements MetaStore {
     return loop.machine().watches().deliveredRevision();
   }
 
+  /** See {@link WatchRegistry#passedRevision}. */
+  long passedRevision() {
+    return loop.machine().watches().passedRevision();
+  }
+
   /** Of the keys, their history and the leases. */
   public Footprint footprint() {
     return loop.machine().state().footprint();

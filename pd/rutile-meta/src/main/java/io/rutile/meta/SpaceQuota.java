@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
  * When live data fills the space, only writes that add to it are refused. Two small reserves keep a
  * full cluster running: one for history, and one for {@linkplain Footprint essential} data.
  *
+ * <p>An early compaction spares the revisions that this member's watches still need. Clients'
+ * writes wait for that delivery, which keeps the history bounded; PD's own writes do not.
+ *
  * <p>Safe for use by any thread that may block.
  */
 public final class SpaceQuota {
@@ -58,6 +61,12 @@ public final class SpaceQuota {
 
   public long limitBytes() {
     return dataLimit;
+  }
+
+  /** The heap that the stored data takes, with its history and parsed copies. */
+  long heapBytes() {
+    Footprint stored = store.footprint();
+    return stored.totalBytes() + stored.parsedBytes();
   }
 
   /** Reaches {@link #limitBytes} when the live data reaches either limit. */
@@ -99,7 +108,10 @@ public final class SpaceQuota {
   private <T> T admit(Supplier<Footprint> growth, Supplier<T> propose) {
     lock.lock();
     try {
-      trimHistory();
+      if (hasTooMuchHistory()) {
+        MetaKv.await(store.deliveredRevision());
+        trimHistory();
+      }
       Footprint pending = store.pending();
       if (pending.totalBytes() > PENDING_BYTES_MAX) {
         throw new MetaStoreException(Kind.TOO_MANY_REQUESTS, "etcdserver: too many requests");
@@ -143,8 +155,9 @@ public final class SpaceQuota {
   }
 
   private void trimHistory() {
-    while (hasTooMuchHistory() && store.compactRevision() < store.revision()) {
-      compact(Math.ceilDiv(store.compactRevision() + store.revision(), 2));
+    while (hasTooMuchHistory() && store.compactRevision() < store.passedRevision()) {
+      long half = Math.ceilDiv(store.compactRevision() + store.revision(), 2);
+      compact(Math.min(half, store.passedRevision()));
     }
   }
 

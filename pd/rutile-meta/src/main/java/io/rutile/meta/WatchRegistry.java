@@ -1,5 +1,6 @@
 package io.rutile.meta;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MvccState.Change;
 import io.rutile.proto.mvccpb.Event;
@@ -21,8 +22,12 @@ import org.jspecify.annotations.Nullable;
  * where it cannot delay Raft or a write.
  *
  * <p>Each watch knows the next revision that it needs. A delivery round takes that from the backlog
- * of recent changes or, if the backlog does not reach back that far, from the state's history. The
- * backlog can therefore be dropped at any time, and is when it grows too large.
+ * of recent changes or, if the backlog does not reach back that far, from the state's history.
+ *
+ * <p>History is the last resort: a replay scans the watch's whole range, and a full store keeps
+ * very little of it. A full backlog therefore first omits large events and keeps only their keys,
+ * which affects just the watches on those keys. It is dropped if it still grows to twice its limit.
+ * {@link SpaceQuota} does not compact beyond {@link #passedRevision}.
  *
  * <p>Guarded by {@code this}. Listeners are called without the lock.
  */
@@ -32,15 +37,49 @@ final class WatchRegistry {
   /** The objects of an event, beyond its serialized size. */
   private static final int EVENT_BYTES = 128;
 
+  private static final int LARGE_EVENT_BYTES = 4 << 10;
+
+  /** A change without its events on {@code omittedKeys}. */
+  private record Entry(Change change, List<ByteString> omittedKeys, long bytes) {
+    static Entry of(Change change, List<ByteString> omittedKeys) {
+      long bytes = 0;
+      for (Event event : change.events()) {
+        bytes += EVENT_BYTES + event.getSerializedSize();
+      }
+      for (ByteString key : omittedKeys) {
+        bytes += EVENT_BYTES + key.size();
+      }
+      return new Entry(change, omittedKeys, bytes);
+    }
+
+    static Entry withoutLargeEvents(Change change) {
+      List<Event> kept = new ArrayList<>();
+      List<ByteString> omittedKeys = new ArrayList<>();
+      for (Event event : change.events()) {
+        if (event.getSerializedSize() > LARGE_EVENT_BYTES) {
+          omittedKeys.add(event.getKv().getKey());
+        } else {
+          kept.add(event);
+        }
+      }
+      return of(new Change(change.revision(), kept), omittedKeys);
+    }
+  }
+
   private final MvccState state;
   private final Executor delivery;
   private final Set<Watch> watches = new LinkedHashSet<>();
 
   /** Consecutive changes up to {@link #published}. */
-  private List<Change> backlog = new ArrayList<>();
+  private List<Entry> backlog = new ArrayList<>();
 
   private long backlogBytes;
+
+  /** Not counted against the limit, so that one range delete cannot overflow the backlog. */
+  private long largestEntryBytes;
+
   private long published;
+  private long delivered;
   private @Nullable CompletableFuture<Long> progress;
   private boolean scheduled;
   private boolean stopped;
@@ -77,16 +116,26 @@ final class WatchRegistry {
   /** Called by the store's thread for every revision. */
   synchronized void publish(Change change) {
     published = change.revision();
-    if (watches.isEmpty() || backlogBytes > BACKLOG_BYTES_MAX) {
+    if (watches.isEmpty()) {
+      dropBacklog();
+      return;
+    }
+    Entry entry =
+        backlogBytes > BACKLOG_BYTES_MAX
+            ? Entry.withoutLargeEvents(change)
+            : Entry.of(change, List.of());
+    if (backlogBytes + Math.min(0, entry.bytes - largestEntryBytes) > 2 * BACKLOG_BYTES_MAX) {
       dropBacklog();
     }
-    if (!watches.isEmpty()) {
-      backlog.add(change);
-      for (Event event : change.events()) {
-        backlogBytes += EVENT_BYTES + event.getSerializedSize();
-      }
-      schedule();
-    }
+    backlog.add(entry);
+    backlogBytes += entry.bytes;
+    largestEntryBytes = Math.max(largestEntryBytes, entry.bytes);
+    schedule();
+  }
+
+  /** The revision up to which the watches no longer need the history. Does not wait. */
+  synchronized long passedRevision() {
+    return watches.isEmpty() ? published : delivered;
   }
 
   /** Called by the store's thread after a snapshot has replaced the state. */
@@ -123,6 +172,7 @@ final class WatchRegistry {
   private void dropBacklog() {
     backlog = new ArrayList<>();
     backlogBytes = 0;
+    largestEntryBytes = 0;
   }
 
   private void schedule() {
@@ -134,20 +184,23 @@ final class WatchRegistry {
 
   private void deliverRound() {
     List<Watch> receivers;
-    List<Change> changes;
+    List<Entry> entries;
     long newest;
     CompletableFuture<Long> waiting;
     synchronized (this) {
       scheduled = false;
       receivers = List.copyOf(watches);
-      changes = backlog;
+      entries = backlog;
       dropBacklog();
       newest = published;
       waiting = progress;
       progress = null;
     }
     for (Watch watch : receivers) {
-      watch.advance(changes, newest);
+      watch.advance(entries, newest);
+    }
+    synchronized (this) {
+      delivered = newest;
     }
     if (waiting != null) {
       waiting.complete(newest);
@@ -170,21 +223,44 @@ final class WatchRegistry {
       this.startsCompacted = spec.startRevision() > 0 && nextRevision < state.compactRevision();
     }
 
-    void advance(List<Change> changes, long newest) {
+    void advance(List<Entry> entries, long newest) {
       if (closed || nextRevision > newest) {
         return;
       }
-      if (!startsCompacted && !changes.isEmpty() && changes.getFirst().revision() <= nextRevision) {
-        for (Change change : changes) {
-          if (change.revision() >= nextRevision && !deliver(change)) {
-            break;
-          }
-        }
-      } else if (!state.replay(spec, nextRevision, newest, this::deliver)) {
+      if (!startsCompacted) {
+        deliverBacklog(entries);
+      }
+      if (closed || nextRevision > newest) {
+        return;
+      }
+      if (!state.replay(spec, nextRevision, newest, this::deliver)) {
         close();
         listener.compacted(state.compactRevision());
       }
       nextRevision = newest + 1;
+    }
+
+    /** Stops at the first revision that the backlog does not hold in full for this watch. */
+    private void deliverBacklog(List<Entry> entries) {
+      for (Entry entry : entries) {
+        long revision = entry.change.revision();
+        if (revision < nextRevision) {
+          continue;
+        }
+        if (revision > nextRevision || coversAny(entry.omittedKeys) || !deliver(entry.change)) {
+          return;
+        }
+        nextRevision++;
+      }
+    }
+
+    private boolean coversAny(List<ByteString> keys) {
+      for (ByteString key : keys) {
+        if (KeyRanges.contains(spec.key(), spec.rangeEnd(), key)) {
+          return true;
+        }
+      }
+      return false;
     }
 
     /** Returns false if the watch has ended. */

@@ -65,19 +65,34 @@ class WatchRegistryTest {
   }
 
   @Test
-  void compactionEndsOnlyAWatchWhoseBacklogWasDropped() {
+  void compactionEndsOnlyAWatchWhoseEventsWereOmitted() {
+    Recorder small = watch(0, new Recorder());
+    Recorder large = new Recorder();
+    watches.add(WatchSpec.prefix(MetaKv.key("large"), 0), large);
+    for (int i = 0; i < 4; i++) {
+      state.txn(write("large", OVERFLOWING), watches::publish);
+      put(SMALL);
+    }
+    state.compact(9);
+    deliver();
+    assertThat(small.seen).containsExactly(3L, 5L, 7L, 9L);
+    assertThat(large.seen).containsExactly(2L, -9L);
+  }
+
+  @Test
+  void compactionUpToThePassedRevisionEndsNoWatchEvenIfTheBacklogIsDropped() {
     Recorder recorder = watch(0, new Recorder());
     put(SMALL);
-    put(SMALL);
-    state.compact(3);
     deliver();
-    put(OVERFLOWING);
-    put(SMALL);
-    state.compact(5);
+    byte[] medium = new byte[1 << 10];
+    for (long i = 0; i < 3 * WatchRegistry.BACKLOG_BYTES_MAX / medium.length; i++) {
+      state.txn(write("k" + i, medium), watches::publish);
+    }
+    assertThat(watches.passedRevision()).isEqualTo(2);
+    state.compact(watches.passedRevision());
     deliver();
-    put(SMALL);
-    deliver();
-    assertThat(recorder.seen).containsExactly(2L, 3L, -5L);
+    assertThat(watches.passedRevision()).isEqualTo(state.revision());
+    assertThat(recorder.seen).isEqualTo(revisionsFrom(2));
   }
 
   @Test
@@ -126,7 +141,11 @@ class WatchRegistryTest {
   }
 
   private static TxnRequest write(byte[] value) {
-    return TxnRequest.newBuilder().addSuccess(MetaKv.putOp("k", value)).build();
+    return write("k", value);
+  }
+
+  private static TxnRequest write(String key, byte[] value) {
+    return TxnRequest.newBuilder().addSuccess(MetaKv.putOp(key, value)).build();
   }
 
   private void deliver() {

@@ -11,6 +11,7 @@ import io.rutile.pd.meta.MetaPaths;
 import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
 import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.mvccpb.Event;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.rpc.access.AccessPolicy;
 import java.nio.file.Path;
@@ -20,9 +21,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Phaser;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -191,6 +194,33 @@ class SpaceQuotaTest {
       write(MetaKv.deleteOp(key));
       assertThat(quota.usedBytes()).isZero();
     }
+  }
+
+  @Test
+  void earlyCompactionWaitsForWatchDeliveryAndBookkeepingDoesNot() {
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    store.watch(
+        WatchSpec.prefix(MetaKv.key("/app/"), 0),
+        new WatchListener() {
+          @Override
+          public boolean events(long revision, List<Event> events) {
+            released.orTimeout(1, TimeUnit.MINUTES).join();
+            return true;
+          }
+
+          @Override
+          public void compacted(long compactRevision) {}
+        });
+    try {
+      for (int i = 0; i < 10; i++) {
+        MetaKv.await(quota.exemptTxn(txn(put("/app/a", 20_000)), 0));
+      }
+      assertThat(store.compactRevision()).isLessThan(2);
+    } finally {
+      released.complete(null);
+    }
+    write(put("/app/a", 1));
+    assertThat(store.footprint().totalBytes()).isLessThan(HEAP_LIMIT + 5_000);
   }
 
   private void write(RequestOp operation) {
