@@ -212,11 +212,15 @@ public final class PlacementRules {
    * @throws PlacementException when a rule, or all of them together, make no sense
    */
   public void change(Change change) {
+    change(meta, change);
+  }
+
+  private void change(MetaKv target, Change change) {
     lock.lock();
     try {
       Draft draft = new Draft();
       change.apply(draft);
-      draft.commit(meta);
+      draft.commit(target);
     } finally {
       lock.unlock();
     }
@@ -246,7 +250,8 @@ public final class PlacementRules {
     }
     // The section may have changed while the rules were off.
     if (rule != null && !(same && old.enablePlacementRules())) {
-      change(draft -> draft.put(rule.following(old, now)));
+      change(
+          meta.limitedAbove(MetaKv.DOCUMENT_BYTES), draft -> draft.put(rule.following(old, now)));
     }
   }
 
