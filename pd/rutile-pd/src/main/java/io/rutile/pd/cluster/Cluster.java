@@ -67,6 +67,7 @@ public final class Cluster implements AutoCloseable {
   private final HotRecorder hotRecorder;
   private final HeatHistory heat;
   private final ClusterUsage usage;
+  private final RegionCapacity regionCapacity;
   private final ReplicationMode replicationMode;
   private final StoreProgress storeProgress = new StoreProgress();
 
@@ -97,6 +98,7 @@ public final class Cluster implements AutoCloseable {
     this.hotRecorder = new HotRecorder(clock, this, hotHistory);
     this.heat = new HeatHistory(clock, loop::image);
     this.usage = new ClusterUsage(loop::image);
+    this.regionCapacity = new RegionCapacity(clock, Runtime.getRuntime().maxMemory());
     this.recovery = new UnsafeRecovery(clock, new Recovered(ids));
     this.replicationMode =
         new ReplicationMode(
@@ -460,6 +462,7 @@ public final class Cluster implements AutoCloseable {
 
   /** What the cluster does by itself every now and then. Called by a virtual thread. */
   public void housekeep() {
+    regionCapacity.check(image().regions().size(), meta.heapBytes());
     stores.advanceStates();
     schedulers.remember(clock.wallMillis());
     storeProgress.update(image());

@@ -1,0 +1,52 @@
+package io.rutile.pd.cluster;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.memory.MemoryBudget.Share;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns when the regions are about to outgrow the heap. They have no quota, because refusing a
+ * heartbeat or a split would harm the cluster. They have a sixteenth of the heap, which the quotas
+ * leave even at their peaks, and the unused part of the metadata quota.
+ *
+ * <p>Owned by: the housekeeping thread.
+ */
+final class RegionCapacity {
+  private static final Logger LOG = LoggerFactory.getLogger(RegionCapacity.class);
+
+  /** With three peers, short keys and no buckets. */
+  private static final long REGION_BYTES = 1 << 10;
+
+  private static final long WARNING_INTERVAL_NANOS = 600_000_000_000L;
+
+  private final Clock clock;
+  private final long heapBytes;
+  private long nextWarningNanos;
+
+  RegionCapacity(Clock clock, long heapBytes) {
+    this.clock = clock;
+    this.heapBytes = heapBytes;
+    this.nextWarningNanos = clock.monotonicNanos();
+  }
+
+  long regionsMax(long metadataBytes) {
+    long unused = Math.max(0, Share.PD_METADATA.bytes(heapBytes) - metadataBytes);
+    return (heapBytes / 16 + unused) / REGION_BYTES;
+  }
+
+  /** Returns whether it logged the warning, which it does from 90% of the capacity. */
+  boolean check(long regions, long metadataBytes) {
+    long capacity = regionsMax(metadataBytes);
+    long now = clock.monotonicNanos();
+    if (regions * 10 < capacity * 9 || now - nextWarningNanos < 0) {
+      return false;
+    }
+    nextWarningNanos = now + WARNING_INTERVAL_NANOS;
+    LOG.atWarn()
+        .addKeyValue("regions", regions)
+        .addKeyValue("capacity", capacity)
+        .log("too many regions for PD's heap; raise RUTILE_HEAP on every PD member");
+    return true;
+  }
+}
