@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.ManagedChannel;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MetaKv;
+import io.rutile.meta.Scans;
 import io.rutile.pd.config.PdFile;
 import io.rutile.proto.etcdserverpb.CompactionRequest;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
@@ -16,13 +17,16 @@ import io.rutile.proto.etcdserverpb.LeaseGrpc;
 import io.rutile.proto.etcdserverpb.WatchGrpc;
 import io.rutile.proto.etcdserverpb.WatchRequest;
 import io.rutile.proto.metapb.Store;
+import io.rutile.proto.metastoragepb.GetRequest;
 import io.rutile.proto.metastoragepb.MetaStorageGrpc;
 import io.rutile.proto.metastoragepb.PutRequest;
 import io.rutile.proto.pdpb.AskBatchSplitRequest;
 import io.rutile.proto.pdpb.BootstrapRequest;
+import io.rutile.proto.pdpb.LoadGlobalConfigRequest;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.PutStoreRequest;
 import io.rutile.proto.pdpb.RequestHeader;
+import io.rutile.proto.pdpb.ScanRegionsRequest;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.TsoRequest;
 import io.rutile.proto.pdpb.UpdateGCSafePointRequest;
@@ -36,7 +40,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -131,6 +141,9 @@ class PdApiQuotaTest {
     split.getRegionBuilder().setId(2).addPeersBuilder().setId(3).setStoreId(1);
     assertThat(stub.askBatchSplit(split.build()).getIdsCount()).isEqualTo(5_000);
     holdGc("ticdc");
+    String labels = "{'location-labels':'region,zone,rack,host'}";
+    assertThat(send("POST", "/pd/api/v1/config", labels).statusCode()).isEqualTo(200);
+    assertThat(send("GET", "/pd/api/v1/config/rule/pd/default", "").body()).contains("rack");
     var gc = UpdateGCSafePointRequest.newBuilder().setHeader(header).setSafePoint(1).build();
     assertThat(stub.updateGCSafePoint(gc).getNewSafePoint()).isOne();
     var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
@@ -152,6 +165,47 @@ class PdApiQuotaTest {
       store.addLabelsBuilder().setKey("k" + i).setValue("v");
       assertThat(putStore(store)).matches(i < 64 ? "" : ".*too many labels.*");
     }
+  }
+
+  @Test
+  void listsAreStreamed() throws Exception {
+    putLabel("r");
+    String rule = "{'group_id':'g','id':'%s','role':'learner','count':1}".formatted(LARGE);
+    assertThat(send("POST", "/pd/api/v1/config/rule", rule).statusCode()).isEqualTo(200);
+    for (String list :
+        List.of("rules", "rules/group/g", "placement-rule", "region-label/rules")) {
+      HttpResponse<String> response = send("GET", "/pd/api/v1/config/" + list, "");
+      assertThat(response.body().contains(LARGE)).as(list).isTrue();
+      assertThat(response.headers().firstValue("content-length")).as(list).isEmpty();
+    }
+  }
+
+  @Test
+  void scansWaitForASharedPermitAndSmallReadsDoNot() throws Exception {
+    var storage = MetaStorageGrpc.newBlockingStub(stub.getChannel());
+    var key = GetRequest.newBuilder().setKey(MetaKv.key("a")).build();
+    var regions = ScanRegionsRequest.newBuilder().setHeader(header).build();
+    List<Callable<Object>> scans =
+        List.of(
+            () -> storage.get(key.toBuilder().setRangeEnd(MetaKv.key("b")).build()),
+            () -> stub.loadGlobalConfig(LoadGlobalConfigRequest.getDefaultInstance()),
+            () -> stub.scanRegions(regions),
+            () -> send("GET", "/pd/api/v1/regions", ""),
+            () -> send("GET", "/pd/api/v2/keyspaces", ""),
+            () -> send("GET", "/resource-manager/api/v1/config/groups", ""));
+    List<Future<Object>> results = new ArrayList<>();
+    try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
+      Runnable withAllPermits =
+          () -> {
+            scans.forEach(scan -> results.add(clients.submit(scan)));
+            await().atMost(PATIENCE).until(() -> Scans.waiting() == scans.size());
+            assertThat(storage.get(key).getCount()).isZero();
+            assertThat(stub.scanRegions(regions.toBuilder().setLimit(128).build()).hasHeader())
+                .isTrue();
+          };
+      Scans.run(() -> Scans.run(withAllPermits));
+    }
+    assertThat(results).allMatch(result -> result.state() == Future.State.SUCCESS);
   }
 
   private void etcdPut(String key, int valueBytes, long lease) {

@@ -2,6 +2,7 @@ package io.rutile.meta.etcd;
 
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
+import io.rutile.meta.Scans;
 import io.rutile.proto.etcdserverpb.CompactionRequest;
 import io.rutile.proto.etcdserverpb.CompactionResponse;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
@@ -15,13 +16,9 @@ import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.ResponseOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
-import java.util.concurrent.Semaphore;
 
 /** The service {@code etcdserverpb.KV}. Calls wait, each on a virtual thread. */
 public final class EtcdKvService extends KVGrpc.KVImplBase {
-  /** A scan may list every key, and no quota covers the list until it is sent. */
-  private final Semaphore scans = new Semaphore(2, true);
-
   private final EtcdNode node;
 
   public EtcdKvService(EtcdNode node) {
@@ -39,16 +36,7 @@ public final class EtcdKvService extends KVGrpc.KVImplBase {
       out.onError(EtcdNode.status(e));
       return;
     }
-    if (request.getRangeEnd().isEmpty()) {
-      EtcdNode.reply(out, () -> read(request));
-      return;
-    }
-    scans.acquireUninterruptibly();
-    try {
-      EtcdNode.reply(out, () -> read(request));
-    } finally {
-      scans.release();
-    }
+    Scans.runIf(!request.getRangeEnd().isEmpty(), () -> EtcdNode.reply(out, () -> read(request)));
   }
 
   private RangeResponse read(RangeRequest request) {

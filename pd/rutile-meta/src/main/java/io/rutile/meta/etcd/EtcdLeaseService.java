@@ -94,10 +94,10 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> out) {
-    EtcdNode.reply(
+    node.read(
         out,
+        request.getKeys(),
         () -> {
-          node.barrier();
           LeaseView leases = node.store().leases();
           LeaseTimeToLiveResponse.Builder response =
               LeaseTimeToLiveResponse.newBuilder()
@@ -114,10 +114,10 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> out) {
-    EtcdNode.reply(
+    node.read(
         out,
+        true,
         () -> {
-          node.barrier();
           LeaseLeasesResponse.Builder response =
               LeaseLeasesResponse.newBuilder().setHeader(node.header());
           for (long id : node.store().leases().ids()) {

@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.RaftMetaStore;
+import io.rutile.meta.Scans;
 import io.rutile.meta.SpaceQuota;
 import io.rutile.proto.etcdserverpb.ResponseHeader;
 import io.rutile.proto.pdmetapb.MemberRecord;
@@ -87,6 +88,17 @@ public final class EtcdNode {
   /** Runs the call, which may wait, and sends its answer or etcd's status for its failure. */
   static <R> void reply(StreamObserver<R> out, Supplier<R> call) {
     UnaryReply.send(out, call, EtcdNode::status);
+  }
+
+  /** Answers a linearizable read. A scan takes its permit only after the read barrier. */
+  <R> void read(StreamObserver<R> out, boolean scan, Supplier<R> call) {
+    try {
+      barrier();
+    } catch (RuntimeException e) {
+      out.onError(status(e));
+      return;
+    }
+    Scans.runIf(scan, () -> reply(out, call));
   }
 
   static StatusRuntimeException invalid(String text) {

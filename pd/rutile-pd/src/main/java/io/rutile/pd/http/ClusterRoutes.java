@@ -7,6 +7,7 @@ import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.MinResolvedTs;
 import io.rutile.pd.config.GoDuration;
 import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.gc.GcBarrier;
 import io.rutile.pd.gc.GcScope;
@@ -47,11 +48,11 @@ public final class ClusterRoutes {
         .get(V1 + "/min-resolved-ts", leading.handler(ClusterRoutes::minResolvedTs))
         .get(V1 + "/min-resolved-ts/{id}", leading.handler(ClusterRoutes::storeMinResolvedTs))
         .allow(Right.CLIENT, V1 + "/min-resolved-ts", V1 + "/min-resolved-ts/{id}")
-        .get(V1 + "/gc/safepoint", leading.handler(ClusterRoutes::safePoints))
+        .get(V1 + "/gc/safepoint", leading.scan(ClusterRoutes::safePoints))
         .delete(V1 + "/gc/safepoint/{service}", leading.handler(ClusterRoutes::releaseSafePoint))
         .post(V1 + "/admin/reset-ts", leading.handler(ClusterRoutes::resetTs))
         .post(KEYSPACES, leading.handler(ClusterRoutes::createKeyspace))
-        .get(KEYSPACES, leading.handler(ClusterRoutes::listKeyspaces))
+        .get(KEYSPACES, leading.scan(ClusterRoutes::listKeyspaces))
         .get(KEYSPACES + "/{name}", leading.handler(ClusterRoutes::keyspace))
         .get(KEYSPACES + "/id/{id}", leading.handler(ClusterRoutes::keyspaceById))
         .route("PATCH", KEYSPACES + "/{name}/config", leading.handler(ClusterRoutes::patch))
@@ -214,9 +215,10 @@ public final class ClusterRoutes {
     int start = (int) request.longQueryParameter("page_token", 0);
     List<KeyspaceMeta> page = session.keyspaces().list(start, limit + 1);
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("keyspaces", page.stream().limit(limit).map(Json::keyspace).toList());
+    json.put(
+        "keyspaces", MappedList.of(page.subList(0, Math.min(limit, page.size())), Json::keyspace));
     json.put("next_page_token", page.size() > limit ? String.valueOf(page.getLast().getId()) : "");
-    return HttpResponse.json(json);
+    return Json.streamed(json);
   }
 
   private static HttpResponse keyspace(LeaderSession session, HttpRequest request) {

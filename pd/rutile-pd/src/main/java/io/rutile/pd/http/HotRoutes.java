@@ -2,6 +2,7 @@ package io.rutile.pd.http;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.hot.Dimension;
 import io.rutile.pd.schedule.hot.HotBucket;
@@ -31,11 +32,11 @@ public final class HotRoutes {
     router
         .get(
             HOTSPOT + "/regions/read",
-            leading.handler((session, request) -> regions(session, request, HotKind.READ)))
+            leading.scan((session, request) -> regions(session, request, HotKind.READ)))
         .get(
             HOTSPOT + "/regions/write",
-            leading.handler((session, request) -> regions(session, request, HotKind.WRITE)))
-        .get(HOTSPOT + "/buckets", leading.handler(HotRoutes::buckets))
+            leading.scan((session, request) -> regions(session, request, HotKind.WRITE)))
+        .get(HOTSPOT + "/buckets", leading.scan(HotRoutes::buckets))
         .get(HOTSPOT + "/stores", leading.handler(HotRoutes::stores));
   }
 
@@ -107,8 +108,8 @@ public final class HotRoutes {
     cluster
         .schedule(coordinator -> coordinator.hotBuckets().atLeast(degree, regions))
         .forEach((region, hot) ->
-            json.put(String.valueOf(region), hot.stream().map(HotRoutes::bucket).toList()));
-    return HttpResponse.json(json);
+            json.put(String.valueOf(region), MappedList.of(hot, HotRoutes::bucket)));
+    return Json.streamed(json);
   }
 
   /** PD takes what is no id for one that does not exist. */

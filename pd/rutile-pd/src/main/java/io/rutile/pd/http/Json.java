@@ -5,6 +5,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.config.GoDuration;
 import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.core.RegionFlow;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -201,6 +202,11 @@ public final class Json {
     json.put("down_seconds", stats.getDownSeconds());
     json.put("peer", peer(stats.getPeer()));
     return json;
+  }
+
+  /** For a value that grows with stored data. Its long lists should be {@link MappedList}s. */
+  static HttpResponse streamed(Object value) {
+    return HttpResponse.streamedJson(json -> json.writePOJO(value));
   }
 
   /** Streamed: as JSON, a region takes several times its size in the map. */

@@ -3,6 +3,7 @@ package io.rutile.pd.http;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
+import io.rutile.meta.Scans;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.config.ConfigException;
 import io.rutile.pd.member.LeaderCycle;
@@ -36,6 +37,11 @@ public final class Leading {
   @FunctionalInterface
   interface Call {
     HttpResponse answer(LeaderSession session, HttpRequest request);
+  }
+
+  /** For a call whose working memory grows with stored data. A streamed body holds no permit. */
+  HttpHandler scan(Call call) {
+    return handler((session, request) -> Scans.call(() -> call.answer(session, request)));
   }
 
   HttpHandler handler(Call call) {

@@ -33,10 +33,10 @@ public final class OperatorRoutes {
 
   public void addTo(Router router) {
     router
-        .get(OPERATORS, leading.handler(OperatorRoutes::all))
+        .get(OPERATORS, leading.scan(OperatorRoutes::all))
         .post(OPERATORS, leading.handler(OperatorRoutes::add))
         .delete(OPERATORS, leading.handler(OperatorRoutes::removeAll))
-        .get(OPERATORS + "/records", leading.handler(this::records))
+        .get(OPERATORS + "/records", leading.scan(this::records))
         .get(OPERATORS + "/{region}", leading.handler(OperatorRoutes::one))
         .delete(OPERATORS + "/{region}", leading.handler(OperatorRoutes::remove));
   }

@@ -1,6 +1,7 @@
 package io.rutile.pd.http;
 
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.placement.RegionLabelRule;
 import io.rutile.pd.schedule.placement.RegionLabeler;
@@ -43,19 +44,19 @@ public final class RegionLabelRoutes {
   }
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
-    return HttpResponse.json(
-        labeler(session).current().rules().stream().map(RuleJson::label).toList());
+    return Json.streamed(
+        MappedList.of(List.copyOf(labeler(session).current().rules()), RuleJson::label));
   }
 
   private static HttpResponse byIds(LeaderSession session, HttpRequest request) {
-    List<Object> found = new ArrayList<>();
+    List<RegionLabelRule> found = new ArrayList<>();
     for (Object id : Body.list(request)) {
       RegionLabelRule rule = labeler(session).current().rule(String.valueOf(id));
       if (rule != null) {
-        found.add(RuleJson.label(rule));
+        found.add(rule);
       }
     }
-    return HttpResponse.json(found);
+    return Json.streamed(MappedList.of(found, RuleJson::label));
   }
 
   private static HttpResponse one(LeaderSession session, HttpRequest request) {
@@ -63,7 +64,7 @@ public final class RegionLabelRoutes {
     if (rule == null) {
       throw new HttpException(404, "region label rule not found");
     }
-    return HttpResponse.json(RuleJson.label(rule));
+    return Json.streamed(RuleJson.label(rule));
   }
 
   private static HttpResponse put(LeaderSession session, HttpRequest request) {

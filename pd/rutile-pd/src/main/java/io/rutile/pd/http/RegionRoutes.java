@@ -43,14 +43,14 @@ public final class RegionRoutes {
 
   public void addTo(Router router) {
     router
-        .get(V1 + "/regions", leading.handler(RegionRoutes::all))
+        .get(V1 + "/regions", leading.scan(RegionRoutes::all))
         .get(V1 + "/regions/count", leading.handler(RegionRoutes::count))
-        .get(V1 + "/regions/key", leading.handler(RegionRoutes::scan))
-        .get(V1 + "/regions/store/{id}", leading.handler(RegionRoutes::ofStore))
+        .get(V1 + "/regions/key", leading.scan(RegionRoutes::scan))
+        .get(V1 + "/regions/store/{id}", leading.scan(RegionRoutes::ofStore))
         .get(V1 + "/regions/sibling/{id}", leading.handler(RegionRoutes::siblings))
         .get(V1 + "/region/id/{id}", leading.handler(RegionRoutes::byId))
         .get(V1 + "/region/key/{key...}", leading.handler(RegionRoutes::byKey))
-        .get(V1 + "/stats/region", leading.handler(RegionRoutes::statistics));
+        .get(V1 + "/stats/region", leading.scan(RegionRoutes::statistics));
     top(router, "writeflow", Comparator.comparingLong(region -> region.flow().bytesWritten()));
     top(router, "readflow", Comparator.comparingLong(region -> region.flow().bytesRead()));
     top(router, "size", Comparator.comparingLong(RegionInfo::sizeMib));
@@ -67,10 +67,10 @@ public final class RegionRoutes {
         "writequery",
         Comparator.comparingLong(region -> Load.writeQueries(region.flow().queries())));
     router
-        .get(V1 + "/regions/range-holes", leading.handler(RegionRoutes::holes))
-        .get(V1 + "/regions/keyspace/id/{id}", leading.handler(RegionRoutes::ofKeyspace))
-        .get(V1 + "/regions/check/hist-size", leading.handler(RegionRoutes::sizes))
-        .get(V1 + "/regions/check/hist-keys", leading.handler(RegionRoutes::keyCounts));
+        .get(V1 + "/regions/range-holes", leading.scan(RegionRoutes::holes))
+        .get(V1 + "/regions/keyspace/id/{id}", leading.scan(RegionRoutes::ofKeyspace))
+        .get(V1 + "/regions/check/hist-size", leading.scan(RegionRoutes::sizes))
+        .get(V1 + "/regions/check/hist-keys", leading.scan(RegionRoutes::keyCounts));
     check(router, "miss-peer");
     check(router, "extra-peer");
     check(router, "down-peer");
@@ -165,7 +165,7 @@ public final class RegionRoutes {
   private void top(Router router, String name, Comparator<RegionInfo> order) {
     router.get(
         V1 + "/regions/" + name,
-        leading.handler((session, request) -> {
+        leading.scan((session, request) -> {
           int limit = limit(request, TOP_LIMIT);
           List<RegionInfo> found =
               regions(session).tree().scan(new byte[0], new byte[0], 0).stream()
@@ -179,7 +179,7 @@ public final class RegionRoutes {
   private void check(Router router, String name) {
     router.get(
         V1 + "/regions/check/" + name,
-        leading.handler((session, request) -> {
+        leading.scan((session, request) -> {
           ClusterImage image = session.cluster().image();
           List<RegionInfo> found = new ArrayList<>();
           for (RegionInfo region : image.regions().tree().scan(new byte[0], new byte[0], 0)) {
@@ -283,7 +283,7 @@ public final class RegionRoutes {
     if (open[0]) {
       holes.add(List.of(Bytes.hex(end[0]), ""));
     }
-    return HttpResponse.json(holes);
+    return Json.streamed(holes);
   }
 
   static byte[] hexKey(String text) {

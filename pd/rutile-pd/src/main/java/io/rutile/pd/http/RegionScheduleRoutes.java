@@ -36,7 +36,7 @@ public final class RegionScheduleRoutes {
 
   public void addTo(Router router) {
     router
-        .get(REGIONS + "/replicated", leading.handler(RegionScheduleRoutes::replicated))
+        .get(REGIONS + "/replicated", leading.scan(RegionScheduleRoutes::replicated))
         .post(REGIONS + "/scatter", leading.handler(RegionScheduleRoutes::scatter))
         .post(REGIONS + "/split", leading.handler(RegionScheduleRoutes::split))
         .post(REGIONS + "/accelerate-schedule", leading.handler(RegionScheduleRoutes::accelerate))

@@ -1,6 +1,7 @@
 package io.rutile.pd.http;
 
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.resource.ControllerSettings;
 import io.rutile.pd.resource.ResourceGroupException;
 import io.rutile.pd.resource.ResourceGroups;
@@ -8,6 +9,7 @@ import io.rutile.proto.resourcemanager.ResourceGroup;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
+import java.util.List;
 
 /** Resource groups, and what clients go by that keep to them. */
 public final class ResourceRoutes {
@@ -22,7 +24,7 @@ public final class ResourceRoutes {
 
   public void addTo(Router router) {
     router
-        .get(CONFIG + "/groups", leading.handler(ResourceRoutes::groups))
+        .get(CONFIG + "/groups", leading.scan(ResourceRoutes::groups))
         .get(CONFIG + "/group/{name}", leading.handler(ResourceRoutes::group))
         .post(CONFIG + "/group", leading.handler(ResourceRoutes::add))
         .put(CONFIG + "/group", leading.handler(ResourceRoutes::modify))
@@ -53,10 +55,9 @@ public final class ResourceRoutes {
   }
 
   private static HttpResponse groups(LeaderSession session, HttpRequest request) {
-    return HttpResponse.json(
-        session.resourceGroups().list(keyspace(session, request), withStatistics(request)).stream()
-            .map(ResourceGroupJson::write)
-            .toList());
+    List<ResourceGroup> groups =
+        session.resourceGroups().list(keyspace(session, request), withStatistics(request));
+    return Json.streamed(MappedList.of(groups, ResourceGroupJson::write));
   }
 
   private static HttpResponse group(LeaderSession session, HttpRequest request) {

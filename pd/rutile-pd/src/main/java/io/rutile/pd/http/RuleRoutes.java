@@ -1,8 +1,10 @@
 package io.rutile.pd.http;
 
 import io.rutile.base.text.Texts;
+import io.rutile.meta.Scans;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.placement.PlacementRule;
 import io.rutile.pd.schedule.placement.PlacementRules;
@@ -74,8 +76,12 @@ public final class RuleRoutes {
     return session.cluster().placement().current();
   }
 
+  private static List<RuleGroup> groupsOf(RuleSet rules) {
+    return Scans.call(rules::groups);
+  }
+
   private static HttpResponse list(List<PlacementRule> rules) {
-    return HttpResponse.json(rules.stream().map(RuleJson::rule).toList());
+    return Json.streamed(MappedList.of(rules, RuleJson::rule));
   }
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
@@ -146,7 +152,7 @@ public final class RuleRoutes {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("rule-fits", ruleFits);
     json.put("orphan-peers", fit.orphans().stream().map(Json::peer).toList());
-    return HttpResponse.json(json);
+    return Json.streamed(json);
   }
 
   private static HttpResponse atKey(LeaderSession session, HttpRequest request) {
@@ -164,7 +170,7 @@ public final class RuleRoutes {
     if (rule == null) {
       throw new HttpException(404, "rule not found");
     }
-    return HttpResponse.json(RuleJson.rule(rule));
+    return Json.streamed(RuleJson.rule(rule));
   }
 
   private static HttpResponse put(LeaderSession session, HttpRequest request) {
@@ -180,12 +186,12 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse groups(LeaderSession session, HttpRequest request) {
-    return HttpResponse.json(rules(session).groups().stream().map(RuleJson::group).toList());
+    return Json.streamed(MappedList.of(groupsOf(rules(session)), RuleJson::group));
   }
 
   private static HttpResponse group(LeaderSession session, HttpRequest request) {
     String id = request.pathParameter("id");
-    for (RuleGroup group : rules(session).groups()) {
+    for (RuleGroup group : groupsOf(rules(session))) {
       if (group.id().equals(id)) {
         return HttpResponse.json(RuleJson.group(group));
       }
@@ -209,18 +215,18 @@ public final class RuleRoutes {
     json.put("group_id", group.id());
     json.put("group_index", group.index());
     json.put("group_override", group.override());
-    json.put("rules", rules.ofGroup(group.id()).stream().map(RuleJson::rule).toList());
+    json.put("rules", MappedList.of(rules.ofGroup(group.id()), RuleJson::rule));
     return json;
   }
 
   private static HttpResponse bundles(LeaderSession session, HttpRequest request) {
     RuleSet rules = rules(session);
-    return HttpResponse.json(rules.groups().stream().map(group -> bundle(rules, group)).toList());
+    return Json.streamed(MappedList.of(groupsOf(rules), group -> bundle(rules, group)));
   }
 
   private static HttpResponse bundleOfGroup(LeaderSession session, HttpRequest request) {
     RuleSet rules = rules(session);
-    return HttpResponse.json(bundle(rules, rules.group(request.pathParameter("group"))));
+    return Json.streamed(bundle(rules, rules.group(request.pathParameter("group"))));
   }
 
   private static HttpResponse putBundles(LeaderSession session, HttpRequest request) {

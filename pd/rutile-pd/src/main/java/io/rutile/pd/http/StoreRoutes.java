@@ -4,6 +4,7 @@ import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.StoreProgress;
 import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreSettings;
 import io.rutile.pd.schedule.checker.MissingReplicas;
@@ -119,29 +120,29 @@ public final class StoreRoutes {
     String name = request.queryParameter("name", "");
     String value = request.queryParameter("value", "");
     ClusterImage image = session.cluster().image();
-    List<Object> stores = new ArrayList<>();
+    List<StoreInfo> stores = new ArrayList<>();
     for (StoreInfo store : image.liveStores()) {
       String has = store.label(name);
       if (value.isEmpty() ? !has.isEmpty() : has.equals(value)) {
-        stores.add(Json.store(store, image));
+        stores.add(store);
       }
     }
-    return HttpResponse.json(counted(stores));
+    return Json.streamed(counted(stores, image));
   }
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
     ClusterImage image = session.cluster().image();
     List<String> states = request.query().getOrDefault("state", List.of());
-    List<Object> stores = new ArrayList<>();
+    List<StoreInfo> stores = new ArrayList<>();
     for (StoreInfo store : image.storeList()) {
       int state = store.meta().getStateValue();
       boolean shown =
           states.isEmpty() ? state != TOMBSTONE : states.contains(String.valueOf(state));
       if (shown) {
-        stores.add(Json.store(store, image));
+        stores.add(store);
       }
     }
-    return HttpResponse.json(counted(stores));
+    return Json.streamed(counted(stores, image));
   }
 
   /** Stores whose state has one of PD's names, among them Disconnected and Down. */
@@ -152,20 +153,20 @@ public final class StoreRoutes {
         request.query().getOrDefault("state", List.of()).stream()
             .map(state -> state.toLowerCase(Locale.ROOT))
             .toList();
-    List<Object> stores = new ArrayList<>();
+    List<StoreInfo> stores = new ArrayList<>();
     for (StoreInfo store : image.storeList()) {
       String state = store.stateName(image.nowNanos(), maxDown).toLowerCase(Locale.ROOT);
       if (states.contains(state)) {
-        stores.add(Json.store(store, image));
+        stores.add(store);
       }
     }
-    return HttpResponse.json(counted(stores));
+    return Json.streamed(counted(stores, image));
   }
 
-  private static Map<String, Object> counted(List<Object> stores) {
+  private static Map<String, Object> counted(List<StoreInfo> stores, ClusterImage image) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("count", stores.size());
-    json.put("stores", stores);
+    json.put("stores", MappedList.of(stores, store -> Json.store(store, image)));
     return json;
   }
 

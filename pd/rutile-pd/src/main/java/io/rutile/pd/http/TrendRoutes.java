@@ -33,7 +33,7 @@ public final class TrendRoutes {
   }
 
   public void addTo(Router router) {
-    router.get("/pd/api/v1/trend", leading.handler(this::trend));
+    router.get("/pd/api/v1/trend", leading.scan(this::trend));
   }
 
   private HttpResponse trend(LeaderSession session, HttpRequest request) {

@@ -4,6 +4,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.core.ClusterException;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.core.Stored;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.proto.etcdserverpb.TxnRequest;
@@ -11,7 +12,6 @@ import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.keyspacepb.KeyspaceState;
 import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.pdpb.ErrorType;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -183,16 +183,17 @@ public final class Keyspaces {
     return new ClusterException(ErrorType.ENTRY_NOT_FOUND, "keyspace does not exist");
   }
 
-  /** Keyspaces from {@code startId} on, at most {@code limit}; 0 for all. */
+  /**
+   * Keyspaces from {@code startId} on, at most {@code limit}; 0 for all. Each is parsed when it is
+   * read from the list.
+   */
   public List<KeyspaceMeta> list(int startId, int limit) {
-    List<KeyspaceMeta> found = new ArrayList<>();
-    for (KeyValue pair : meta.prefix(paths.keyspaceMetaPrefix())) {
-      KeyspaceMeta keyspace = Stored.parse(KeyspaceMeta.parser(), pair);
-      if (keyspace.getId() >= startId && (limit <= 0 || found.size() < limit)) {
-        found.add(keyspace);
-      }
-    }
-    return found;
+    List<KeyValue> found =
+        meta.prefix(paths.keyspaceMetaPrefix()).stream()
+            .filter(pair -> Stored.parse(KeyspaceMeta.parser(), pair).getId() >= startId)
+            .limit(limit > 0 ? limit : Long.MAX_VALUE)
+            .toList();
+    return MappedList.of(found, pair -> Stored.parse(KeyspaceMeta.parser(), pair));
   }
 
   /**

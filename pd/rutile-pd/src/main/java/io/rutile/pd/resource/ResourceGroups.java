@@ -1,10 +1,12 @@
 package io.rutile.pd.resource;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MetaKv;
+import io.rutile.pd.core.MappedList;
 import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.resourcemanager.Consumption;
 import io.rutile.proto.resourcemanager.GrantedRUTokenBucket;
@@ -84,19 +86,15 @@ public final class ResourceGroups {
     return group.build();
   }
 
-  /** All groups, by name. */
+  /** All groups, by name. Each is parsed when it is read from the list. */
   public List<ResourceGroup> list(long keyspaceId, boolean withStatistics) {
-    List<ResourceGroup> groups = new ArrayList<>();
-    boolean hasDefault = false;
-    for (KeyValue pair : meta.prefix(root(keyspaceId))) {
-      ResourceGroup group = parse(pair.getValue().toByteArray());
-      hasDefault |= group.getName().equals(DEFAULT);
-      groups.add(described(keyspaceId, group, withStatistics));
+    List<KeyValue> pairs = new ArrayList<>(meta.prefix(root(keyspaceId)));
+    ByteString defaultKey = MetaKv.key(root(keyspaceId) + DEFAULT);
+    if (pairs.stream().noneMatch(pair -> pair.getKey().equals(defaultKey))) {
+      pairs.add(KeyValue.newBuilder().setValue(defaultGroup().toByteString()).build());
     }
-    if (!hasDefault) {
-      groups.add(described(keyspaceId, defaultGroup(), withStatistics));
-    }
-    return groups;
+    return MappedList.of(
+        pairs, pair -> described(keyspaceId, parse(pair.getValue().toByteArray()), withStatistics));
   }
 
   /** The group, null when there is none of that name. */

@@ -3,6 +3,7 @@ package io.rutile.pd.service;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
+import io.rutile.meta.Scans;
 import io.rutile.meta.WatchSpec;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.proto.keyspacepb.GetAllKeyspacesRequest;
@@ -69,17 +70,19 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
   @Override
   public void getAllKeyspaces(
       GetAllKeyspacesRequest request, StreamObserver<GetAllKeyspacesResponse> out) {
-    gate.answer(
-        out,
-        request.getHeader(),
-        session -> {
-          session.cluster();
-          return GetAllKeyspacesResponse.newBuilder()
-              .setHeader(header(session))
-              .addAllKeyspaces(session.keyspaces().list(request.getStartId(), request.getLimit()))
-              .build();
-        },
-        header -> GetAllKeyspacesResponse.newBuilder().setHeader(header).build());
+    Scans.run(() ->
+        gate.answer(
+            out,
+            request.getHeader(),
+            session -> {
+              session.cluster();
+              return GetAllKeyspacesResponse.newBuilder()
+                  .setHeader(header(session))
+                  .addAllKeyspaces(
+                      session.keyspaces().list(request.getStartId(), request.getLimit()))
+                  .build();
+            },
+            header -> GetAllKeyspacesResponse.newBuilder().setHeader(header).build()));
   }
 
   @Override
@@ -101,6 +104,11 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
   /** First everything, then changes until the client goes away. */
   @Override
   public void watchKeyspaces(
+      WatchKeyspacesRequest request, StreamObserver<WatchKeyspacesResponse> observer) {
+    Scans.run(() -> startWatch(request, observer));
+  }
+
+  private void startWatch(
       WatchKeyspacesRequest request, StreamObserver<WatchKeyspacesResponse> observer) {
     try {
       LeaderSession session = gate.session(request.getHeader());

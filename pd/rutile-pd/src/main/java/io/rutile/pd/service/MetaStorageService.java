@@ -4,6 +4,7 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStore;
 import io.rutile.meta.MetaStoreException;
+import io.rutile.meta.Scans;
 import io.rutile.meta.WatchSpec;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.proto.etcdserverpb.DeleteRangeResponse;
@@ -91,11 +92,20 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
 
   @Override
   public void get(GetRequest request, StreamObserver<GetResponse> out) {
+    try {
+      MetaKv.await(gate.leader().meta().store().readBarrier());
+    } catch (RuntimeException e) {
+      out.onError(Gate.status(e));
+      return;
+    }
+    Scans.runIf(!request.getRangeEnd().isEmpty(), () -> read(request, out));
+  }
+
+  private void read(GetRequest request, StreamObserver<GetResponse> out) {
     answer(
         out,
         session -> {
           MetaStore store = session.meta().store();
-          MetaKv.await(store.readBarrier());
           RangeResponse read =
               store.range(
                   RangeRequest.newBuilder()

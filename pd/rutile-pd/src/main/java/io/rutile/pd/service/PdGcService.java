@@ -1,6 +1,7 @@
 package io.rutile.pd.service;
 
 import io.grpc.stub.StreamObserver;
+import io.rutile.meta.Scans;
 import io.rutile.proto.pdpb.AdvanceGCSafePointRequest;
 import io.rutile.proto.pdpb.AdvanceGCSafePointResponse;
 import io.rutile.proto.pdpb.AdvanceTxnSafePointRequest;
@@ -109,11 +110,12 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void getAllGCSafePointV2(
       GetAllGCSafePointV2Request request, StreamObserver<GetAllGCSafePointV2Response> out) {
-    gate.answer(
-        out,
-        request.getHeader(),
-        GcCalls::allV2,
-        header -> GetAllGCSafePointV2Response.newBuilder().setHeader(header).build());
+    Scans.run(() ->
+        gate.answer(
+            out,
+            request.getHeader(),
+            GcCalls::allV2,
+            header -> GetAllGCSafePointV2Response.newBuilder().setHeader(header).build()));
   }
 
   @Override
@@ -187,10 +189,11 @@ abstract class PdGcService extends PDGrpc.PDImplBase {
   @Override
   public void getAllKeyspacesGCStates(
       GetAllKeyspacesGCStatesRequest request, StreamObserver<GetAllKeyspacesGCStatesResponse> out) {
-    gate.answer(
-        out,
-        request.getHeader(),
-        session -> GcCalls.allStates(session, request),
-        header -> GetAllKeyspacesGCStatesResponse.newBuilder().setHeader(header).build());
+    Scans.run(() ->
+        gate.answer(
+            out,
+            request.getHeader(),
+            session -> GcCalls.allStates(session, request),
+            header -> GetAllKeyspacesGCStatesResponse.newBuilder().setHeader(header).build()));
   }
 }

@@ -2,6 +2,7 @@ package io.rutile.pd.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.meta.Scans;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.member.MemberDirectory;
@@ -279,21 +280,27 @@ public final class PdService extends PdGcService {
 
   @Override
   public void scanRegions(ScanRegionsRequest request, StreamObserver<ScanRegionsResponse> out) {
-    gate.answerRegion(
-        out,
-        request.getHeader(),
-        session -> RegionCalls.scan(session, request),
-        header -> ScanRegionsResponse.newBuilder().setHeader(header).build());
+    Scans.runIf(
+        RegionScan.isLarge(request.getLimit()),
+        () ->
+            gate.answerRegion(
+                out,
+                request.getHeader(),
+                session -> RegionCalls.scan(session, request),
+                header -> ScanRegionsResponse.newBuilder().setHeader(header).build()));
   }
 
   @Override
   public void batchScanRegions(
       BatchScanRegionsRequest request, StreamObserver<BatchScanRegionsResponse> out) {
-    gate.answerRegion(
-        out,
-        request.getHeader(),
-        session -> RegionCalls.batchScan(session, request),
-        header -> BatchScanRegionsResponse.newBuilder().setHeader(header).build());
+    Scans.runIf(
+        RegionScan.isLarge(request.getLimit()),
+        () ->
+            gate.answerRegion(
+                out,
+                request.getHeader(),
+                session -> RegionCalls.batchScan(session, request),
+                header -> BatchScanRegionsResponse.newBuilder().setHeader(header).build()));
   }
 
   @Override
@@ -449,7 +456,7 @@ public final class PdService extends PdGcService {
   @Override
   public void loadGlobalConfig(
       LoadGlobalConfigRequest request, StreamObserver<LoadGlobalConfigResponse> out) {
-    Gate.reply(out, () -> GlobalConfigCalls.load(gate.leader(), request));
+    Scans.run(() -> Gate.reply(out, () -> GlobalConfigCalls.load(gate.leader(), request)));
   }
 
   @Override

@@ -19,6 +19,13 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
   /** Pauses between attempts double from 1 ms up to this, about 250 ms in all. */
   private static final long MAX_PAUSE_MILLIS = 128;
 
+  /** Clients fill their region caches in batches well below this. */
+  private static final int SMALL_LIMIT_MAX = 1024;
+
+  static boolean isLarge(int limit) {
+    return limit <= 0 || limit > SMALL_LIMIT_MAX;
+  }
+
   /** Keys without a region, from {@code start} on, within a requested range. */
   record Hole(KeyRange range, byte[] start) {}
 

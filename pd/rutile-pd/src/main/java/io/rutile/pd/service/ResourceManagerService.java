@@ -1,6 +1,7 @@
 package io.rutile.pd.service;
 
 import io.grpc.stub.StreamObserver;
+import io.rutile.meta.Scans;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.resource.ResourceGroupException;
 import io.rutile.pd.resource.ResourceGroups;
@@ -46,13 +47,14 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
   @Override
   public void listResourceGroups(
       ListResourceGroupsRequest request, StreamObserver<ListResourceGroupsResponse> out) {
-    Gate.reply(
-        out,
-        () ->
-            ListResourceGroupsResponse.newBuilder()
-                .addAllGroups(
-                    groups().list(keyspace(request.getKeyspaceId()), request.getWithRuStats()))
-                .build());
+    Scans.run(() ->
+        Gate.reply(
+            out,
+            () ->
+                ListResourceGroupsResponse.newBuilder()
+                    .addAllGroups(
+                        groups().list(keyspace(request.getKeyspaceId()), request.getWithRuStats()))
+                    .build()));
   }
 
   @Override

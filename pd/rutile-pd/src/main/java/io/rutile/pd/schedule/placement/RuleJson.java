@@ -3,6 +3,7 @@ package io.rutile.pd.schedule.placement;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ReadableDuration;
+import io.rutile.pd.core.MappedList;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -37,7 +38,7 @@ public final class RuleJson {
     json.put("is_witness", false);
     json.put("count", rule.count());
     if (!rule.constraints().isEmpty()) {
-      json.put("label_constraints", rule.constraints().stream().map(RuleJson::constraint).toList());
+      json.put("label_constraints", MappedList.of(rule.constraints(), RuleJson::constraint));
     }
     if (!rule.locationLabels().isEmpty()) {
       json.put("location_labels", rule.locationLabels());
@@ -113,27 +114,27 @@ public final class RuleJson {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("id", rule.id());
     json.put("index", rule.index());
-    List<Object> labels = new ArrayList<>();
-    for (RegionLabelRule.Label label : rule.labels()) {
-      Map<String, Object> one = new LinkedHashMap<>();
-      one.put("key", label.key());
-      one.put("value", label.value());
-      if (!label.ttl().isEmpty()) {
-        one.put("ttl", label.ttl());
-        one.put("start_at", label.startAt());
-      }
-      labels.add(one);
-    }
-    json.put("labels", labels);
+    json.put("labels", MappedList.of(rule.labels(), RuleJson::labelJson));
     json.put("rule_type", KEY_RANGE);
-    List<Object> ranges = new ArrayList<>();
-    for (KeyRange range : rule.ranges()) {
-      Map<String, Object> one = new LinkedHashMap<>();
-      one.put("start_key", hex(range.start()));
-      one.put("end_key", hex(range.end()));
-      ranges.add(one);
+    json.put("data", MappedList.of(rule.ranges(), RuleJson::rangeJson));
+    return json;
+  }
+
+  private static Map<String, Object> labelJson(RegionLabelRule.Label label) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("key", label.key());
+    json.put("value", label.value());
+    if (!label.ttl().isEmpty()) {
+      json.put("ttl", label.ttl());
+      json.put("start_at", label.startAt());
     }
-    json.put("data", ranges);
+    return json;
+  }
+
+  private static Map<String, Object> rangeJson(KeyRange range) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("start_key", hex(range.start()));
+    json.put("end_key", hex(range.end()));
     return json;
   }
 

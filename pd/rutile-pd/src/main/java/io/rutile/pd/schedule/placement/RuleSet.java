@@ -3,9 +3,11 @@ package io.rutile.pd.schedule.placement;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.config.ReplicationConfig;
+import io.rutile.pd.core.MappedList;
 import io.rutile.pd.core.RegionInfo;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -114,7 +116,21 @@ public final class RuleSet {
   }
 
   public List<PlacementRule> ofGroup(String groupId) {
-    return rules.stream().filter(rule -> rule.groupId().equals(groupId)).toList();
+    Comparator<RuleGroup> order =
+        Comparator.comparingInt(RuleGroup::index).thenComparing(RuleGroup::id);
+    List<RuleGroup> owners = MappedList.of(rules, rule -> group(rule.groupId()));
+    int first = Collections.binarySearch(owners, group(groupId), order);
+    if (first < 0) {
+      return List.of();
+    }
+    int end = first + 1;
+    while (first > 0 && rules.get(first - 1).groupId().equals(groupId)) {
+      first--;
+    }
+    while (end < rules.size() && rules.get(end).groupId().equals(groupId)) {
+      end++;
+    }
+    return rules.subList(first, end);
   }
 
   /** The group as configured, or as one is that nobody configured. */
