@@ -7,6 +7,7 @@ import io.rutile.pd.core.StoreInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Which stores are up in the two data centers. A rebuilding store is down. Stores of neither, and
@@ -14,7 +15,7 @@ import java.util.stream.Stream;
  *
  * @param primaryUp ids, in order
  * @param drUp ids, in order
- * @param corruptCopy whether corruption leaves a region with no intact voter in one data center
+ * @param corruptCopy whether corruption leaves a region with no intact, working voter in one data center
  */
 record SiteView(
     List<Long> primaryUp, int primaryDown, List<Long> drUp, int drDown, boolean corruptCopy) {
@@ -24,15 +25,14 @@ record SiteView(
     int primaryDown = 0;
     int drDown = 0;
     boolean corruptCopy = false;
-    long patience = config.waitStoreTimeout().duration().toNanos();
     for (StoreInfo store : image.liveStores()) {
       String site = store.label(config.labelKey());
-      boolean up = !store.isRebuilding() && store.silentNanos(image.nowNanos()) < patience;
+      boolean up = isUp(store, image, config);
       if (store.isTiFlash() || site.isEmpty()) {
         continue;
       }
       if (site.equals(config.primary()) || site.equals(config.dr())) {
-        corruptCopy = corruptCopy || holdsCorruptCopy(image, store, config.labelKey());
+        corruptCopy = corruptCopy || holdsCorruptCopy(image, store, config);
       }
       if (site.equals(config.primary())) {
         primaryDown += up ? 0 : 1;
@@ -49,12 +49,22 @@ record SiteView(
     return new SiteView(primaryUp, primaryDown, drUp, drDown, corruptCopy);
   }
 
-  private static boolean holdsCorruptCopy(ClusterImage image, StoreInfo store, String labelKey) {
+  private static boolean isUp(
+      @Nullable StoreInfo store, ClusterImage image, DrAutoSyncConfig config) {
+    return store != null
+        && !store.isRebuilding()
+        && store.silentNanos(image.nowNanos()) < config.waitStoreTimeout().duration().toNanos();
+  }
+
+  private static boolean holdsCorruptCopy(
+      ClusterImage image, StoreInfo store, DrAutoSyncConfig config) {
+    String labelKey = config.labelKey();
     for (long regionId : store.damagedRegions()) {
       RegionInfo region = image.regions().region(regionId);
       if (region != null
           && region.peerOnStore(store.id()) != null
-          && image.intactVoters(region, labelKey, store.label(labelKey)).isEmpty()) {
+          && image.intactVoters(region, labelKey, store.label(labelKey)).stream()
+              .noneMatch(voter -> isUp(image.store(voter.getStoreId()), image, config))) {
         return true;
       }
     }

@@ -323,9 +323,9 @@ public final class SchedulingCoordinator implements Coordinator {
       StoreRegions known = image.regions().onStore(store.id());
       led += known.leaderCount();
       boolean awaited = early || !store.isDisconnected(image.nowNanos());
-      if (awaited
-          && (!store.hasReported()
-              || known.regionCount() < store.stats().getRegionCount() * PREPARED_SHARE)) {
+      // A corrupt peer may be removed already, although its store still counts it.
+      long expected = store.stats().getRegionCount() - store.damagedRegions().size();
+      if (awaited && (!store.hasReported() || known.regionCount() < expected * PREPARED_SHARE)) {
         return false;
       }
     }
