@@ -6,13 +6,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.MutableColumnFamilyOptions.MutableColumnFamilyOptionsBuilder;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
  * Changes the options that RocksDB takes while it is open. The others of a {@link RocksConfig} have
- * their effect at the next start. Called within the engine's gate, by one thread at a time.
+ * their effect at the next start. Called within the engine's gate. Thread-safe.
  */
 final class LiveOptions {
   /** As a text, since the library refuses the number from the method that is meant for it. */
@@ -22,6 +23,9 @@ final class LiveOptions {
   private final ColumnFamilyHandle[] families;
   private final RocksOptions options;
   private volatile RocksConfig current;
+
+  /** Guarded by {@code this}. */
+  private boolean backlogAllowed;
 
   LiveOptions(
       RocksDB database, ColumnFamilyHandle[] families, RocksOptions options, RocksConfig started) {
@@ -43,7 +47,7 @@ final class LiveOptions {
   }
 
   /** Brings the engine to that configuration; what is as it was is not touched. */
-  void change(RocksConfig to) throws RocksDBException {
+  synchronized void change(RocksConfig to) throws RocksDBException {
     RocksConfig from = current;
     if (to.blockCacheBytes() != from.blockCacheBytes()) {
       BlockCacheCalls.setCapacity(options.blockCache(), to.blockCacheBytes());
@@ -56,6 +60,28 @@ final class LiveOptions {
       changeFamily(cf, from.of(cf), to.of(cf));
     }
     current = to;
+  }
+
+  /** Turns off, or on again, the write stalls that wait for compactions. */
+  synchronized void allowBacklog(boolean allowed) throws RocksDBException {
+    if (allowed == backlogAllowed) {
+      return;
+    }
+    for (Cf cf : Cf.values()) {
+      var changes = MutableColumnFamilyOptions.builder();
+      database.setOptions(
+          families[cf.ordinal()], withStalls(changes, current.of(cf), allowed).build());
+    }
+    backlogAllowed = allowed;
+  }
+
+  private static MutableColumnFamilyOptionsBuilder withStalls(
+      MutableColumnFamilyOptionsBuilder changes, CfConfig config, boolean off) {
+    return changes
+        .setLevel0SlowdownWritesTrigger(off ? Integer.MAX_VALUE : config.level0SlowdownTrigger())
+        .setLevel0StopWritesTrigger(off ? Integer.MAX_VALUE : config.level0StopTrigger())
+        .setSoftPendingCompactionBytesLimit(off ? 0 : config.softPendingCompactionBytes())
+        .setHardPendingCompactionBytesLimit(off ? 0 : config.hardPendingCompactionBytes());
   }
 
   private void changeDatabase(RocksConfig from, RocksConfig to) throws RocksDBException {
@@ -98,19 +124,16 @@ final class LiveOptions {
     if (to.equals(from)) {
       return;
     }
-    MutableColumnFamilyOptions.MutableColumnFamilyOptionsBuilder changes =
+    MutableColumnFamilyOptionsBuilder changes =
         MutableColumnFamilyOptions.parse(LEVEL_MULTIPLIER + to.levelMultiplier())
             .setWriteBufferSize(to.writeBufferSizeBytes())
             .setMaxWriteBufferNumber(to.maxWriteBufferNumber())
             .setMaxBytesForLevelBase(to.maxBytesForLevelBase())
             .setTargetFileSizeBase(to.targetFileSizeBase())
             .setLevel0FileNumCompactionTrigger(to.level0CompactionTrigger())
-            .setLevel0SlowdownWritesTrigger(to.level0SlowdownTrigger())
-            .setLevel0StopWritesTrigger(to.level0StopTrigger())
-            .setSoftPendingCompactionBytesLimit(to.softPendingCompactionBytes())
-            .setHardPendingCompactionBytesLimit(to.hardPendingCompactionBytes())
             .setMaxCompactionBytes(to.maxCompactionBytes())
             .setDisableAutoCompactions(to.disableAutoCompactions());
+    withStalls(changes, to, backlogAllowed);
     TitanConfig titan = to.titan();
     if (!titan.equals(from.titan())) {
       changes

@@ -14,8 +14,9 @@ import org.slf4j.LoggerFactory;
  * ingest fails. Any other failure becomes an {@code EngineException}. Thread-safe.
  *
  * @param name the engine's directory, for messages
+ * @param onStall runs before each retry of a call that has failed for about half a second
  */
-record RocksCalls(String name, UseGate gate) {
+record RocksCalls(String name, UseGate gate, Runnable onStall) {
   private static final Logger LOG = LoggerFactory.getLogger(RocksCalls.class);
   private static final long MAX_BACKOFF_MILLIS = 50;
 
@@ -46,6 +47,9 @@ record RocksCalls(String name, UseGate gate) {
       } catch (RocksDBException e) {
         if (!RocksErrors.isTransient(e) || !backOff(attempt)) {
           throw RocksErrors.translate(name + ": " + failure, e);
+        }
+        if (attempt >= QUIET_ATTEMPTS) {
+          onStall.run();
         }
         if (attempt >= QUIET_ATTEMPTS && Long.bitCount(attempt) == 1) {
           LOG.atWarn()

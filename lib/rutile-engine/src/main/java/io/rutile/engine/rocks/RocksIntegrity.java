@@ -32,12 +32,19 @@ import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The corrupt SST files of one open database. What is known of them lives in memory: after a
- * restart, the caller has them verified again. Thread-safe.
+ * restart, the caller has them verified again.
+ *
+ * <p>A corrupt file can fail every compaction until it is dropped, and its repair needs writes. So
+ * meanwhile writes do not wait for compactions. Thread-safe.
  */
 final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(RocksIntegrity.class);
+
   /** The open database. Its native objects are used within the gate. */
   record Source(
       Path directory,
@@ -50,6 +57,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   private final Source source;
   private final Set<String> suspects = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean blobSuspected = new AtomicBoolean();
+  private volatile boolean blobFailedCompaction;
   private volatile Runnable listener = () -> {};
 
   /** Guarded by {@code this}, like the fields below. */
@@ -77,6 +85,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
 
   @Override
   public void onBlobCompactionError() {
+    blobFailedCompaction = true;
     blobSuspected.set(true);
     listener.run();
   }
@@ -183,7 +192,23 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
         setPaused(cf, false);
       }
     }
+    try {
+      source.live().allowBacklog(blobFailedCompaction || !corrupt.isEmpty());
+    } catch (RocksDBException e) {
+      LOG.warn("failed to adjust the write stalls to corrupt files", e); // retried at the next call
+    }
     return List.copyOf(corrupt.values());
+  }
+
+  /** For a stalled write, which may come before anything else inspects the files, as at startup. */
+  void onWriteStall() {
+    if (!suspects.isEmpty() || blobFailedCompaction) {
+      try {
+        inspect();
+      } catch (EngineException e) {
+        LOG.warn("failed to verify a suspect file during a write stall", e);
+      }
+    }
   }
 
   @Override

@@ -110,13 +110,16 @@ public final class RocksKvEngine implements KvEngine {
     this.families = opened.families();
     this.lookups = new KeyLookups(name, database, families);
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
-    this.calls = new RocksCalls(name, gate);
+    this.live = new LiveOptions(database, families, options, config);
+    this.integrity =
+        new RocksIntegrity(
+            new RocksIntegrity.Source(path, database, families, gate, options::forFiles, live));
+    this.calls = new RocksCalls(name, gate, integrity::onWriteStall);
     this.metrics = new RocksMetrics(database, families, options);
     SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
     this.estimates = new RangeEstimates(database, metrics, catalog);
     this.deleted = new DeletedSpace(catalog, families, estimates);
     this.blobs = new BlobGarbage(database, families);
-    this.live = new LiveOptions(database, families, options, config);
     this.writes =
         new WriteGuard(
             path, database, calls, options, live, clock);
@@ -129,9 +132,6 @@ public final class RocksKvEngine implements KvEngine {
             new BlockReader.Source(
                 path, database, catalog, scanned, options.blockCache(), options::forFiles, files));
     blocks.setEnabled(config.blockReader());
-    this.integrity =
-        new RocksIntegrity(
-            new RocksIntegrity.Source(path, database, families, gate, options::forFiles, live));
     CorruptionReports.add(integrity);
   }
 

@@ -100,6 +100,28 @@ class CorruptFilesTest {
     }
   }
 
+  @Test
+  void writesDoNotWaitForCompactionsThatACorruptFileFails() throws IOException {
+    config =
+        config.with(
+            Map.of(
+                "rocksdb.defaultcf.write-buffer-size", "64KB",
+                "rocksdb.defaultcf.level0-file-num-compaction-trigger", 2,
+                "rocksdb.defaultcf.level0-slowdown-writes-trigger", 3,
+                "rocksdb.defaultcf.level0-stop-writes-trigger", 3));
+    try (RocksKvEngine engine = open()) {
+      flipMiddle(writeFlushed(engine, "b"));
+    }
+    for (int start = 0; start < 2; start++) { // the second begins beyond the trigger
+      try (RocksKvEngine engine = open()) {
+        for (int i = 0; i < 10; i++) {
+          write(engine, "b");
+        }
+        assertThat(onlyCorruptFile(engine).cf()).isEqualTo(Cf.DEFAULT);
+      }
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aFileInLevel0GoesWhenTheEngineCloses(boolean encrypted) throws IOException {
@@ -316,6 +338,12 @@ class CorruptFilesTest {
   }
 
   private Path writeFlushed(RocksKvEngine engine, String prefix) {
+    write(engine, prefix);
+    engine.flush();
+    return newestFile(engine);
+  }
+
+  private void write(RocksKvEngine engine, String prefix) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (int i = 0; i < KEYS; i++) {
         byte[] value = new byte[1000];
@@ -324,8 +352,6 @@ class CorruptFilesTest {
       }
       engine.write(batch, false);
     }
-    engine.flush();
-    return newestFile(engine);
   }
 
   private Path writeCompacted(RocksKvEngine engine, String prefix) {

@@ -19,7 +19,7 @@ import org.rocksdb.Status.Code;
 import org.rocksdb.Status.SubCode;
 
 class RocksCallsTest {
-  private final RocksCalls calls = new RocksCalls("db", new UseGate("db", 1));
+  private final RocksCalls calls = new RocksCalls("db", new UseGate("db", 1), () -> {});
   private final AtomicInteger attempts = new AtomicInteger();
 
   @ParameterizedTest
@@ -50,7 +50,6 @@ class RocksCallsTest {
     "IOError, While pread offset 1 len 53: db/000009.sst: Input/output error, IO",
     "Corruption, Can't access /000009.sst: IO error: while stat a file: Permission denied, IO",
     "Corruption, Can't access /000009.sst: IO error: No such file or directory, CORRUPTION",
-    "IOError, While opening a file: db/MANIFEST-000005: No such file or directory, CORRUPTION",
     "Corruption, Bad table magic number in db/000009.sst, CORRUPTION"
   })
   void aFileThatCannotBeReadAtStartupIsNotCorrupt(Code code, String text, Kind kind) {

@@ -218,6 +218,15 @@ class WalRecoveryTest {
   }
 
   @Test
+  void aMissingManifestIsRefusedWithoutAMark() throws IOException {
+    writePartlyFlushed();
+    Files.delete(db.resolve(ManifestEdits.currentManifest(db, files())));
+    Files.delete(db.resolve("SYNCED"));
+
+    assertRefused();
+  }
+
+  @Test
   void aMissingWalBeforeTheNewestIsRefused() throws IOException {
     Path wal = writePartlyFlushed();
     assertThat(FileCheck.damaged(db, keys)).as("the offline check").isEmpty();
