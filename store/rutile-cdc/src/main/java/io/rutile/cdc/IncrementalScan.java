@@ -23,8 +23,10 @@ import org.slf4j.LoggerFactory;
  * committed after its checkpoint.
  *
  * <p>The scan runs as a chain of short tasks, one batch of rows each, and never blocks a thread.
- * Between tasks it waits for the rate limiter or for its client, keeping its snapshot and cursors.
- * Owned by whichever thread runs the current task.
+ * Between tasks it may wait for the rate limiter or for its client. It then keeps its snapshot but
+ * closes its cursors, which would pin flushed memtables. That exposes it to GC in compactions,
+ * which {@link SafePointCheck} rules out at the end. Checkpoint 0 is exempt from that check, so its
+ * scan keeps its cursors. Owned by whichever thread runs the current task.
  */
 final class IncrementalScan {
   private static final Logger LOG = LoggerFactory.getLogger(IncrementalScan.class);
@@ -102,7 +104,8 @@ final class IncrementalScan {
       close();
       return;
     }
-    RowBatcher.Stop stop = batcher.fill(Objects.requireNonNull(rows));
+    RowCursor cursor = Objects.requireNonNull(rows);
+    RowBatcher.Stop stop = batcher.fill(cursor);
     RowBatcher.Batch batch = batcher.take();
     subscription.send(batch);
     if (!batch.rows().isEmpty() && batch.rows().getLast().getType() == LogType.COMMITTED) {
@@ -110,6 +113,9 @@ final class IncrementalScan {
     }
     long wireBytes = batch.rows().stream().mapToLong(Row::getSerializedSize).sum();
     long delayNanos = wireBytes == 0 ? 0 : env.limiter().reserve(wireBytes);
+    if (checkpointTs != 0 && (delayNanos > 0 || stop == RowBatcher.Stop.NO_MEMORY)) {
+      cursor.releaseCursors();
+    }
     Runnable next =
         switch (stop) {
           case END_OF_ROWS -> () -> submit(this::finish);

@@ -17,6 +17,7 @@ import io.rutile.region.observe.AppliedBatch;
 import io.rutile.txn.keymode.KeyMode;
 import io.rutile.txn.raw.RawEntries;
 import io.rutile.txn.raw.RawValue;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +48,7 @@ final class RawRowDecoder implements RowDecoder {
 
   @Override
   public RowCursor scan(RegionSnapshot snapshot) {
-    return new Scan(
-        snapshot.inPlace(Cf.DEFAULT, start, end, ReadOptions.DEFAULT.withFillCache(false)));
+    return new Scan(snapshot);
   }
 
   @Override
@@ -96,12 +96,26 @@ final class RawRowDecoder implements RowDecoder {
 
   /** Stays on a version until the next one is requested, so that its value can be read late. */
   private final class Scan implements RowCursor {
-    private final InPlaceCursor versions;
-    private boolean started;
+    private final RegionSnapshot snapshot;
+    private @Nullable InPlaceCursor cursor;
     private boolean valid = true;
 
-    Scan(InPlaceCursor versions) {
-      this.versions = versions;
+    /** The key of the current version; null before the first. */
+    private byte @Nullable [] position;
+
+    /** Whether the cursor is on that version, which a new cursor is not. */
+    private boolean positioned;
+
+    Scan(RegionSnapshot snapshot) {
+      this.snapshot = snapshot;
+    }
+
+    private InPlaceCursor hold() {
+      if (cursor == null) {
+        cursor = snapshot.inPlace(Cf.DEFAULT, start, end, ReadOptions.DEFAULT.withFillCache(false));
+      }
+      cursor.hold();
+      return cursor;
     }
 
     @Override
@@ -114,25 +128,34 @@ final class RawRowDecoder implements RowDecoder {
     }
 
     private @Nullable PendingRow step() {
-      versions.hold();
+      InPlaceCursor versions = hold();
       try {
-        valid = started ? versions.next() : versions.seekToFirst();
-        started = true;
+        if (position == null) {
+          valid = versions.seekToFirst();
+        } else {
+          valid = positioned ? versions.next() : versions.seek(Bytes.next(position));
+        }
+        positioned = valid;
         if (!valid) {
           return null;
         }
         byte[] key = versions.key();
+        position = key;
         return Long.compareUnsigned(KeyCodec.timestamp(key), checkpointTs) > 0
-            ? row(key, new LazyValue(versions.valueLength(), this::value))
+            ? row(key, new LazyValue(versions.valueLength(), () -> value(key)))
             : null;
       } finally {
         versions.release();
       }
     }
 
-    private byte[] value() {
-      versions.hold();
+    private byte[] value(byte[] key) {
+      InPlaceCursor versions = hold();
       try {
+        positioned = positioned || (versions.seek(key) && Arrays.equals(versions.key(), key));
+        if (!positioned) {
+          throw new IllegalStateException("a RawKV version was removed while its scan was paused");
+        }
         return versions.value();
       } finally {
         versions.release();
@@ -140,8 +163,18 @@ final class RawRowDecoder implements RowDecoder {
     }
 
     @Override
+    public void releaseCursors() {
+      InPlaceCursor open = cursor;
+      cursor = null;
+      positioned = false;
+      if (open != null) {
+        open.close();
+      }
+    }
+
+    @Override
     public void close() {
-      versions.close();
+      releaseCursors();
     }
   }
 }

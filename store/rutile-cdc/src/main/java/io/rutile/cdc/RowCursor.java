@@ -7,6 +7,12 @@ interface RowCursor extends AutoCloseable {
   /** The next row, or null at the end. The previous row can no longer be read. */
   @Nullable PendingRow next();
 
+  /**
+   * Closes the engine cursors, which pin memtables and SST files. The current row can still be
+   * read, and the sequence resumes after it.
+   */
+  default void releaseCursors() {}
+
   @Override
   default void close() {}
 }

@@ -158,6 +158,12 @@ final class TxnRowDecoder implements RowDecoder {
     }
 
     @Override
+    public void releaseCursors() {
+      scanner.releaseCursors();
+      scanOldValues.close();
+    }
+
+    @Override
     public void close() {
       try (scanner) {
         scanOldValues.close();

@@ -2,6 +2,7 @@ package io.rutile.cdc;
 
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
@@ -26,6 +27,7 @@ import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import io.rutile.txn.testing.OpenCursors;
 import io.rutile.txn.testing.QueuePool;
 import io.rutile.txn.testing.SingleEngineGate;
 import java.lang.reflect.Proxy;
@@ -44,7 +46,8 @@ final class CdcFixture {
 
   final ManualTimers timers = new ManualTimers(0);
   final ChangeFeeds feeds;
-  private final MemoryKvEngine engine = new MemoryKvEngine();
+  final OpenCursors cursors = new OpenCursors();
+  private final KvEngine engine = cursors.track(KvEngine.class, new MemoryKvEngine());
   private final SingleEngineGate gate = new SingleEngineGate(engine);
 
   long safePoint;
@@ -55,7 +58,13 @@ final class CdcFixture {
   long peakMemoryBytes;
 
   CdcFixture(long quotaBytes) {
-    feeds = new ChangeFeeds(new CdcSettings(Duration.ofSeconds(1), quotaBytes, 2, 2, 0));
+    this(quotaBytes, 0);
+  }
+
+  CdcFixture(long quotaBytes, long scanBytesPerSecond) {
+    feeds =
+        new ChangeFeeds(
+            new CdcSettings(Duration.ofSeconds(1), quotaBytes, 2, 2, scanBytesPerSecond));
     feeds.start(
         new ChangeFeeds.Parts(
             store(),

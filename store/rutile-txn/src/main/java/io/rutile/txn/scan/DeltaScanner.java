@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Memory use does not depend on the data: the scanner reads a bounded number of write records
  * ahead, however many versions a key has, and copies a long value only when {@link #value} is
  * called. {@link #valueLength} lets the caller reserve memory first. The caller may pause after any
- * change, also in the middle of a key, and continue on another thread.
+ * change, also in the middle of a key, and continue on another thread. Before a long pause it
+ * should call {@link #releaseCursors}.
  *
  * <p>Reads bypass the block cache, and skip SST files without new versions. Owned by one thread at
  * a time; close it before its snapshot.
@@ -42,18 +44,24 @@ public final class DeltaScanner implements AutoCloseable {
 
   private static final int STEPS_BEFORE_SEEK = 8;
 
+  private final EngineReader snapshot;
+  private final byte[] lower;
+  private final byte[] upper;
   private final long afterTs;
   private final long upToTs;
   private final boolean latestOnly;
-  private final InPlaceCursor records;
   private final ValueCursor values;
   private final WriteRef parsed = new WriteRef();
   private final Deque<Change.Commit> readAhead = new ArrayDeque<>();
+  private @Nullable InPlaceCursor records;
   private @Nullable EngineIterator locks;
   private boolean started;
   private int readAheadBytes;
 
-  /** The versioned key that {@link #records} is on; null at the end. */
+  /** The key at which the scan of locks resumes, if {@link #locks} was closed before its end. */
+  private byte @Nullable [] nextLockKey;
+
+  /** The versioned key that {@link #records} is on, or was on when closed; null at the end. */
   private byte @Nullable [] position;
 
   /** The key whose versions are being read backwards, if any. */
@@ -66,11 +74,18 @@ public final class DeltaScanner implements AutoCloseable {
       long afterTs,
       long upToTs,
       boolean latestOnly) {
+    this.snapshot = snapshot;
+    this.lower = lower;
+    this.upper = upper;
     this.afterTs = afterTs;
     this.upToTs = upToTs;
     this.latestOnly = latestOnly;
     this.values = new ValueCursor(snapshot, lower, upper, NO_CACHE);
-    this.records = snapshot.inPlace(Cf.WRITE, lower, upper, NO_CACHE.withAfterTs(afterTs));
+    this.records = openRecords();
+  }
+
+  private InPlaceCursor openRecords() {
+    return snapshot.inPlace(Cf.WRITE, lower, upper, NO_CACHE.withAfterTs(afterTs));
   }
 
   /**
@@ -149,6 +164,21 @@ public final class DeltaScanner implements AutoCloseable {
     return value;
   }
 
+  /**
+   * Closes the engine cursors, which pin memtables and SST files. The scanner stays usable: it
+   * opens new ones and resumes where it stopped.
+   *
+   * <p>An open cursor also keeps the versions that GC drops in a compaction, which a snapshot does
+   * not. A caller of this method must therefore check after the scan that the GC safe point has not
+   * passed the versions that it needs.
+   */
+  public void releaseCursors() {
+    if (locks != null) {
+      nextLockKey = locks.valid() ? locks.key() : null;
+    }
+    close();
+  }
+
   private static CorruptionException missingValue(Change change) {
     return new CorruptionException(
         ErrorCodes.STORAGE_DEFAULT_NOT_FOUND,
@@ -159,6 +189,11 @@ public final class DeltaScanner implements AutoCloseable {
   }
 
   private Change.@Nullable Prewrite nextPrewrite() {
+    if (nextLockKey != null) {
+      locks = snapshot.iterator(Cf.LOCK, lower, upper, NO_CACHE);
+      locks.seek(nextLockKey);
+      nextLockKey = null;
+    }
     while (locks != null && locks.valid()) {
       Change.Prewrite found =
           LockCodec.decode(locks.value()) instanceof Lock lock
@@ -176,11 +211,17 @@ public final class DeltaScanner implements AutoCloseable {
 
   private void fill() {
     readAheadBytes = 0;
-    records.hold();
+    boolean reopened = records == null;
+    if (reopened) {
+      records = openRecords();
+    }
+    records().hold();
     try {
       if (!started) {
         started = true;
-        moved(records.seekToFirst());
+        moved(records().seekToFirst());
+      } else if (reopened) {
+        resumeAt(Objects.requireNonNull(position));
       }
       for (int keys = 0;
           position != null && keys < READ_AHEAD_KEYS && readAheadBytes < READ_AHEAD_BYTES;
@@ -194,18 +235,29 @@ public final class DeltaScanner implements AutoCloseable {
         }
       }
     } finally {
-      records.release();
+      records().release();
     }
+  }
+
+  /** GC may have dropped the record, so this seeks in the direction of the scan. */
+  private void resumeAt(byte[] versionedKey) {
+    byte[] key = longHistory;
+    if (key == null) {
+      moved(records().seek(versionedKey));
+      return;
+    }
+    moved(records().seekForPrev(versionedKey));
+    leaveIfExhausted(key);
   }
 
   private void readLatest(byte[] key) {
     for (int steps = 1; Long.compareUnsigned(timestampIn(key), upToTs) > 0; steps++) {
       moved(
           steps == STEPS_BEFORE_SEEK
-              ? records.seek(KeyCodec.appendTimestamp(key, upToTs))
-              : records.next());
+              ? records().seek(KeyCodec.appendTimestamp(key, upToTs))
+              : records().next());
     }
-    for (; isNew(key); moved(records.next())) {
+    for (; isNew(key); moved(records().next())) {
       Change.Commit commit = commit(key);
       if (commit != null) {
         if (parsed.isUsableAt(upToTs)) {
@@ -220,10 +272,10 @@ public final class DeltaScanner implements AutoCloseable {
   /** Versions are stored newest first, so a short history is collected and reversed. */
   private void readForwards(byte[] key) {
     List<Change.Commit> newestFirst = new ArrayList<>();
-    for (int read = 0; isNew(key); read++, moved(records.next())) {
+    for (int read = 0; isNew(key); read++, moved(records().next())) {
       if (read == READ_AHEAD_VERSIONS) {
         longHistory = key;
-        moved(records.seekForPrev(KeyCodec.appendTimestamp(key, afterTs + 1)));
+        moved(records().seekForPrev(KeyCodec.appendTimestamp(key, afterTs + 1)));
         return;
       }
       Change.Commit commit = commit(key);
@@ -236,12 +288,16 @@ public final class DeltaScanner implements AutoCloseable {
   }
 
   private void readBackwards(byte[] key) {
-    for (int read = 0; read < READ_AHEAD_VERSIONS && isNew(key); read++, moved(records.prev())) {
+    for (int read = 0; read < READ_AHEAD_VERSIONS && isNew(key); read++, moved(records().prev())) {
       Change.Commit commit = commit(key);
       if (commit != null) {
         add(commit);
       }
     }
+    leaveIfExhausted(key);
+  }
+
+  private void leaveIfExhausted(byte[] key) {
     if (!isNew(key)) {
       longHistory = null;
       seekPast(key);
@@ -250,7 +306,7 @@ public final class DeltaScanner implements AutoCloseable {
 
   /** The record under the cursor, or null if it changes no value. */
   private Change.@Nullable Commit commit(byte[] key) {
-    byte[] record = records.value();
+    byte[] record = records().value();
     return parsed.parse(record).type().changesValue()
         ? new Change.Commit(key, timestampIn(key), parsed.toWrite(), record)
         : null;
@@ -266,17 +322,21 @@ public final class DeltaScanner implements AutoCloseable {
       if (steps == STEPS_BEFORE_SEEK) {
         seekPast(key);
       } else {
-        moved(records.next());
+        moved(records().next());
       }
     }
   }
 
   private void seekPast(byte[] key) {
-    moved(records.seek(Bytes.next(KeyCodec.appendTimestamp(key, 0))));
+    moved(records().seek(Bytes.next(KeyCodec.appendTimestamp(key, 0))));
+  }
+
+  private InPlaceCursor records() {
+    return Objects.requireNonNull(records);
   }
 
   private void moved(boolean valid) {
-    position = valid ? records.key() : null;
+    position = valid ? records().key() : null;
   }
 
   private boolean isOn(byte[] key) {
@@ -301,8 +361,9 @@ public final class DeltaScanner implements AutoCloseable {
 
   @Override
   public void close() {
-    try (records;
+    try (InPlaceCursor _ = records;
         values) {
+      records = null;
       closeLocks();
     }
   }

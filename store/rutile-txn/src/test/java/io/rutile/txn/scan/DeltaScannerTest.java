@@ -9,6 +9,7 @@ import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadCounters;
@@ -20,6 +21,7 @@ import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
+import io.rutile.txn.testing.OpenCursors;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,6 +117,31 @@ class DeltaScannerTest {
     }
   }
 
+  /** The scanner reads the engine itself, so deleted records vanish as they do in a compaction. */
+  @Test
+  void resumesAfterTheRestOfALongHistoryWasCollected() {
+    int versions = 1000;
+    try (KvEngine engine = new MemoryKvEngine()) {
+      WriteBatch batch = engine.newWriteBatch();
+      for (int ts = 2; ts <= versions; ts++) {
+        batch.put(Cf.WRITE, version(0, ts), new Write(WriteType.PUT, 1, new byte[200]).encode());
+      }
+      batch.put(Cf.WRITE, version(1, 5), new Write(WriteType.DELETE, 4, null).encode());
+      engine.write(batch, false);
+      DeltaScanner scanner = DeltaScanner.allChanges(engine, Bytes.EMPTY, Bytes.EMPTY, 0);
+      assertThat(scanner.next()).isNotNull();
+      scanner.releaseCursors();
+      WriteBatch collection = engine.newWriteBatch();
+      collection.deleteRange(Cf.WRITE, key(0), key(1));
+      engine.write(collection, false);
+
+      assertThat(drain(scanner))
+          .hasSizeLessThan(versions / 2)
+          .doesNotHaveDuplicates()
+          .endsWith(new Seen(1, 5, false, 0));
+    }
+  }
+
   private void compare(KvEngine engine, SplittableRandom random) {
     for (int key = 0; key < KEYS; key++) {
       writeHistory(engine, random, key);
@@ -139,6 +167,20 @@ class DeltaScannerTest {
             .isEqualTo(all);
         assertThat(drain(DeltaScanner.latestVersions(snapshot, key(from), key(to), after, upTo)))
             .isEqualTo(List.copyOf(latest.values()));
+        if (scan % 3 == 0) {
+          OpenCursors cursors = new OpenCursors();
+          EngineReader counted = cursors.track(EngineReader.class, snapshot);
+          Consumer<DeltaScanner> suspend =
+              scanner -> {
+                scanner.releaseCursors();
+                assertThat(cursors.count()).isZero();
+              };
+          assertThat(drain(DeltaScanner.allChanges(counted, key(from), key(to), after), suspend))
+              .isEqualTo(all);
+          DeltaScanner newest =
+              DeltaScanner.latestVersions(counted, key(from), key(to), after, upTo);
+          assertThat(drain(newest, suspend)).isEqualTo(List.copyOf(latest.values()));
+        }
       }
     }
   }
@@ -172,12 +214,19 @@ class DeltaScannerTest {
   }
 
   private static List<Seen> drain(DeltaScanner scanner) {
+    return drain(scanner, _ -> {});
+  }
+
+  private static List<Seen> drain(DeltaScanner scanner, Consumer<DeltaScanner> suspend) {
     try (scanner) {
       List<Seen> seen = new ArrayList<>();
+      suspend.accept(scanner);
       for (Change change = scanner.next(); change != null; change = scanner.next()) {
         long commitTs = change instanceof Change.Commit commit ? commit.commitTs() : 0;
         int length = scanner.valueLength(change);
+        suspend.accept(scanner);
         assertThat(scanner.value(change)).hasSize(length);
+        suspend.accept(scanner);
         seen.add(new Seen(KeyCodec.decode(change.key())[0], commitTs, change.isPut(), length));
       }
       return seen;
