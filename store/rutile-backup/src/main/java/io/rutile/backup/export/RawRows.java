@@ -31,6 +31,7 @@ final class RawRows implements Rows {
   private byte @Nullable [] previous;
   private boolean started;
   private boolean valid;
+  private boolean closed;
 
   /** The length of the value under the cursor, if it needs a reservation; else 0. */
   private int largeValue;
@@ -126,6 +127,9 @@ final class RawRows implements Rows {
 
   @Override
   public void close() {
-    pairs.close();
+    if (!closed) {
+      closed = true;
+      pairs.close();
+    }
   }
 }

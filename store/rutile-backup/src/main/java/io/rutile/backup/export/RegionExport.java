@@ -156,6 +156,11 @@ final class RegionExport {
           batch.forEach(files::add);
           batch = rows.next();
         }
+        if (batch.isEmpty()) {
+          // Cursors pin memtables, and the upload may be slow. Before the last row they stay open,
+          // since nothing else in the store protects the remaining versions from GC.
+          rows.close();
+        }
         byte[] end = batch.isEmpty() ? part.range().end() : format.boundary(batch.getFirst());
         answers.accept(response(start, end, files.save(name(start, storeId, nowMillis))));
         start = end;

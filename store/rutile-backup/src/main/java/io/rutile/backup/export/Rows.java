@@ -13,6 +13,7 @@ interface Rows extends AutoCloseable {
   /** The next batch; empty at the end. The caller is done with the previous one. */
   List<Row> next();
 
+  /** Closes the cursors and may be called more than once. */
   @Override
   void close();
 }

@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * Catches up on the changes that a region had between its checkpoint and the start of its
  * observation.
  *
- * <p>A scan waits for flushes when memory is full. It counts only once the GC safe point is known
- * not to have passed its start: otherwise it may have missed deletions, and the task has to stop.
- * Regions take turns, so one that cannot be read does not starve the others. Owned by: its thread.
+ * <p>A scan waits for flushes when memory is full, with its cursors closed. It counts only once the
+ * GC safe point is known not to have passed its start: otherwise it may have missed deletions, and
+ * the task has to stop. Regions take turns, so one that cannot be read does not starve the others.
+ * Owned by: its thread.
  */
 final class InitialScanner {
   /** How long regions are scanned before one safe point check confirms them all. */
@@ -127,13 +128,15 @@ final class InitialScanner {
     if (change.hasLongValue()) {
       byte[] key = KeyCodec.appendTimestamp(change.key(), change.startTs());
       boolean pipelined = change instanceof Change.Prewrite open && open.lock().generation() != 0;
-      if (!deliver(observation, new LogChange(Cf.DEFAULT, key, changes.value(change), pipelined))) {
+      LogChange value = new LogChange(Cf.DEFAULT, key, changes.value(change), pipelined);
+      if (!buffer(observation, changes, value)) {
         return false;
       }
     }
     return !(change instanceof Change.Commit commit)
-        || deliver(
+        || buffer(
             observation,
+            changes,
             new LogChange(
                 Cf.WRITE,
                 KeyCodec.appendTimestamp(commit.key(), commit.commitTs()),
@@ -141,8 +144,9 @@ final class InitialScanner {
   }
 
   /** Waits for memory. Gives up, and with that the snapshot, when no flush is going to free any. */
-  private boolean deliver(Observation observation, LogChange change) {
+  private boolean buffer(Observation observation, DeltaScanner changes, LogChange change) {
     while (context.memory.isFull() || !observation.tryAdd(List.of(change))) {
+      changes.releaseCursors();
       context.memory.askForFlush();
       if (observation.isCancelled()
           || context.health.isFailing(Job.FLUSH)

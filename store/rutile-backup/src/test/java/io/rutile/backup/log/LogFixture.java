@@ -12,6 +12,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.S3;
@@ -37,6 +38,7 @@ import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
+import io.rutile.txn.testing.OpenCursors;
 import io.rutile.txn.testing.SingleEngineGate;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,7 +82,8 @@ final class LogFixture implements Clock, RegionGate, LogCluster {
   Runnable afterAnswer = () -> {};
   Predicate<LockInfo> resolver = lock -> false;
 
-  private final MemoryKvEngine engine = new MemoryKvEngine();
+  final OpenCursors cursors = new OpenCursors();
+  private final KvEngine engine = cursors.track(KvEngine.class, new MemoryKvEngine());
   private final SortedMap<Long, Region> regions = new TreeMap<>();
   private final Map<String, FakeStorage> buckets = new TreeMap<>();
   private final List<Runnable> jobs = new ArrayList<>();

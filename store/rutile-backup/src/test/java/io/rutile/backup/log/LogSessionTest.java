@@ -95,6 +95,7 @@ class LogSessionTest {
     store.whileScanWaits =
         () -> {
           held.add(store.log.heldBytes());
+          assertThat(store.cursors.count()).isZero();
           store.flush();
         };
 
