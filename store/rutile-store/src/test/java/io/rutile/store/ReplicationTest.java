@@ -6,6 +6,8 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
@@ -388,6 +390,27 @@ class ReplicationTest {
                   .build());
       change(cluster, regionId, ConfChangeType.RemoveNode, learner);
       assertThat(cluster.runUntil(() -> dump(cluster, 1).isEmpty(), 20 * SECOND)).isTrue();
+
+      // The tombstone has the old conf_ver, which must not let a later one revive the same peer.
+      assertThat(cluster.runUntil(() -> !cluster.hasPeer(1, regionId), 20 * SECOND)).isTrue();
+      cluster.runNanos(SECOND);
+      cluster
+          .store(1)
+          .onRaftMessage(
+              RaftMessage.newBuilder()
+                  .setRegionId(regionId)
+                  .setFromPeer(at.getLeader())
+                  .setToPeer(learner)
+                  .setRegionEpoch(epoch.toBuilder().setConfVer(epoch.getConfVer() + 1))
+                  .setMessage(
+                      Message.newBuilder()
+                          .setMsgType(MessageType.MsgRequestVote)
+                          .setFrom(at.getLeader().getId())
+                          .setTo(learner.getId())
+                          .setTerm(at.getTerm()))
+                  .build());
+      assertThat(cluster.runUntil(() -> cluster.hasPeer(1, regionId), SECOND)).isFalse();
+
       replicate(cluster, "a");
       awaitEqualReplicas(cluster);
     }

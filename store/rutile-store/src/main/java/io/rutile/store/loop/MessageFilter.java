@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Decides what a Raft message from another store means here before Raft sees it: for a living peer,
  * for one that has to be created, for one that is gone. Owned by: its store loop.
  *
- * <p>Peer ids only grow, and so do epochs, so old and new can always be told apart: a message for
- * an older peer id is answered with a tombstone, one for a newer id ends the peer that is here.
+ * <p>A message for a lower peer ID than the one here is dropped, and one for a higher ID ends the
+ * peer unless its epoch is older. PD reserves IDs in advance, so a successor can have the lower ID;
+ * it then waits until the old peer learns of its removal in another way.
  */
 final class MessageFilter {
   /** Far above the parts of a split; over it the oldest goes, whose split may never come here. */
@@ -107,8 +108,13 @@ final class MessageFilter {
       }
       long goneAt = buried.getRegion().getRegionEpoch().getConfVer();
       if (buried.hasMergeState() || message.getRegionEpoch().getConfVer() <= goneAt) {
-        boolean left = buried.hasMergeState() || !isMember(buried.getRegion(), message);
+        boolean left =
+            buried.hasMergeState() || !isMember(buried.getRegion(), message.getFromPeer().getId());
         return left && asksForLife(message) ? Verdict.SENDER_STALE : Verdict.DROP;
+      }
+      // A peer that was destroyed while it lagged leaves an old conf_ver. Its vote is gone.
+      if (isMember(buried.getRegion(), message.getToPeer().getId())) {
+        return Verdict.DROP;
       }
     }
     if (message.hasExtraMsg() || !mayCreate(message.getMessage())) {
@@ -121,10 +127,8 @@ final class MessageFilter {
     return Verdict.CREATE;
   }
 
-  /** Whether the sender was a member when the peer here was removed; then it is only behind. */
-  private static boolean isMember(Region buried, RaftMessage message) {
-    return buried.getPeersList().stream()
-        .anyMatch(peer -> peer.getId() == message.getFromPeer().getId());
+  private static boolean isMember(Region buried, long peerId) {
+    return buried.getPeersList().stream().anyMatch(peer -> peer.getId() == peerId);
   }
 
   private @Nullable RegionLocalState stored(long regionId) {
