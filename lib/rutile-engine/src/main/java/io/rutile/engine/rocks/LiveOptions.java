@@ -10,12 +10,16 @@ import org.rocksdb.MutableColumnFamilyOptions.MutableColumnFamilyOptionsBuilder;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Changes the options that RocksDB takes while it is open. The others of a {@link RocksConfig} have
  * their effect at the next start. Called within the engine's gate. Thread-safe.
  */
 final class LiveOptions {
+  private static final Logger LOG = LoggerFactory.getLogger(LiveOptions.class);
+
   /** As a text, since the library refuses the number from the method that is meant for it. */
   private static final String LEVEL_MULTIPLIER = "max_bytes_for_level_multiplier=";
 
@@ -63,16 +67,20 @@ final class LiveOptions {
   }
 
   /** Turns off, or on again, the write stalls that wait for compactions. */
-  synchronized void allowBacklog(boolean allowed) throws RocksDBException {
+  synchronized void allowBacklog(boolean allowed) {
     if (allowed == backlogAllowed) {
       return;
     }
-    for (Cf cf : Cf.values()) {
-      var changes = MutableColumnFamilyOptions.builder();
-      database.setOptions(
-          families[cf.ordinal()], withStalls(changes, current.of(cf), allowed).build());
-    }
     backlogAllowed = allowed;
+    for (Cf cf : Cf.values()) {
+      var changes = withStalls(MutableColumnFamilyOptions.builder(), current.of(cf), allowed);
+      try {
+        database.setOptions(families[cf.ordinal()], changes.build());
+      } catch (RocksDBException e) {
+        // The change is in effect even if RocksDB fails to write its OPTIONS file.
+        LOG.warn("failed to save a change of the write stalls", e);
+      }
+    }
   }
 
   private static MutableColumnFamilyOptionsBuilder withStalls(

@@ -192,12 +192,19 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
         setPaused(cf, false);
       }
     }
-    try {
-      source.live().allowBacklog(blobFailedCompaction || !corrupt.isEmpty());
-    } catch (RocksDBException e) {
-      LOG.warn("failed to adjust the write stalls to corrupt files", e); // retried at the next call
-    }
+    adjustStalls();
     return List.copyOf(corrupt.values());
+  }
+
+  /** The stalls return only once compactions have caught up. Call within the gate. */
+  synchronized void adjustStalls() throws RocksDBException {
+    boolean backlogged = source.live().isLevel0Backlogged();
+    if (!corrupt.isEmpty() || (blobFailedCompaction && backlogged)) {
+      source.live().allowBacklog(true);
+    } else if (!backlogged) {
+      blobFailedCompaction = false;
+      source.live().allowBacklog(false);
+    }
   }
 
   /** For a stalled write, which may come before anything else inspects the files, as at startup. */
