@@ -6,30 +6,28 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.rutile.base.memory.MemoryQuota;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the bytes of one unary call, the request's from its arrival and the answer's from when it
- * is written, until the call ends, which is when the transport has passed everything on. Sizes come
- * from the framing, so no message is measured twice. A service with a long-lived stream accounts
- * for its messages itself. Owned by the call; gRPC may end the call from another thread, hence the
- * atomic.
+ * Counts the bytes of one unary call: the request's from its arrival, as a {@link
+ * RequestReservation}, and the response's from when it is written until the transport has passed it
+ * on. Sizes come from the framing, so no message is measured twice. A service with a long-lived
+ * stream accounts for its messages itself. Owned by the call; gRPC may end the call from another
+ * thread.
  */
 final class MemoryQuotaTracer extends ServerStreamTracer {
   private static final Context.Key<MemoryQuotaTracer> KEY = Context.key("rutile-memory-quota");
 
-  private static final long ENDED = -1;
-
   private final MemoryQuota quota;
   private final UnsentResponses unsent;
-  private final AtomicLong held = new AtomicLong();
+  private final RequestReservation request;
   private volatile boolean unary;
   private volatile boolean oneRequest;
   private volatile @Nullable Status refusal;
 
   private MemoryQuotaTracer(MemoryQuota quota) {
     this.quota = quota;
+    this.request = new RequestReservation(quota);
     this.unsent = StalledStreams.watchNewCall(quota);
   }
 
@@ -57,7 +55,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     if (bytes > tracer.quota.messageLimitBytes()) {
       tracer.refusePermanently(bytes);
     } else {
-      long encoded = tracer.held.get();
+      long encoded = tracer.request.bytes();
       tracer.reserve(Math.max(0, tracer.quota.messageBytes(encoded, bytes) - encoded));
     }
     return tracer.refusal == null;
@@ -67,7 +65,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     if (bytes > quota.limitBytes()) {
       refusePermanently(bytes);
     } else if (quota.tryAcquire(bytes)) {
-      hold(bytes);
+      request.add(bytes);
     } else {
       refusal = Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal());
     }
@@ -80,7 +78,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
 
   @Override
   public Context filterContext(Context context) {
-    return context.withValues(KEY, this, UnsentResponses.KEY, unsent);
+    return context.withValues(KEY, this, UnsentResponses.KEY, unsent, RequestReservation.KEY, request);
   }
 
   @Override
@@ -103,20 +101,9 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     }
   }
 
-  /** Keeps what was accounted for until the call ends, or gives it back if it has. */
-  private void hold(long bytes) {
-    long before = held.getAndUpdate(now -> now == ENDED ? ENDED : now + bytes);
-    if (before == ENDED) {
-      quota.release(bytes);
-    }
-  }
-
   @Override
   public void streamClosed(Status status) {
     unsent.onCallEnded();
-    long bytes = held.getAndSet(ENDED);
-    if (bytes > 0) {
-      quota.release(bytes);
-    }
+    request.release();
   }
 }

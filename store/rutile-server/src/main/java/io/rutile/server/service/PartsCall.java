@@ -5,6 +5,7 @@ import io.rutile.base.error.Async;
 import io.rutile.coprocessor.request.QueryParts;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
+import io.rutile.rpc.server.RequestReservation;
 import io.rutile.rpc.server.UnsentResponses;
 import io.rutile.txn.request.RequestScope;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +20,7 @@ final class PartsCall {
   private final QueryParts parts;
   private final ServerCallStreamObserver<Response> call;
   private final UnsentResponses unsent;
+  private final RequestReservation reservation = RequestReservation.ofCurrentCall();
   private final AtomicBoolean idle = new AtomicBoolean(true);
 
   /** Size of the last part. Owned by the thread that has cleared {@link #idle}. */
@@ -51,10 +53,12 @@ final class PartsCall {
   }
 
   private void ask(Request next) {
+    reservation.retain();
     CompletionStage<Response> served = query.start(next);
     Async.whenComplete(
         served,
         (page, failure) -> {
+          reservation.release();
           Response part = parts.take(failure == null ? page : query.failed(failure));
           partBytes = part.getSerializedSize();
           unsent.charge(partBytes);

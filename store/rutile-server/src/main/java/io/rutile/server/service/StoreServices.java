@@ -27,12 +27,14 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.diagnostics.DiagnosticsService;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.server.OpenStreams;
+import io.rutile.rpc.server.RequestReservation;
 import io.rutile.server.status.OnlineConfig;
 import io.rutile.store.Store;
 import io.rutile.txn.storage.TxnStorage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
@@ -86,6 +88,7 @@ public final class StoreServices implements AutoCloseable {
 
     this.blocking =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("store-rpc-", 0).factory());
+    Executor handlers = RequestReservation.retaining(blocking);
     Store store = parts.store();
     this.metrics = new RpcMetrics(parts.metrics(), parts.clock(), parts.slowLog());
     ServiceContext context =
@@ -111,14 +114,14 @@ public final class StoreServices implements AutoCloseable {
                 new RaftRpcs(store, blocking, streams),
                 context),
             () ->
-                new ImportSstService(parts.importer(), blocking)
+                new ImportSstService(parts.importer(), handlers)
                     .bind(parts.metrics(), parts.clock()),
             new LivenessService(store, streams),
             new BackupService(
                 parts.backups(),
                 new VolumeSnapshots(store, streams),
                 new BackupMetrics(parts.metrics()),
-                blocking),
+                handlers),
             new ChangeDataService(parts.feeds(), blocking, streams).withFeatures(),
             new LogBackupService(parts.log(), streams, blocking),
             new TopSqlService(parts.storage().topSql(), blocking, streams),
@@ -130,9 +133,9 @@ public final class StoreServices implements AutoCloseable {
                 parts.metrics(),
                 parts.config(),
                 parts.apiVersion(),
-                blocking),
+                handlers),
             // Not a method reference, which would load Logback in programs that bring another one.
-            new DiagnosticsService(() -> Logging.file(), parts.dataDir(), blocking));
+            new DiagnosticsService(() -> Logging.file(), parts.dataDir(), handlers));
   }
 
   public List<BindableService> services() {

@@ -21,6 +21,7 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.SnapshotChunk;
 import io.rutile.proto.tikvpb.BatchRaftMessage;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.rpc.server.RequestReservation;
 import io.rutile.rpc.server.ServiceMethods;
 import io.rutile.rpc.server.UnsentResponses;
 import io.rutile.store.transport.RaftFrames;
@@ -28,6 +29,7 @@ import io.rutile.txn.request.RequestScope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -165,14 +167,17 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
       Command<Q, R> command, Q request, StreamObserver<R> call, long beginNanos) {
     Context of = command.contextOf(request);
     CompletionStage<R> served = command.start(request);
+    RequestReservation reservation = RequestReservation.ofCurrentCall();
+    reservation.retain();
+    BiConsumer<@Nullable R, @Nullable Throwable> finish =
+        (response, failure) -> {
+          reservation.release();
+          answer(command, of, beginNanos, response, failure, call);
+        };
     if (command.writes()) {
-      Async.whenCompleteAsync(
-          served,
-          (response, failure) -> answer(command, of, beginNanos, response, failure, call),
-          context.eventLoop().get());
+      Async.whenCompleteAsync(served, finish, context.eventLoop().get());
     } else {
-      Async.whenComplete(
-          served, (response, failure) -> answer(command, of, beginNanos, response, failure, call));
+      Async.whenComplete(served, finish);
     }
   }
 

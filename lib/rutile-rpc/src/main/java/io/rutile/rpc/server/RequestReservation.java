@@ -1,0 +1,86 @@
+package io.rutile.rpc.server;
+
+import io.grpc.Context;
+import io.rutile.base.memory.MemoryQuota;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The memory reserved for a call's single request message. It counts against the quota while it has
+ * a holder. The call is one until it ends. A handler that queues the request must be another,
+ * because a cancelled call ends at once while its request stays in the queue. Thread-safe.
+ */
+public final class RequestReservation {
+  static final Context.Key<RequestReservation> KEY = Context.key("rutile-request-reservation");
+  private static final long HOLDER = 1L << 40;
+
+  private final MemoryQuota quota;
+
+  /** The number of holders times {@link #HOLDER}, plus the reserved bytes. */
+  private final AtomicLong state = new AtomicLong(HOLDER);
+
+  RequestReservation(MemoryQuota quota) {
+    this.quota = quota;
+  }
+
+  /** Outside a call of a {@link OnePortServer}, the reservation is empty. */
+  public static RequestReservation ofCurrentCall() {
+    RequestReservation current = KEY.get();
+    return current == null ? new RequestReservation(MemoryQuota.unlimited()) : current;
+  }
+
+  /**
+   * An executor whose tasks hold the reservation of the call that submits them until they end.
+   *
+   * @param executor must not run tasks on the submitting thread
+   */
+  public static Executor retaining(Executor executor) {
+    return task -> {
+      RequestReservation reservation = ofCurrentCall();
+      reservation.retain();
+      boolean submitted = false;
+      try {
+        executor.execute(() -> reservation.runAndRelease(task));
+        submitted = true;
+      } finally {
+        if (!submitted) {
+          reservation.release();
+        }
+      }
+    };
+  }
+
+  private void runAndRelease(Runnable task) {
+    try {
+      task.run();
+    } finally {
+      release();
+    }
+  }
+
+  /** Adds a holder, which must {@link #release} once. The call may have ended already. */
+  public void retain() {
+    long before = state.getAndAdd(HOLDER);
+    if (before < HOLDER) {
+      quota.charge(before);
+    }
+  }
+
+  public void release() {
+    long after = state.addAndGet(-HOLDER);
+    if (after < HOLDER && after > 0) {
+      quota.release(after);
+    }
+  }
+
+  /** Takes over bytes that the caller has acquired from the quota. */
+  void add(long bytes) {
+    if (state.getAndAdd(bytes) < HOLDER) {
+      quota.release(bytes);
+    }
+  }
+
+  long bytes() {
+    return state.get() & (HOLDER - 1);
+  }
+}
