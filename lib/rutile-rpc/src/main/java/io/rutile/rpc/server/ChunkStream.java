@@ -21,13 +21,14 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
  * Hands the chunks of a client's stream, in order, to a consumer that may block. Small chunks are
  * read ahead, a large one is not. Each is reserved from the memory quota before it is decoded; a
  * stream whose chunk does not fit fails with {@code RESOURCE_EXHAUSTED}, which clients retry.
- * Called on the transport's thread.
+ * So does a stream that the {@link StreamLimit} does not admit. Called on the transport's thread.
  *
  * @param <Q> the chunks
  * @param <R> the one response
@@ -40,10 +41,15 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   public interface Taker<Q, R> extends AutoCloseable {
     void take(Q chunk);
 
+    /** Whether a stream of one small chunk is so cheap that it needs no admission. */
+    default boolean allowsProbes() {
+      return false;
+    }
+
     /** All chunks have come. */
     R finish();
 
-    /** Called last in any case. */
+    /** Called once, and last, in any case. */
     @Override
     void close();
   }
@@ -53,7 +59,12 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private final ServerCallStreamObserver<R> call;
   private final Executor executor;
   private final MemoryQuota memory;
+  private final StreamLimit streams;
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private final AtomicBoolean admitted = new AtomicBoolean();
   private CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
+  private boolean receivedChunk;
+  private boolean refused;
 
   // Guarded by the monitor.
   private int queued;
@@ -70,14 +81,15 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       MethodDescriptor<Q, R> method,
       Supplier<Taker<Q, R>> takers,
       Executor executor,
-      MemoryQuota memory) {
+      MemoryQuota memory,
+      StreamLimit streams) {
     PrototypeMarshaller<Q> type = (PrototypeMarshaller<Q>) method.getRequestMarshaller();
     return ServerMethodDefinition.create(
         method.toBuilder(new Undecoded(), method.getResponseMarshaller())
             .setSchemaDescriptor(method.getSchemaDescriptor())
             .build(),
         ServerCalls.asyncClientStreamingCall(
-            call -> new ChunkStream<>(type, takers.get(), call, executor, memory)));
+            call -> new ChunkStream<>(type, takers.get(), call, executor, memory, streams).open()));
   }
 
   private static final class Undecoded implements MethodDescriptor.Marshaller<byte[]> {
@@ -109,20 +121,51 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       Taker<Q, R> taker,
       StreamObserver<R> call,
       Executor executor,
-      MemoryQuota memory) {
+      MemoryQuota memory,
+      StreamLimit streams) {
     this.type = type;
     this.taker = taker;
     this.call = (ServerCallStreamObserver<R>) call;
     this.executor = executor;
     this.memory = memory;
-    this.call.disableAutoRequest();
-    this.call.setOnCancelHandler(() -> {}); // no exception for what is answered then
-    onQueueChanged(0, 0);
+    this.streams = streams;
+  }
+
+  private ChunkStream<Q, R> open() {
+    call.disableAutoRequest();
+    // gRPC runs exactly one of the two, however the call ends.
+    call.setOnCancelHandler(this::onCallEnded);
+    call.setOnCloseHandler(this::onCallEnded);
+    if (taker.allowsProbes() || admit()) {
+      onQueueChanged(0, 0);
+    }
+    return this;
+  }
+
+  /** Returns false if the stream is refused. */
+  private boolean admit() {
+    if (!admitted.get() && !refused) {
+      if (streams.tryAcquire()) {
+        admitted.set(true);
+        if (closed.get()) {
+          releaseAdmission();
+        }
+      } else {
+        // At once rather than after the queued chunk: the client is filling the window.
+        refused = true;
+        reportFailure(streams.refusal().asRuntimeException());
+      }
+    }
+    return !refused;
   }
 
   @Override
   public void onNext(byte[] encoded) {
     int length = encoded.length;
+    if ((receivedChunk || length >= WINDOW_BYTES) && !admit()) {
+      return;
+    }
+    receivedChunk = true;
     long decoded = DecodedSize.of(prototype().getDescriptorForType(), encoded, 0, length);
     long bytes = memory.messageBytes(length, decoded);
     if (decoded > memory.messageLimitBytes()) {
@@ -180,40 +223,65 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     call.request(1);
   }
 
-  /** Answers once; what is still on its way is not looked at any more. */
+  /** Called when no chunk is being taken. */
   private synchronized void fail(Throwable failure) {
+    try {
+      close();
+    } finally {
+      reportFailure(failure);
+    }
+  }
+
+  private synchronized void reportFailure(Throwable failure) {
     if (!failed) {
       failed = true;
-      taker.close();
       call.onError(status(failure));
+    }
+  }
+
+  private void close() {
+    if (closed.compareAndSet(false, true)) {
+      try {
+        taker.close();
+      } finally {
+        releaseAdmission();
+      }
+    }
+  }
+
+  private void releaseAdmission() {
+    if (admitted.getAndSet(false)) {
+      streams.release();
+    }
+  }
+
+  private void onCallEnded() {
+    if (!closed.get()) {
+      Async.whenCompleteAsync(work, (done, failure) -> close(), executor);
     }
   }
 
   @Override
   public void onError(Throwable cancelled) {
-    Async.whenCompleteAsync(
-        work,
-        (done, failure) -> {
-          if (failure == null) {
-            taker.close();
-          }
-        },
-        executor);
+    // The cancel handler cleans up.
   }
 
   @Override
   public void onCompleted() {
-    Async.whenComplete(
+    if (refused) {
+      return;
+    }
+    work =
         work.thenRunAsync(
             () -> {
-              R response;
-              try (taker) {
-                response = taker.finish();
-              }
+              R response = taker.finish();
+              close();
               call.onNext(response);
               call.onCompleted();
             },
-            executor),
+            executor);
+    Async.whenComplete(
+        work,
         (done, failure) -> {
           if (failure != null) {
             fail(failure);

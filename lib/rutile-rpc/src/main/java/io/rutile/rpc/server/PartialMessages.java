@@ -7,6 +7,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop.
  */
 final class PartialMessages extends Http2FrameListenerDecorator {
+  private static final int BACKLOG_BYTES = 2 * Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
   private static final String NO_ROOM =
       "memory quota exceeded: too many large requests are being received"
           + " (server.grpc-memory-pool-quota); retry later";
@@ -122,10 +124,11 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       refuse(ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
       return 0; // closing the stream has returned its bytes to the connection's window
     }
-    if (call.reservedBytes == 0) {
+    if (call.reservedBytes > 0) {
+      progressed |= data.isReadable();
+    } else if (last || !hasBacklog(stream)) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
-    progressed |= data.isReadable();
     // gRPC keeps the frame, which would pin a read buffer many times its size.
     ByteBuf copy = data.copy();
     try {
@@ -133,6 +136,11 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     } finally {
       copy.release();
     }
+  }
+
+  /** Whether the service has stopped reading, so that gRPC will queue the stream's frames. */
+  private boolean hasBacklog(Http2Stream stream) {
+    return connection.local().flowController().unconsumedBytes(stream) > BACKLOG_BYTES;
   }
 
   /** Follows the message boundaries; returns whether a message starts but does not end here. */

@@ -55,6 +55,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.rpc.server.ChunkStream;
 import io.rutile.rpc.server.ReadyStream;
 import io.rutile.rpc.server.ServiceMethods;
+import io.rutile.rpc.server.StreamLimit;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -81,14 +82,17 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   }
 
   /** The complete service: with the streaming methods, and with TiKV's metrics. */
-  public ServerServiceDefinition bind(MetricRegistry metrics, Clock clock) {
+  public ServerServiceDefinition bind(MetricRegistry metrics, Clock clock, StreamLimit streams) {
     MemoryQuota memory = importer.memory();
     ServerServiceDefinition service =
         ServiceMethods.replace(
             bindService(),
-            ChunkStream.serve(ImportSSTGrpc.getWriteMethod(), TxnPairs::new, executor, memory),
-            ChunkStream.serve(ImportSSTGrpc.getRawWriteMethod(), RawPairs::new, executor, memory),
-            ChunkStream.serve(ImportSSTGrpc.getUploadMethod(), Receiving::new, executor, memory));
+            ChunkStream.serve(
+                ImportSSTGrpc.getWriteMethod(), TxnPairs::new, executor, memory, streams),
+            ChunkStream.serve(
+                ImportSSTGrpc.getRawWriteMethod(), RawPairs::new, executor, memory, streams),
+            ChunkStream.serve(
+                ImportSSTGrpc.getUploadMethod(), Receiving::new, executor, memory, streams));
     return ServerInterceptors.intercept(service, new ImportMetrics(metrics, clock));
   }
 
@@ -194,6 +198,12 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
 
   private final class Receiving implements ChunkStream.Taker<UploadRequest, UploadResponse> {
     private @Nullable Upload upload;
+
+    /** Before an ingest, a leader probes each replica; see {@link GrpcReplicaFiles}. */
+    @Override
+    public boolean allowsProbes() {
+      return true;
+    }
 
     @Override
     public void take(UploadRequest chunk) {

@@ -14,6 +14,7 @@ import io.rutile.rpc.channel.IdentityCheck;
 import io.rutile.rpc.http.HttpServer;
 import io.rutile.rpc.http.Router;
 import io.rutile.rpc.server.OnePortServer;
+import io.rutile.rpc.server.StreamLimit;
 import io.rutile.server.access.StoreRequestFilter;
 import io.rutile.server.access.StoreTransactions;
 import io.rutile.server.config.ServerSection;
@@ -205,6 +206,7 @@ final class StorePorts {
             config.server().inlineExecution(),
             config.server().contextCache(),
             movement.importer(),
+            StreamLimit.forWindow(config.grpc().streamWindowBytes()),
             movement.backups(),
             movement.feeds(),
             movement.log(),

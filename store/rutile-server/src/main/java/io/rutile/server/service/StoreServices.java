@@ -28,6 +28,7 @@ import io.rutile.rpc.diagnostics.DiagnosticsService;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.rpc.server.RequestReservation;
+import io.rutile.rpc.server.StreamLimit;
 import io.rutile.server.status.OnlineConfig;
 import io.rutile.store.Store;
 import io.rutile.txn.storage.TxnStorage;
@@ -79,6 +80,7 @@ public final class StoreServices implements AutoCloseable {
       boolean inlineExecution,
       boolean contextCache,
       Importer importer,
+      StreamLimit importStreams,
       BackupEndpoint backups,
       ChangeFeeds feeds,
       LogBackup log,
@@ -115,7 +117,7 @@ public final class StoreServices implements AutoCloseable {
                 context),
             () ->
                 new ImportSstService(parts.importer(), handlers)
-                    .bind(parts.metrics(), parts.clock()),
+                    .bind(parts.metrics(), parts.clock(), parts.importStreams()),
             new LivenessService(store, streams),
             new BackupService(
                 parts.backups(),

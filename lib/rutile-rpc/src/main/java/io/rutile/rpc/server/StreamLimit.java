@@ -1,0 +1,49 @@
+package io.rutile.rpc.server;
+
+import io.grpc.Status;
+import io.netty.util.internal.PlatformDependent;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Limits how many {@link ChunkStream}s are open. A paused stream still buffers its flow-control
+ * window in direct memory, and its consumer may hold native SST writers. The request quota, which
+ * is a share of the heap, covers neither. Thread-safe.
+ */
+public final class StreamLimit {
+  /** A smaller window does not admit more streams, because their writers do not shrink with it. */
+  private static final long WINDOW_BYTES_MIN = 2 << 20;
+
+  private final int streamsMax;
+  private final Semaphore free;
+
+  StreamLimit(long directBytes, int windowBytes) {
+    // A quarter more for the allocator's rounding and for the message that is being received.
+    long streamBytes = Math.max(windowBytes, WINDOW_BYTES_MIN) / 4 * 5;
+    this.streamsMax = Math.clamp(directBytes / 8 * 3 / streamBytes, 1, Integer.MAX_VALUE);
+    this.free = new Semaphore(streamsMax);
+  }
+
+  /** As many streams as fit in 3/8 of the process's network buffers. */
+  public static StreamLimit forWindow(int windowBytes) {
+    return new StreamLimit(PlatformDependent.maxDirectMemory(), windowBytes);
+  }
+
+  boolean tryAcquire() {
+    return free.tryAcquire();
+  }
+
+  void release() {
+    free.release();
+  }
+
+  int available() {
+    return free.availablePermits();
+  }
+
+  Status refusal() {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "too many import streams: the store has memory for "
+            + streamsMax
+            + " at a time (memory-usage-limit); retry later or lower the import concurrency");
+  }
+}

@@ -1,0 +1,166 @@
+package io.rutile.rpc.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.Status.Code;
+import io.grpc.netty.NettyChannelBuilder;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.proto.importsstpb.ImportSSTGrpc;
+import io.rutile.proto.importsstpb.UploadRequest;
+import io.rutile.proto.importsstpb.UploadResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class ChunkStreamTest {
+  private static final int MB = 1 << 20;
+  private static final MethodDescriptor<UploadRequest, UploadResponse> UPLOAD =
+      ImportSSTGrpc.getUploadMethod();
+
+  private final StreamLimit oneStream = new StreamLimit(0, 2 * MB);
+  private final AtomicInteger openTakers = new AtomicInteger();
+  private volatile boolean probes;
+  private OnePortServer server;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void start() {
+    server =
+        OnePortServer.builder()
+            .onEventLoop()
+            .maxRequestBytes(MB)
+            .service(
+                ServerServiceDefinition.builder(ImportSSTGrpc.SERVICE_NAME)
+                    .addMethod(
+                        ChunkStream.serve(
+                            UPLOAD,
+                            Sink::new,
+                            Thread::startVirtualThread,
+                            MemoryQuota.unlimited(),
+                            oneStream))
+                    .build())
+            .start();
+    channel = NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();
+  }
+
+  @AfterEach
+  void stop() {
+    channel.shutdownNow();
+    server.close();
+  }
+
+  @Test
+  void theLimitFollowsTheNetworkBuffersAndTheWindow() {
+    assertThat(new StreamLimit(256 * MB, 2 * MB).available()).isEqualTo(38);
+    assertThat(new StreamLimit(256 * MB, MB / 16).available()).isEqualTo(38);
+    assertThat(new StreamLimit(256 * MB, 8 * MB).available()).isEqualTo(9);
+    assertThat(new StreamLimit(64 * MB, 2 * MB).available()).isEqualTo(9);
+  }
+
+  @Test
+  void refusesAStreamOverTheLimitWhenItOpens() throws Exception {
+    Client first = admitted();
+    assertThat(new Client().status.get()).isEqualTo(Code.RESOURCE_EXHAUSTED);
+    assertThat(first.finish()).isEqualTo(Code.OK);
+    assertThat(new Client().send(1).finish()).isEqualTo(Code.OK);
+    awaitIdle();
+  }
+
+  @Test
+  void everyWayToEndAStreamFreesItsPlace() throws Exception {
+    admitted().call.cancel("gone", null);
+    awaitIdle();
+    assertThat(admitted().send(0).status.get()).isEqualTo(Code.UNKNOWN);
+    awaitIdle();
+    assertThat(admitted().send(2 * MB).status.get()).isNotEqualTo(Code.OK);
+    awaitIdle();
+  }
+
+  @Test
+  void aProbeNeedsNoAdmission() throws Exception {
+    probes = true;
+    Client first = admitted();
+    assertThat(new Client().send(1).finish()).isEqualTo(Code.OK);
+    assertThat(new Client().send(1).send(1).finish()).isEqualTo(Code.RESOURCE_EXHAUSTED);
+    assertThat(first.finish()).isEqualTo(Code.OK);
+    awaitIdle();
+  }
+
+  private Client admitted() {
+    Client client = new Client().send(1).send(1);
+    await().until(() -> oneStream.available() == 0);
+    return client;
+  }
+
+  private void awaitIdle() {
+    await().until(() -> oneStream.available() == 1 && openTakers.get() == 0);
+  }
+
+  private final class Sink implements ChunkStream.Taker<UploadRequest, UploadResponse> {
+    Sink() {
+      openTakers.incrementAndGet();
+    }
+
+    @Override
+    public boolean allowsProbes() {
+      return probes;
+    }
+
+    @Override
+    public void take(UploadRequest chunk) {
+      if (chunk.getData().isEmpty()) {
+        throw new IllegalArgumentException("empty chunk");
+      }
+    }
+
+    @Override
+    public UploadResponse finish() {
+      return UploadResponse.getDefaultInstance();
+    }
+
+    @Override
+    public void close() {
+      openTakers.decrementAndGet();
+    }
+  }
+
+  private final class Client extends ClientCall.Listener<UploadResponse> {
+    final ClientCall<UploadRequest, UploadResponse> call =
+        channel.newCall(UPLOAD, CallOptions.DEFAULT);
+    final CompletableFuture<Code> status = new CompletableFuture<>();
+
+    Client() {
+      call.start(this, new Metadata());
+      call.request(1);
+    }
+
+    Client send(int bytes) {
+      call.sendMessage(
+          UploadRequest.newBuilder().setData(ByteString.copyFrom(new byte[bytes])).build());
+      return this;
+    }
+
+    Code finish() throws Exception {
+      call.halfClose();
+      return status.get();
+    }
+
+    @Override
+    public void onClose(Status closed, Metadata trailers) {
+      status.complete(closed.getCode());
+    }
+  }
+}
