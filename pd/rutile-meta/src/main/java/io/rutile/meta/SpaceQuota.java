@@ -7,8 +7,11 @@ import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
 import io.rutile.proto.etcdserverpb.LeaseGrantResponse;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * full cluster running: one for history, and one for {@linkplain Footprint essential} data.
  *
  * <p>An early compaction spares the revisions that this member's watches still need. Clients'
- * writes wait for that delivery, which keeps the history bounded; PD's own writes do not.
+ * writes wait for that delivery, which keeps the history bounded; PD's own writes do not. The
+ * waiting writes share one short deadline, after which compaction no longer spares lagging watches.
  *
  * <p>Safe for use by any thread that may block.
  */
@@ -38,6 +42,8 @@ public final class SpaceQuota {
   /** A write is copied several times on its way through the log. */
   private static final long PENDING_BYTES_MAX = Share.REQUESTS.bytes() / 8;
 
+  private static final long DELIVERY_WAIT_MILLIS = 1_000;
+
   private final RaftMetaStore store;
   private final long dataLimit;
   private final long heapLimit;
@@ -45,6 +51,9 @@ public final class SpaceQuota {
 
   /** Held from a check to its proposal, so that each check counts the writes admitted before it. */
   private final ReentrantLock lock = new ReentrantLock();
+
+  /** The latest wait for watch delivery; completes with false at its deadline. */
+  private CompletableFuture<Boolean> delivery = CompletableFuture.completedFuture(true);
 
   private long warnedAtCompaction = -1;
 
@@ -97,7 +106,7 @@ public final class SpaceQuota {
   CompletionStage<TxnResponse> exemptTxn(TxnRequest request, long term) {
     if (hasTooMuchHistory() && lock.tryLock()) {
       try {
-        trimHistory();
+        trimHistory(store::passedRevision);
       } finally {
         lock.unlock();
       }
@@ -109,8 +118,7 @@ public final class SpaceQuota {
     lock.lock();
     try {
       if (hasTooMuchHistory()) {
-        MetaKv.await(store.deliveredRevision());
-        trimHistory();
+        trimHistory(awaitDelivery() ? store::passedRevision : store::revision);
       }
       Footprint pending = store.pending();
       if (pending.totalBytes() > PENDING_BYTES_MAX) {
@@ -123,6 +131,25 @@ public final class SpaceQuota {
       return propose.get();
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** Releases the lock while it waits. Returns false if delivery missed the deadline. */
+  private boolean awaitDelivery() {
+    if (delivery.isDone()) {
+      delivery =
+          store
+              .deliveredRevision()
+              .thenApply(_ -> true)
+              .toCompletableFuture()
+              .completeOnTimeout(false, DELIVERY_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+    }
+    CompletableFuture<Boolean> shared = delivery;
+    lock.unlock();
+    try {
+      return MetaKv.await(shared);
+    } finally {
+      lock.lock();
     }
   }
 
@@ -154,10 +181,10 @@ public final class SpaceQuota {
     return stored.historyBytes() > Math.max(heapLimit - stored.retainedBytes(), reserve);
   }
 
-  private void trimHistory() {
-    while (hasTooMuchHistory() && store.compactRevision() < store.passedRevision()) {
+  private void trimHistory(LongSupplier maxRevision) {
+    while (hasTooMuchHistory() && store.compactRevision() < maxRevision.getAsLong()) {
       long half = Math.ceilDiv(store.compactRevision() + store.revision(), 2);
-      compact(Math.min(half, store.passedRevision()));
+      compact(Math.min(half, maxRevision.getAsLong()));
     }
   }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>History is the last resort: a replay scans the watch's whole range, and a full store keeps
  * very little of it. A full backlog therefore first omits large events and keeps only their keys,
  * which affects just the watches on those keys. It is dropped if it still grows to twice its limit.
- * {@link SpaceQuota} does not compact beyond {@link #passedRevision}.
+ * {@link SpaceQuota} does not compact beyond {@link #passedRevision} unless delivery is late.
  *
  * <p>Guarded by {@code this}. Listeners are called without the lock.
  */
@@ -39,17 +39,36 @@ final class WatchRegistry {
 
   private static final int LARGE_EVENT_BYTES = 4 << 10;
 
-  /** A change without its events on {@code omittedKeys}. */
-  private record Entry(Change change, List<ByteString> omittedKeys, long bytes) {
+  /**
+   * A change without its events on {@code omittedKeys}. The keys of its remaining events lie
+   * between {@code minKey} and {@code maxKey}, inclusive.
+   */
+  private record Entry(
+      Change change,
+      List<ByteString> omittedKeys,
+      long bytes,
+      ByteString minKey,
+      ByteString maxKey) {
     static Entry of(Change change, List<ByteString> omittedKeys) {
       long bytes = 0;
+      ByteString minKey =
+          change.events().isEmpty()
+              ? ByteString.EMPTY
+              : change.events().getFirst().getKv().getKey();
+      ByteString maxKey = minKey;
       for (Event event : change.events()) {
         bytes += EVENT_BYTES + event.getSerializedSize();
+        ByteString key = event.getKv().getKey();
+        if (KeyRanges.ORDER.compare(key, maxKey) > 0) {
+          maxKey = key;
+        } else if (KeyRanges.ORDER.compare(key, minKey) < 0) {
+          minKey = key;
+        }
       }
       for (ByteString key : omittedKeys) {
         bytes += EVENT_BYTES + key.size();
       }
-      return new Entry(change, omittedKeys, bytes);
+      return new Entry(change, omittedKeys, bytes, minKey, maxKey);
     }
 
     static Entry withoutLargeEvents(Change change) {
@@ -247,11 +266,20 @@ final class WatchRegistry {
         if (revision < nextRevision) {
           continue;
         }
-        if (revision > nextRevision || coversAny(entry.omittedKeys) || !deliver(entry.change)) {
+        if (revision > nextRevision || coversAny(entry.omittedKeys)) {
+          return;
+        }
+        if (overlaps(entry) && !deliver(entry.change)) {
           return;
         }
         nextRevision++;
       }
+    }
+
+    private boolean overlaps(Entry entry) {
+      return KeyRanges.ORDER.compare(spec.key(), entry.minKey) >= 0
+          ? KeyRanges.ORDER.compare(spec.key(), entry.maxKey) <= 0
+          : KeyRanges.contains(spec.key(), spec.rangeEnd(), entry.minKey);
     }
 
     private boolean coversAny(List<ByteString> keys) {

@@ -119,6 +119,30 @@ class WatchRegistryTest {
     assertThat(slow.seen).isEqualTo(revisionsFrom(2));
   }
 
+  @Seeds(20)
+  void keyBoundsSkipOnlyWatchesThatAChangeDoesNotTouch(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<Recorder> recorders = new ArrayList<>();
+    for (int i = 0; i < 10; i++) {
+      recorders.add(new Recorder());
+      watches.add(WatchSpec.prefix(MetaKv.key("k" + i), 0), recorders.getLast());
+    }
+    int[] keys = random.ints(0, 100).distinct().limit(3).toArray();
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    for (int key : keys) {
+      request.addSuccess(MetaKv.putOp("k" + key, SMALL));
+    }
+    state.txn(request.build(), watches::publish);
+    deliver();
+    for (int i = 0; i < 10; i++) {
+      boolean touched = false;
+      for (int key : keys) {
+        touched |= ("k" + key).startsWith("k" + i);
+      }
+      assertThat(recorders.get(i).seen).hasSize(touched ? 1 : 0);
+    }
+  }
+
   private List<Long> revisionsFrom(long first) {
     return LongStream.rangeClosed(first, state.revision()).boxed().toList();
   }

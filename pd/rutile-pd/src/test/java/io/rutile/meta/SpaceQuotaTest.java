@@ -196,8 +196,8 @@ class SpaceQuotaTest {
     }
   }
 
-  @Test
-  void earlyCompactionWaitsForWatchDeliveryAndBookkeepingDoesNot() {
+  /** Blocks watch delivery until the result is completed. */
+  private CompletableFuture<Void> stallDelivery() {
     CompletableFuture<Void> released = new CompletableFuture<>();
     store.watch(
         WatchSpec.prefix(MetaKv.key("/app/"), 0),
@@ -211,6 +211,31 @@ class SpaceQuotaTest {
           @Override
           public void compacted(long compactRevision) {}
         });
+    return released;
+  }
+
+  @Test
+  void writesShareOneDeadlineForStalledWatchDelivery() {
+    CompletableFuture<Void> released = stallDelivery();
+    try (var clients = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < 10; i++) {
+        MetaKv.await(quota.exemptTxn(txn(put("/app/a", 20_000)), 0));
+      }
+      List<Future<?>> writes = new ArrayList<>();
+      for (int i = 0; i < 20; i++) {
+        writes.add(clients.submit(() -> write(put("/app/b", 1))));
+      }
+      await().atMost(Duration.ofSeconds(7)).until(() -> writes.stream().allMatch(Future::isDone));
+      assertThat(writes).allMatch(write -> write.state() == Future.State.SUCCESS);
+      assertThat(store.footprint().totalBytes()).isLessThan(HEAP_LIMIT + 10_000);
+    } finally {
+      released.complete(null);
+    }
+  }
+
+  @Test
+  void earlyCompactionWaitsForWatchDeliveryAndBookkeepingDoesNot() {
+    CompletableFuture<Void> released = stallDelivery();
     try {
       for (int i = 0; i < 10; i++) {
         MetaKv.await(quota.exemptTxn(txn(put("/app/a", 20_000)), 0));
