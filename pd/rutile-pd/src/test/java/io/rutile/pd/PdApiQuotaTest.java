@@ -191,6 +191,9 @@ class PdApiQuotaTest {
             () -> stub.loadGlobalConfig(LoadGlobalConfigRequest.getDefaultInstance()),
             () -> stub.scanRegions(regions),
             () -> send("GET", "/pd/api/v1/regions", ""),
+            () -> send("GET", "/pd/api/v1/config/rules", ""),
+            () -> send("GET", "/pd/api/v1/config/placement-rule", ""),
+            () -> send("GET", "/pd/api/v1/config/region-label/rules", ""),
             () -> send("GET", "/pd/api/v2/keyspaces", ""),
             () -> send("GET", "/resource-manager/api/v1/config/groups", ""));
     List<Future<Object>> results = new ArrayList<>();

@@ -27,6 +27,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import tools.jackson.core.JsonGenerator;
 
 /** Shapes of PD's JSON. A field that PD leaves out when it is zero is left out here too. */
 public final class Json {
@@ -206,17 +208,21 @@ public final class Json {
 
   /** For a value that grows with stored data. Its long lists should be {@link MappedList}s. */
   static HttpResponse streamed(Object value) {
-    return HttpResponse.streamedJson(json -> json.writePOJO(value));
+    return spooled(json -> json.writePOJO(value));
   }
 
   /** Streamed: as JSON, a region takes several times its size in the map. */
   static HttpResponse regions(List<RegionInfo> regions) {
-    return HttpResponse.streamedJson(json -> {
+    return spooled(json -> {
       json.writeStartObject().writeNumberProperty("count", regions.size());
       json.writeArrayPropertyStart("regions");
       regions.forEach(region -> json.writePOJO(region(region)));
       json.writeEndArray().writeEndObject();
     });
+  }
+
+  private static HttpResponse spooled(Consumer<JsonGenerator> content) {
+    return SpooledBody.of(HttpResponse.streamedJson(content));
   }
 
   static Map<String, Object> keyspace(KeyspaceMeta keyspace) {

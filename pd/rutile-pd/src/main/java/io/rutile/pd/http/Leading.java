@@ -39,7 +39,7 @@ public final class Leading {
     HttpResponse answer(LeaderSession session, HttpRequest request);
   }
 
-  /** For a call whose working memory grows with stored data. A streamed body holds no permit. */
+  /** For a call whose working memory grows with stored data. Sending the body holds no permit. */
   HttpHandler scan(Call call) {
     return handler((session, request) -> Scans.call(() -> call.answer(session, request)));
   }

@@ -29,7 +29,7 @@ public final class RegionLabelRoutes {
 
   public void addTo(Router router) {
     router
-        .get(LABEL + "/rules", leading.handler(RegionLabelRoutes::all))
+        .get(LABEL + "/rules", leading.scan(RegionLabelRoutes::all))
         .route("PATCH", LABEL + "/rules", leading.handler(RegionLabelRoutes::patch))
         .get(LABEL + "/rules/ids", leading.handler(RegionLabelRoutes::byIds))
         .get(LABEL + "/rule/{id...}", leading.handler(RegionLabelRoutes::one))

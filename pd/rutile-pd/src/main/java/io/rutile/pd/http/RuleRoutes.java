@@ -1,7 +1,6 @@
 package io.rutile.pd.http;
 
 import io.rutile.base.text.Texts;
-import io.rutile.meta.Scans;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.MappedList;
@@ -42,21 +41,21 @@ public final class RuleRoutes {
 
   public void addTo(Router router) {
     router
-        .get(CONFIG + "/rules", enabled(RuleRoutes::all))
+        .get(CONFIG + "/rules", scan(RuleRoutes::all))
         .post(CONFIG + "/rules", enabled(RuleRoutes::putAll))
         .post(CONFIG + "/rules/batch", enabled(RuleRoutes::batch))
-        .get(CONFIG + "/rules/group/{group}", enabled(RuleRoutes::ofGroup))
+        .get(CONFIG + "/rules/group/{group}", scan(RuleRoutes::ofGroup))
         .get(CONFIG + "/rules/region/{region}", enabled(RuleRoutes::ofRegion))
         .get(CONFIG + "/rules/region/{region}/detail", enabled(RuleRoutes::fitOfRegion))
         .get(CONFIG + "/rules/key/{key}", enabled(RuleRoutes::atKey))
         .get(CONFIG + "/rule/{group}/{id}", enabled(RuleRoutes::one))
         .post(CONFIG + "/rule", enabled(RuleRoutes::put))
         .delete(CONFIG + "/rule/{group}/{id}", enabled(RuleRoutes::delete))
-        .get(CONFIG + "/rule_groups", enabled(RuleRoutes::groups))
-        .get(CONFIG + "/rule_group/{id}", enabled(RuleRoutes::group))
+        .get(CONFIG + "/rule_groups", scan(RuleRoutes::groups))
+        .get(CONFIG + "/rule_group/{id}", scan(RuleRoutes::group))
         .post(CONFIG + "/rule_group", enabled(RuleRoutes::putGroup))
         .delete(CONFIG + "/rule_group/{id}", enabled(RuleRoutes::deleteGroup))
-        .get(BUNDLE, enabled(RuleRoutes::bundles))
+        .get(BUNDLE, scan(RuleRoutes::bundles))
         .post(BUNDLE, enabled(RuleRoutes::putBundles))
         .get(BUNDLE + "/{group}", enabled(RuleRoutes::bundleOfGroup))
         .post(BUNDLE + "/{group}", enabled(RuleRoutes::putBundle))
@@ -64,20 +63,24 @@ public final class RuleRoutes {
   }
 
   private HttpHandler enabled(Leading.Call call) {
-    return leading.handler((session, request) -> {
+    return leading.handler(ifEnabled(call));
+  }
+
+  private HttpHandler scan(Leading.Call call) {
+    return leading.scan(ifEnabled(call));
+  }
+
+  private static Leading.Call ifEnabled(Leading.Call call) {
+    return (session, request) -> {
       if (!session.config().current().replication().enablePlacementRules()) {
         throw new HttpException(PRECONDITION_FAILED, "placement rules feature is disabled");
       }
       return call.answer(session, request);
-    });
+    };
   }
 
   private static RuleSet rules(LeaderSession session) {
     return session.cluster().placement().current();
-  }
-
-  private static List<RuleGroup> groupsOf(RuleSet rules) {
-    return Scans.call(rules::groups);
   }
 
   private static HttpResponse list(List<PlacementRule> rules) {
@@ -186,12 +189,12 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse groups(LeaderSession session, HttpRequest request) {
-    return Json.streamed(MappedList.of(groupsOf(rules(session)), RuleJson::group));
+    return Json.streamed(MappedList.of(rules(session).groups(), RuleJson::group));
   }
 
   private static HttpResponse group(LeaderSession session, HttpRequest request) {
     String id = request.pathParameter("id");
-    for (RuleGroup group : groupsOf(rules(session))) {
+    for (RuleGroup group : rules(session).groups()) {
       if (group.id().equals(id)) {
         return HttpResponse.json(RuleJson.group(group));
       }
@@ -221,7 +224,7 @@ public final class RuleRoutes {
 
   private static HttpResponse bundles(LeaderSession session, HttpRequest request) {
     RuleSet rules = rules(session);
-    return Json.streamed(MappedList.of(groupsOf(rules), group -> bundle(rules, group)));
+    return Json.streamed(MappedList.of(rules.groups(), group -> bundle(rules, group)));
   }
 
   private static HttpResponse bundleOfGroup(LeaderSession session, HttpRequest request) {

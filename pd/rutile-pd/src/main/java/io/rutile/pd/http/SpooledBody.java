@@ -1,0 +1,160 @@
+package io.rutile.pd.http;
+
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.rutile.base.file.TempDirectory;
+import io.rutile.base.memory.MemoryBudget.Share;
+import io.rutile.rpc.http.HttpException;
+import io.rutile.rpc.http.HttpResponse;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.zip.Deflater;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Generates a streamed body before its handler returns, so that a slow client keeps no old version
+ * of the rules or regions alive. The body is compressed, and moves to an unlinked temporary file
+ * when it outgrows a small buffer. Sending the response releases the file, so a handler must return
+ * the response that it has spooled.
+ *
+ * <p>Owned by: the handler's thread.
+ */
+final class SpooledBody extends OutputStream {
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  private static final Disk DISK =
+      new Disk(
+          () -> TempDirectory.create("rutile-http"), Share.PD_METADATA.bytes(), new AtomicLong());
+
+  /**
+   * @param directories creates an empty private directory
+   * @param limitBytes for all files together; a body that has the disk to itself may exceed it
+   */
+  record Disk(Supplier<Path> directories, long limitBytes, AtomicLong usedBytes) {}
+
+  private final Disk disk;
+  private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+  private @Nullable FileChannel file;
+  private long fileBytes;
+
+  /** Kept because the JSON generator wraps what a write throws. */
+  private @Nullable HttpException refusal;
+
+  private SpooledBody(Disk disk) {
+    this.disk = disk;
+  }
+
+  /**
+   * @throws HttpException with status 503 if the body needs a file and cannot have one
+   */
+  static HttpResponse of(HttpResponse streamed) {
+    return of(streamed, DISK);
+  }
+
+  static HttpResponse of(HttpResponse streamed, Disk disk) {
+    SpooledBody body = new SpooledBody(disk);
+    try (Deflater deflater = new Deflater(Deflater.BEST_SPEED)) {
+      DeflaterOutputStream compressed = new DeflaterOutputStream(body, deflater);
+      Objects.requireNonNull(streamed.writer()).writeTo(compressed);
+      compressed.finish();
+      if (body.file != null) {
+        body.spill();
+      }
+    } catch (IOException e) {
+      body.release();
+      throw new UncheckedIOException(e);
+    } catch (RuntimeException e) {
+      body.release();
+      throw Objects.requireNonNullElse(body.refusal, e);
+    }
+    return HttpResponse.streamed(streamed.status(), streamed.headers(), body::sendTo);
+  }
+
+  @Override
+  public void write(int b) {
+    write(new byte[] {(byte) b}, 0, 1);
+  }
+
+  @Override
+  public void write(byte[] bytes, int offset, int length) {
+    buffer.write(bytes, offset, length);
+    if (buffer.size() > BUFFER_BYTES) {
+      spill();
+    }
+  }
+
+  private void spill() {
+    fileBytes += buffer.size();
+    long used = disk.usedBytes.addAndGet(buffer.size());
+    if (used > disk.limitBytes && used > fileBytes) {
+      throw refuse("too many large responses are in flight; retry later");
+    }
+    try {
+      if (file == null) {
+        file = openUnlinked();
+      }
+      buffer.writeTo(Channels.newOutputStream(file));
+      buffer.reset();
+    } catch (IOException | TempDirectory.UnusableException e) {
+      throw refuse(
+          "failed to write a large response to a temporary file: "
+              + e.getMessage()
+              + "; make sure that PD's temporary directory is writable and has free space");
+    }
+  }
+
+  private FileChannel openUnlinked() throws IOException {
+    Path directory = disk.directories.get();
+    try {
+      // On Unix, DELETE_ON_CLOSE unlinks the file as soon as it is open.
+      return FileChannel.open(directory.resolve("body"), CREATE_NEW, READ, WRITE, DELETE_ON_CLOSE);
+    } finally {
+      Files.deleteIfExists(directory);
+    }
+  }
+
+  private HttpException refuse(String message) {
+    refusal = new HttpException(503, message);
+    return refusal;
+  }
+
+  private void sendTo(OutputStream out) throws IOException {
+    try (InputStream body =
+        new InflaterInputStream(
+            file == null
+                ? new ByteArrayInputStream(buffer.toByteArray())
+                : Channels.newInputStream(file.position(0)))) {
+      body.transferTo(out);
+    } finally {
+      release();
+    }
+  }
+
+  private void release() {
+    disk.usedBytes.addAndGet(-fileBytes);
+    fileBytes = 0;
+    if (file != null) {
+      try {
+        file.close();
+      } catch (IOException _) {
+        // The file is unlinked, and its content is no longer needed.
+      }
+    }
+  }
+}
