@@ -1,5 +1,6 @@
 package io.rutile.meta;
 
+import io.grpc.Context;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
@@ -14,6 +15,8 @@ import java.util.function.Supplier;
 public final class Scans {
   private static final Semaphore PERMITS = new Semaphore(2, true);
 
+  private static final ScopedValue<Boolean> IN_RUN = ScopedValue.newInstance();
+
   private Scans() {}
 
   public static <T> T call(Supplier<T> scan) {
@@ -25,13 +28,32 @@ public final class Scans {
     }
   }
 
-  /** For a gRPC call, {@code scan} includes sending the response, which charges it to a quota. */
+  /**
+   * For a gRPC call, {@code scan} includes sending the response, which charges it to a quota. It is
+   * skipped if the call has been cancelled by the time it gets a permit.
+   */
   public static void run(Runnable scan) {
     PERMITS.acquireUninterruptibly();
     try {
-      scan.run();
+      if (!Context.current().isCancelled()) {
+        ScopedValue.where(IN_RUN, true).run(scan);
+      }
     } finally {
       PERMITS.release();
+    }
+  }
+
+  /** Within {@link #run}, gives up the permit during {@code wait}, which must hold no results. */
+  public static void pause(Runnable wait) {
+    if (!IN_RUN.isBound()) {
+      wait.run();
+      return;
+    }
+    PERMITS.release();
+    try {
+      wait.run();
+    } finally {
+      PERMITS.acquireUninterruptibly();
     }
   }
 

@@ -1,6 +1,7 @@
 package io.rutile.pd.service;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.meta.Scans;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.pdpb.KeyRange;
@@ -46,7 +47,8 @@ record RegionScan(List<RegionInfo> regions, @Nullable Hole hole) {
       if (hole == null || !image.awaitsSplitReport(hole.start) || pauseMillis > MAX_PAUSE_MILLIS) {
         return scan;
       }
-      LockSupport.parkNanos(pauseMillis * 1_000_000);
+      long pauseNanos = pauseMillis * 1_000_000;
+      Scans.pause(() -> LockSupport.parkNanos(pauseNanos));
     }
   }
 

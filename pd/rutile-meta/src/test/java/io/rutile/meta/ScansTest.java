@@ -1,0 +1,29 @@
+package io.rutile.meta;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Context;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class ScansTest {
+  private final AtomicBoolean ran = new AtomicBoolean();
+
+  @Test
+  void aCancelledCallIsSkipped() {
+    try (Context.CancellableContext call = Context.current().withCancellation()) {
+      call.cancel(null);
+      call.run(() -> Scans.run(() -> ran.set(true)));
+    }
+    assertThat(ran).isFalse();
+  }
+
+  @Test
+  void aPausedScanHoldsNoPermit() {
+    Runnable takeBothPermits = () -> Scans.run(() -> Scans.run(() -> ran.set(true)));
+    Scans.run(() -> Scans.pause(takeBothPermits));
+    assertThat(ran).isTrue();
+  }
+}
