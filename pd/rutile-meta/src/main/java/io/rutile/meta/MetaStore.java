@@ -58,8 +58,8 @@ public interface MetaStore extends AutoCloseable {
   long revision();
 
   /**
-   * The revision up to which every watch here has been given what there was. Completes on the
-   * watch thread, before anything later is delivered.
+   * The revision up to which every watch here has been given what there was. Completes on the watch
+   * thread, before anything later is delivered.
    */
   CompletionStage<Long> deliveredRevision();
 

@@ -172,8 +172,7 @@ class PdApiQuotaTest {
     putLabel("r");
     String rule = "{'group_id':'g','id':'%s','role':'learner','count':1}".formatted(LARGE);
     assertThat(send("POST", "/pd/api/v1/config/rule", rule).statusCode()).isEqualTo(200);
-    for (String list :
-        List.of("rules", "rules/group/g", "placement-rule", "region-label/rules")) {
+    for (String list : List.of("rules", "rules/group/g", "placement-rule", "region-label/rules")) {
       HttpResponse<String> response = send("GET", "/pd/api/v1/config/" + list, "");
       assertThat(response.body().contains(LARGE)).as(list).isTrue();
       assertThat(response.headers().firstValue("content-length")).as(list).isEmpty();

@@ -23,7 +23,9 @@ public final class DirectFrames {
   /** Every HTTP/2 peer accepts frames of this size. */
   public static final int MAX_PAYLOAD_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 
-  /** Direct frames rely on internals of these versions; docs/internals/unsafe-code.md lists them. */
+  /**
+   * Direct frames rely on internals of these versions; docs/internals/unsafe-code.md lists them.
+   */
   private static final String AUDITED_NETTY = "4.2.17.Final";
 
   private static final String AUDITED_GRPC = "1.85.1";

@@ -7,8 +7,8 @@ import org.rocksdb.Status;
 
 /**
  * Stalls writes while the memtables of all column families are at their limit. RocksDB's own limit
- * only triggers flushes, and its stall would also count the flushed memtables that a long scan pins.
- * Thread-safe.
+ * only triggers flushes, and its stall would also count the flushed memtables that a long scan
+ * pins. Thread-safe.
  */
 final class MemtableLimit {
   /** Reading the size takes RocksDB's mutex, so only this many bytes apart. */

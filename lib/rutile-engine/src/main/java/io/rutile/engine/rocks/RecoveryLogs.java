@@ -96,7 +96,11 @@ final class RecoveryLogs {
       if (i < fromBreak.size() - 1) {
         throw new EngineException(
             EngineException.Kind.CORRUPTION,
-            "the WAL files " + fromBreak.getFirst().file() + " and " + later.file() + " are corrupt");
+            "the WAL files "
+                + fromBreak.getFirst().file()
+                + " and "
+                + later.file()
+                + " are corrupt");
       }
       try (RandomAccessFile file = new RandomAccessFile(later.file().toFile(), "rw")) {
         file.setLength(later.emptyBytes());

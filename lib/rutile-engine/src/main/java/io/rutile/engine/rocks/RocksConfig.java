@@ -21,7 +21,8 @@ public record RocksConfig(
         long blockCacheBytes,
     @Setting(
             key = "write-buffer-limit",
-            about = "Total size of all memtables, at which writes wait for a flush; 0 for no limit.",
+            about =
+                "Total size of all memtables, at which writes wait for a flush; 0 for no limit.",
             byDefault = "0",
             derived = true,
             bytes = true)

@@ -120,9 +120,7 @@ public final class RocksKvEngine implements KvEngine {
     this.estimates = new RangeEstimates(database, metrics, catalog);
     this.deleted = new DeletedSpace(catalog, families, estimates);
     this.blobs = new BlobGarbage(database, families);
-    this.writes =
-        new WriteGuard(
-            path, database, calls, options, live, clock);
+    this.writes = new WriteGuard(path, database, calls, options, live, clock);
     this.archive = new WalArchive(path);
     this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =

@@ -108,7 +108,8 @@ final class RocksOpener {
 
   /**
    * A write that finds the disk full leaves half a record in the WAL. RocksDB resumes by starting a
-   * new WAL and flushing each column family, and a recovery in between takes that record for a loss.
+   * new WAL and flushing each column family, and a recovery in between takes that record for a
+   * loss.
    *
    * @param halfRecords whether nothing else is wrong with the WAL, since the recovery mode that
    *     ignores such a record would also ignore a corrupt length

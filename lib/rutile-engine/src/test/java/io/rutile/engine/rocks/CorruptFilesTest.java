@@ -10,7 +10,6 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CorruptFile;
-import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.FileIntegrity;
@@ -19,7 +18,6 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.crypt.DataCipher;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.crypt.MasterKey;
-import io.rutile.engine.rocks.ffi.NativeObjects;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -28,7 +26,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,9 +37,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rocksdb.FlushOptions;
-import org.rocksdb.RocksDB;
-import org.rocksdb.RocksDBException;
 
 /** An engine with a corrupt file finds it, stays writable, and drops it without reading it. */
 class CorruptFilesTest {

@@ -74,15 +74,14 @@ class WalRecoveryTest {
   @Test
   void randomCorruptionLeavesNoGap() {
     SeedRange.of(20)
-        .forEach(
-            seed -> {
-              try {
-                db = directory.resolve("db" + seed);
-                corruptAndReopen(new SplittableRandom(seed));
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        .forEach(seed -> {
+          try {
+            db = directory.resolve("db" + seed);
+            corruptAndReopen(new SplittableRandom(seed));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
   }
 
   private void corruptAndReopen(SplittableRandom random) throws IOException {

@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 /**
  * Hands the chunks of a client's stream, in order, to a consumer that may block. Small chunks are
  * read ahead, a large one is not. Each is reserved from the memory quota before it is decoded; a
- * stream whose chunk does not fit fails with {@code RESOURCE_EXHAUSTED}, which clients retry.
- * So does a stream that the {@link StreamLimit} does not admit. Called on the transport's thread.
+ * stream whose chunk does not fit fails with {@code RESOURCE_EXHAUSTED}, which clients retry. So
+ * does a stream that the {@link StreamLimit} does not admit. Called on the transport's thread.
  *
  * @param <Q> the chunks
  * @param <R> the one response

@@ -78,7 +78,8 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
 
   @Override
   public Context filterContext(Context context) {
-    return context.withValues(KEY, this, UnsentResponses.KEY, unsent, RequestReservation.KEY, request);
+    return context.withValues(
+        KEY, this, UnsentResponses.KEY, unsent, RequestReservation.KEY, request);
   }
 
   @Override

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * The watches of one client stream. A watch is announced first and registered from the revision
  * that the announcement makes the next one, so that no event falls between the two.
  *
- * <p>Events come on the watch thread, requests on gRPC's; what cannot be written yet waits here.
- * A client that is too slow loses its stream and resumes from the last revision it saw. State is
+ * <p>Events come on the watch thread, requests on gRPC's; what cannot be written yet waits here. A
+ * client that is too slow loses its stream and resumes from the last revision it saw. State is
  * guarded by {@code this}; nothing blocks under the lock.
  */
 final class WatchStream implements StreamObserver<WatchRequest> {

@@ -33,7 +33,8 @@ final class StoreFindings {
       case STARTING -> Stream.concat(Stream.of(of.starting()), of.corruption().stream()).toList();
       case UNKNOWN ->
           List.of(of.finding(Kind.UNKNOWN, Severity.NOTICE, "has not reported yet", ""));
-      case DISK_STALLED -> Stream.concat(Stream.of(of.stalled()), of.corruption().stream()).toList();
+      case DISK_STALLED ->
+          Stream.concat(Stream.of(of.stalled()), of.corruption().stream()).toList();
       case DISK_SLOW -> of.whileServing(List.of(of.slow()));
       case UP -> of.whileServing(List.of());
     };

@@ -19,11 +19,12 @@ record StoredLog<T>(String name, Class<T> type, int capacity) {
   /** Blocks until the record is replicated. */
   void append(MetaKv meta, T record) {
     long count = count(meta);
-    meta.exempt().commit(
-        TxnRequest.newBuilder()
-            .addSuccess(MetaKv.putOp(slot(count), DashboardJson.write(record)))
-            .addSuccess(MetaKv.putOp(ROOT + name, MetaKv.number(count + 1)))
-            .build());
+    meta.exempt()
+        .commit(
+            TxnRequest.newBuilder()
+                .addSuccess(MetaKv.putOp(slot(count), DashboardJson.write(record)))
+                .addSuccess(MetaKv.putOp(ROOT + name, MetaKv.number(count + 1)))
+                .build());
   }
 
   /** Oldest first. A record that cannot be parsed is skipped: history is not worth failing for. */

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param primaryUp ids, in order
  * @param drUp ids, in order
- * @param corruptCopy whether corruption leaves a region with no intact, working voter in one data center
+ * @param corruptCopy whether corruption leaves a region with no intact, working voter in one data
+ *     center
  */
 record SiteView(
     List<Long> primaryUp, int primaryDown, List<Long> drUp, int drDown, boolean corruptCopy) {

@@ -20,7 +20,6 @@ import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreReport;
 import io.rutile.proto.pdpb.StoreStats;
-import io.rutile.proto.pdpb.StoreStats;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -37,14 +37,20 @@ final class BackgroundPacing {
     this.transport = layers.transport();
     this.quota = layers.storage().resourceGroups().quota();
     this.gauge =
-        context.metrics().gauge(
-            "rutile_background_budget_bytes",
-            "Bytes per second to which compactions and snapshots are each held; 0 for no limit.");
+        context
+            .metrics()
+            .gauge(
+                "rutile_background_budget_bytes",
+                "Bytes per second to which compactions and snapshots are each held; 0 for no limit.");
   }
 
   Repeating start() {
     return new Repeating(
-        "pacing", "failed to pace background work", Duration.ofSeconds(1), context.clock(), _ -> review());
+        "pacing",
+        "failed to pace background work",
+        Duration.ofSeconds(1),
+        context.clock(),
+        _ -> review());
   }
 
   private void review() {
@@ -52,7 +58,8 @@ final class BackgroundPacing {
     long requests = Arrays.stream(counts).sum();
     double p99 = percentile(durations.bounds(), counts, 0.99 * requests);
     long rate =
-        budget.review(requests, p99, context.live().current().storage().backgroundMinBytesPerSecond());
+        budget.review(
+            requests, p99, context.live().current().storage().backgroundMinBytesPerSecond());
     gauge.set(rate);
     engine.paceCompactions(rate);
     transport.paceSnapshots(rate);

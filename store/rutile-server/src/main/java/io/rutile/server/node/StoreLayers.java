@@ -21,7 +21,11 @@ import java.util.List;
  * the hooks and observers through which replication calls upward are bound once their layer exists.
  */
 record StoreLayers(
-    ClusterMembership member, GrpcRaftTransport transport, Store store, TxnStorage storage, DataMovement movement) {
+    ClusterMembership member,
+    GrpcRaftTransport transport,
+    Store store,
+    TxnStorage storage,
+    DataMovement movement) {
   /**
    * @param links hears of failed connections to other stores
    */

@@ -21,7 +21,11 @@ import org.slf4j.LoggerFactory;
  * @param directFrames whether small messages bypass gRPC, in both directions
  */
 record Wire(
-    EventLoops loops, ThreadTimers timers, @Nullable TlsIdentity tls, ChannelPool channels, boolean directFrames) {
+    EventLoops loops,
+    ThreadTimers timers,
+    @Nullable TlsIdentity tls,
+    ChannelPool channels,
+    boolean directFrames) {
   static final String THREAD_NAME = "grpc-server";
 
   private static final Logger LOG = LoggerFactory.getLogger(Wire.class);

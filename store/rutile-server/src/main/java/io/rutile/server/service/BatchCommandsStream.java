@@ -149,7 +149,10 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     Frame work = new Frame(frame, context.clock().monotonicNanos());
     if (context.memory().tryAcquire(work.memoryBytes)) {
       RequestScope.run(
-          call::isCancelled, writer::isOverShare, context.inline() ? writer.eventLoop() : null, () -> serve(work, count));
+          call::isCancelled,
+          writer::isOverShare,
+          context.inline() ? writer.eventLoop() : null,
+          () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }

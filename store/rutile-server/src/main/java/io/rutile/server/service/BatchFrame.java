@@ -106,7 +106,8 @@ final class BatchFrame {
    * @param limitBytes the memory that the items may take; others are skipped
    * @throws InvalidProtocolBufferException when it is not a BatchCommandsRequest
    */
-  static BatchFrame decode(byte[] encoded, long limitBytes, @Nullable ContextCache contexts) throws IOException {
+  static BatchFrame decode(byte[] encoded, long limitBytes, @Nullable ContextCache contexts)
+      throws IOException {
     BatchFrame frame = new BatchFrame(encoded, limitBytes, contexts);
     frame.read(CodedInputStream.newInstance(encoded));
     return frame;
@@ -323,7 +324,10 @@ final class BatchFrame {
     in.skipRawBytes(length);
     int to = from + length;
     if (!Arrays.equals(encoded, from, to, encoded, contextFrom, contextTo)) {
-      context = contexts == null ? Context.parser().parseFrom(encoded, from, length) : contexts.decode(encoded, from, length);
+      context =
+          contexts == null
+              ? Context.parser().parseFrom(encoded, from, length)
+              : contexts.decode(encoded, from, length);
       contextFrom = from;
       contextTo = to;
     }

@@ -15,9 +15,9 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
-import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
+import io.rutile.txn.request.RequestMemory;
 import java.util.List;
 
 /**

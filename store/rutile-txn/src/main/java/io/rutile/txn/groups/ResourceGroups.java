@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Gives each request its priority. The priority of its resource group decides, or the one that
- * the request brings instead, as TiDB does for a query that is to cool down. Among requests of
- * medium priority {@code Context.priority} decides, as it does where nobody has made groups.
+ * Gives each request its priority. The priority of its resource group decides, or the one that the
+ * request brings instead, as TiDB does for a query that is to cool down. Among requests of medium
+ * priority {@code Context.priority} decides, as it does where nobody has made groups.
  *
  * <p>Work is in the background when its group, or the default one in its place, names the last part
  * of {@code Context.request_source} among its kinds of background work.
@@ -121,7 +121,8 @@ public final class ResourceGroups {
       return new TaskPriority(rank == 0 ? wished : ranked(rank, wished), false);
     }
     Group group = known.of(control.getResourceGroupName());
-    return new TaskPriority(ranked(rank == 0 ? group.rank : rank, wished), isBackground(group, context));
+    return new TaskPriority(
+        ranked(rank == 0 ? group.rank : rank, wished), isBackground(group, context));
   }
 
   private static Priority ranked(long rank, Priority wished) {

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * one thread: its checks, the snapshot, the read and the response. If it must wait for the snapshot
  * (a read index, a lagging follower), it frees the thread and resumes on the pool.
  *
- * <p>A read restarts at most twice: on the pool if it is abandoned inline, and as background work if
- * it turns out long while that is paced.
+ * <p>A read restarts at most twice: on the pool if it is abandoned inline, and as background work
+ * if it turns out long while that is paced.
  *
  * <p>Threads: any may start reads. A response completes on the thread that ran or refused the read.
  */

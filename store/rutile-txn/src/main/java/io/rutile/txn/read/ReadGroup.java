@@ -93,7 +93,8 @@ final class ReadGroup<R> {
       R response;
       try {
         if (prefetch != null && position < prefetch.values.length) {
-          snapshot.setPrefetched(prefetch.cf, prefetch.keys.get(position), prefetch.values[position]);
+          snapshot.setPrefetched(
+              prefetch.cf, prefetch.keys.get(position), prefetch.values[position]);
         }
         Read<R> read = reads.get(index);
         response =

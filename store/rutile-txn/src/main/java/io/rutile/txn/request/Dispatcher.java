@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li><b>Inline</b>, on the event loop that decoded it, if a request is short and neither
- *       low-priority nor background work. That saves a thread handoff or two. It may read {@linkplain
- *       CacheOnlyReads only caches}. It is abandoned, and restarts on the pool, when it needs a file,
- *       scans a few thousand entries, or outgrows the free part of its {@link RequestMemory}.
+ *       low-priority nor background work. That saves a thread handoff or two. It may read
+ *       {@linkplain CacheOnlyReads only caches}. It is abandoned, and restarts on the pool, when it
+ *       needs a file, scans a few thousand entries, or outgrows the free part of its {@link
+ *       RequestMemory}.
  *   <li><b>On the pool</b> otherwise. Background work first waits for the background quota, and is
  *       charged to it.
  * </ul>

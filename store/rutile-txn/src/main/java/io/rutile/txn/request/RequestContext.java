@@ -6,7 +6,8 @@ import io.rutile.region.RegionErrors;
 import io.rutile.txn.groups.TaskPriority;
 
 /**
- * A request as the store schedules it. Created by a {@link Dispatcher}, and kept until the response.
+ * A request as the store schedules it. Created by a {@link Dispatcher}, and kept until the
+ * response.
  *
  * @param region its region and deadline
  * @param scope its client's call and inline budget

@@ -36,7 +36,8 @@ public final class RequestScope {
    * Submits requests for one client.
    *
    * @param cancelled whether the client has stopped waiting; called often, by any thread
-   * @param backlogged whether it has so many unread responses that its requests are refused; likewise
+   * @param backlogged whether it has so many unread responses that its requests are refused;
+   *     likewise
    * @param eventLoop the calling thread, on which short requests may run, and resume after a wait;
    *     null if all must run on the pools
    */

@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A region snapshot as one request reads it. Every few hundred entries it checks whether the request
- * is cancelled or over its work budget, and throws if so, so that no read loop has to.
+ * A region snapshot as one request reads it. Every few hundred entries it checks whether the
+ * request is cancelled or over its work budget, and throws if so, so that no read loop has to.
  *
  * <p>Owned by the thread that runs the request. Closing it leaves the region's snapshot open.
  */

@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of one command: latches, snapshot, processing, proposal and reply. Everything up to the
- * proposal runs where the {@link Dispatcher} says, and restarts on the pool if it is abandoned inline.
+ * proposal runs where the {@link Dispatcher} says, and restarts on the pool if it is abandoned
+ * inline.
  *
  * <p>Owned by one thread at a time; each step hands it to the next. While it waits for latches, a
  * deadline or a region error may refuse it: the first to set {@code begun} decides. A refused run
@@ -68,10 +69,7 @@ final class CommandRun<R extends Message> {
   private volatile Timers.Timeout deadline = () -> false;
 
   CommandRun(
-      TxnScheduler scheduler,
-      Work<R> work,
-      CompletableFuture<R> reply,
-      RequestContext request) {
+      TxnScheduler scheduler, Work<R> work, CompletableFuture<R> reply, RequestContext request) {
     this.scheduler = scheduler;
     this.work = work;
     this.reply = reply;
@@ -240,9 +238,7 @@ final class CommandRun<R extends Message> {
       }
       tracker.startProcessing();
       processed =
-          inline
-              ? CacheOnlyReads.call(() -> execute(snapshot, true))
-              : execute(snapshot, false);
+          inline ? CacheOnlyReads.call(() -> execute(snapshot, true)) : execute(snapshot, false);
       tracker.endProcessing(processed.result.modifies().isEmpty() ? 0 : keys);
       metrics.processed(tracker.processingNanos(), tracker.statistics());
     } catch (IncompleteReadException e) {

@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * Runs {@link Work}: one after the other where keys are shared, at the same time where not.
  *
  * <p>The way of a command: admission and latches on the calling thread; snapshot and {@code
- * process} in one task on the pool, or {@linkplain Dispatcher on the calling thread}; the
- * proposal; then, on the thread that completes it, memory locks are taken back, waiters for
- * released locks are found, latches are given back (which passes the next commands to their event
- * loops or the pool) and the reply completes. The snapshot's term is fixed in the proposal, so that
- * a change of leader in between fails it.
+ * process} in one task on the pool, or {@linkplain Dispatcher on the calling thread}; the proposal;
+ * then, on the thread that completes it, memory locks are taken back, waiters for released locks
+ * are found, latches are given back (which passes the next commands to their event loops or the
+ * pool) and the reply completes. The snapshot's term is fixed in the proposal, so that a change of
+ * leader in between fails it.
  *
  * <p>All runs that one request needs, because it goes on in batches or had to wait for a lock, have
  * its one deadline. Who waits for latches when it comes is answered then, and so is who waits in a
@@ -136,7 +136,8 @@ public final class TxnScheduler {
     return reply;
   }
 
-  private <R extends Message> void begin(Work<R> work, CompletableFuture<R> reply, RequestContext request) {
+  private <R extends Message> void begin(
+      Work<R> work, CompletableFuture<R> reply, RequestContext request) {
     RegionErrorException busy =
         enter(work.tag(), work.context(), work.writeBytes(), work.isSystem());
     if (busy == null) {

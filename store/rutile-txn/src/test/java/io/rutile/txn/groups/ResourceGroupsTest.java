@@ -80,7 +80,8 @@ class ResourceGroupsTest {
       String group, long override, CommandPri priority, Priority expected) {
     groups.update(ALL);
 
-    assertThat(groups.priorityOf(context(group, override, priority, "")).queue()).isEqualTo(expected);
+    assertThat(groups.priorityOf(context(group, override, priority, "")).queue())
+        .isEqualTo(expected);
   }
 
   @Test

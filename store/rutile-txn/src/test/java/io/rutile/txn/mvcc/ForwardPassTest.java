@@ -52,7 +52,8 @@ class ForwardPassTest {
   private static ReadStatistics compare(
       RegionSnapshot snapshot, int gapMax, SplittableRandom random) {
     ReadStatistics statistics = new ReadStatistics();
-    try (RegionSnapshot stepping = RequestSnapshot.forCommand(snapshot, false, RequestMemory.unlimited());
+    try (RegionSnapshot stepping =
+            RequestSnapshot.forCommand(snapshot, false, RequestMemory.unlimited());
         MvccReader pass = new MvccReader(stepping, statistics, random.nextBoolean() ? KEYS : 1)) {
       for (int key = 0; key < KEYS; key += 1 + random.nextInt(gapMax)) {
         // Now and then a command goes back to an earlier key.
