@@ -60,6 +60,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private final Executor executor;
   private final MemoryQuota memory;
   private final StreamLimit streams;
+  private final StreamLimit.Holder holder = this::evictIfIdle;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final AtomicBoolean admitted = new AtomicBoolean();
   private CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
@@ -71,6 +72,8 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private long queuedBytes;
   private boolean requested;
   private boolean failed;
+  private boolean finishing;
+  private long lastActiveNanos;
 
   /**
    * Serves a client-streaming method with a new taker for each call.
@@ -129,6 +132,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     this.executor = executor;
     this.memory = memory;
     this.streams = streams;
+    this.lastActiveNanos = streams.nowNanos();
   }
 
   private ChunkStream<Q, R> open() {
@@ -145,7 +149,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   /** Returns false if the stream is refused. */
   private boolean admit() {
     if (!admitted.get() && !refused) {
-      if (streams.tryAcquire()) {
+      if (streams.tryAcquire(holder)) {
         admitted.set(true);
         if (closed.get()) {
           releaseAdmission();
@@ -159,10 +163,28 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     return !refused;
   }
 
+  /** The close handler then closes the taker. */
+  private synchronized void evictIfIdle(long idleNanos) {
+    if (queued == 0 && !finishing && streams.nowNanos() - lastActiveNanos >= idleNanos) {
+      reportFailure(
+          Status.UNAVAILABLE
+              .withDescription("the import stream was idle while others waited; retry")
+              .asRuntimeException());
+      releaseAdmission();
+    }
+  }
+
+  /** Keeps the stream from being evicted; false if it has already ended with an error. */
+  private synchronized boolean markActive(boolean last) {
+    lastActiveNanos = streams.nowNanos();
+    finishing = last;
+    return !failed;
+  }
+
   @Override
   public void onNext(byte[] encoded) {
     int length = encoded.length;
-    if ((receivedChunk || length >= WINDOW_BYTES) && !admit()) {
+    if (!markActive(false) || ((receivedChunk || length >= WINDOW_BYTES) && !admit())) {
       return;
     }
     receivedChunk = true;
@@ -212,6 +234,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   /** Asks for one more chunk if there is room and none is asked for. */
   private void onQueueChanged(int chunks, long bytes) {
     synchronized (this) {
+      lastActiveNanos = streams.nowNanos();
       queued += chunks;
       queuedBytes += bytes;
       requested &= chunks <= 0;
@@ -251,7 +274,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   private void releaseAdmission() {
     if (admitted.getAndSet(false)) {
-      streams.release();
+      streams.release(holder);
     }
   }
 
@@ -268,7 +291,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   @Override
   public void onCompleted() {
-    if (refused) {
+    if (!markActive(true)) {
       return;
     }
     work =

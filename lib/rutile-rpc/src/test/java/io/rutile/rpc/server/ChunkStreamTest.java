@@ -13,6 +13,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.netty.NettyChannelBuilder;
+import io.rutile.base.clock.ManualClock;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.importsstpb.ImportSSTGrpc;
 import io.rutile.proto.importsstpb.UploadRequest;
@@ -30,7 +31,8 @@ class ChunkStreamTest {
   private static final MethodDescriptor<UploadRequest, UploadResponse> UPLOAD =
       ImportSSTGrpc.getUploadMethod();
 
-  private final StreamLimit oneStream = new StreamLimit(0, 2 * MB);
+  private final ManualClock clock = new ManualClock(0);
+  private final StreamLimit oneStream = new StreamLimit(0, 2 * MB, clock);
   private final AtomicInteger openTakers = new AtomicInteger();
   private volatile boolean probes;
   private OnePortServer server;
@@ -64,10 +66,10 @@ class ChunkStreamTest {
 
   @Test
   void theLimitFollowsTheNetworkBuffersAndTheWindow() {
-    assertThat(new StreamLimit(256 * MB, 2 * MB).available()).isEqualTo(38);
-    assertThat(new StreamLimit(256 * MB, MB / 16).available()).isEqualTo(38);
-    assertThat(new StreamLimit(256 * MB, 8 * MB).available()).isEqualTo(9);
-    assertThat(new StreamLimit(64 * MB, 2 * MB).available()).isEqualTo(9);
+    assertThat(new StreamLimit(256 * MB, 2 * MB, clock).available()).isEqualTo(38);
+    assertThat(new StreamLimit(256 * MB, MB / 16, clock).available()).isEqualTo(38);
+    assertThat(new StreamLimit(256 * MB, 8 * MB, clock).available()).isEqualTo(9);
+    assertThat(new StreamLimit(64 * MB, 2 * MB, clock).available()).isEqualTo(9);
   }
 
   @Test
@@ -76,6 +78,19 @@ class ChunkStreamTest {
     assertThat(new Client().status.get()).isEqualTo(Code.RESOURCE_EXHAUSTED);
     assertThat(first.finish()).isEqualTo(Code.OK);
     assertThat(new Client().send(1).finish()).isEqualTo(Code.OK);
+    awaitIdle();
+  }
+
+  @Test
+  void anAbandonedStreamGivesWayToANewOne() throws Exception {
+    Client abandoned = admitted();
+    // Its chunks may still be queued at first, and an active stream is not evicted.
+    await()
+        .until(() -> {
+          clock.advanceNanos(StreamLimit.IDLE_TIMEOUT.toNanos());
+          return new Client().send(1).finish() == Code.OK;
+        });
+    assertThat(abandoned.status.get()).isEqualTo(Code.UNAVAILABLE);
     awaitIdle();
   }
 

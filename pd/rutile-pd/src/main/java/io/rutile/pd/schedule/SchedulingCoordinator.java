@@ -324,7 +324,7 @@ public final class SchedulingCoordinator implements Coordinator {
       led += known.leaderCount();
       boolean awaited = early || !store.isDisconnected(image.nowNanos());
       // A corrupt peer may be removed already, although its store still counts it.
-      long expected = store.stats().getRegionCount() - store.damagedRegions().size();
+      int expected = store.stats().getRegionCount() - store.damagedRegions().size();
       if (awaited && (!store.hasReported() || known.regionCount() < expected * PREPARED_SHARE)) {
         return false;
       }

@@ -41,7 +41,8 @@ final class BackgroundPacing {
             .metrics()
             .gauge(
                 "rutile_background_budget_bytes",
-                "Bytes per second to which compactions and snapshots are each held; 0 for no limit.");
+                "Bytes per second to which compactions and snapshots are each held;"
+                    + " 0 for no limit.");
   }
 
   Repeating start() {

@@ -206,7 +206,7 @@ final class StorePorts {
             config.server().inlineExecution(),
             config.server().contextCache(),
             movement.importer(),
-            StreamLimit.forWindow(config.grpc().streamWindowBytes()),
+            StreamLimit.forWindow(config.grpc().streamWindowBytes(), context.clock()),
             movement.backups(),
             movement.feeds(),
             movement.log(),
