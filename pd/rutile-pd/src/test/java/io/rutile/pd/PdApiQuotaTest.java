@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.ManagedChannel;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MetaKv;
-import io.rutile.meta.Scans;
+import io.rutile.meta.etcd.Scans;
 import io.rutile.pd.config.PdFile;
 import io.rutile.proto.etcdserverpb.CompactionRequest;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;

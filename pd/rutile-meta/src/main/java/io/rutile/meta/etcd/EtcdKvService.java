@@ -2,7 +2,6 @@ package io.rutile.meta.etcd;
 
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
-import io.rutile.meta.Scans;
 import io.rutile.proto.etcdserverpb.CompactionRequest;
 import io.rutile.proto.etcdserverpb.CompactionResponse;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;

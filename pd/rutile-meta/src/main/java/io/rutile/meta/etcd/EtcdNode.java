@@ -6,7 +6,6 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.RaftMetaStore;
-import io.rutile.meta.Scans;
 import io.rutile.meta.SpaceQuota;
 import io.rutile.proto.etcdserverpb.ResponseHeader;
 import io.rutile.proto.pdmetapb.MemberRecord;

@@ -3,7 +3,7 @@ package io.rutile.pd.http;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
-import io.rutile.meta.Scans;
+import io.rutile.meta.etcd.Scans;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.config.ConfigException;
 import io.rutile.pd.member.LeaderCycle;

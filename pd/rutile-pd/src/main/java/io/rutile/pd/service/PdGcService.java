@@ -1,7 +1,7 @@
 package io.rutile.pd.service;
 
 import io.grpc.stub.StreamObserver;
-import io.rutile.meta.Scans;
+import io.rutile.meta.etcd.Scans;
 import io.rutile.proto.pdpb.AdvanceGCSafePointRequest;
 import io.rutile.proto.pdpb.AdvanceGCSafePointResponse;
 import io.rutile.proto.pdpb.AdvanceTxnSafePointRequest;

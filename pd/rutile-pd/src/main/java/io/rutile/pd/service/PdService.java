@@ -2,7 +2,7 @@ package io.rutile.pd.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.rutile.meta.Scans;
+import io.rutile.meta.etcd.Scans;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.member.MemberDirectory;

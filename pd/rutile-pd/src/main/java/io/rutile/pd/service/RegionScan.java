@@ -1,7 +1,7 @@
 package io.rutile.pd.service;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.meta.Scans;
+import io.rutile.meta.etcd.Scans;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.pdpb.KeyRange;

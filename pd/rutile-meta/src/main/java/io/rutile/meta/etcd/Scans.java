@@ -1,4 +1,4 @@
-package io.rutile.meta;
+package io.rutile.meta.etcd;
 
 import io.grpc.Context;
 import java.util.concurrent.Semaphore;

@@ -1,4 +1,4 @@
-package io.rutile.meta;
+package io.rutile.meta.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
