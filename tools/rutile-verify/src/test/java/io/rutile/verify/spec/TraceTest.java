@@ -181,10 +181,11 @@ class TraceTest {
     return trace;
   }
 
+  /** Runs a few more seeds if none of these has a merge. */
   private static void cluster(long from, long to) {
     List<Trace> merges = new ArrayList<>();
     List<Trace> keys = new ArrayList<>();
-    for (long seed = from; seed <= to; seed++) {
+    for (long seed = from; seed <= to || (merges.isEmpty() && seed <= to + 10); seed++) {
       ClusterSteps steps = new ClusterSteps();
       ClusterSim.run(seed, TROUBLE_SECONDS, steps);
       merges.addAll(steps.merges());
