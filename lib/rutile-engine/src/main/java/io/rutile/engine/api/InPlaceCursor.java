@@ -1,6 +1,7 @@
 package io.rutile.engine.api;
 
 import io.rutile.base.memory.OffHeap;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +26,7 @@ public abstract class InPlaceCursor implements AutoCloseable {
   protected long valueAddress;
   protected int valueLength;
 
-  private @Nullable Runnable check;
+  private @Nullable IntConsumer meter;
 
   /**
    * Begins a stretch of use.
@@ -33,9 +34,6 @@ public abstract class InPlaceCursor implements AutoCloseable {
    * @throws EngineException of kind CLOSED when the engine or the cursor is closed
    */
   public final void hold() {
-    if (check != null) {
-      check.run();
-    }
     enter();
   }
 
@@ -44,10 +42,17 @@ public abstract class InPlaceCursor implements AutoCloseable {
     exit();
   }
 
-  /** Has each stretch of use begin with a check that may end the scan by throwing. */
-  public final InPlaceCursor checkedBy(Runnable whetherToGoOn) {
-    check = whetherToGoOn;
+  /** Sets what {@link #charge} reports to. */
+  public final InPlaceCursor meteredBy(IntConsumer entries) {
+    meter = entries;
     return this;
+  }
+
+  /** Reports entries that a request's scan has passed. The meter may end the scan by throwing. */
+  public final void charge(int entries) {
+    if (meter != null) {
+      meter.accept(entries);
+    }
   }
 
   /** Keeps the engine from closing. */

@@ -127,8 +127,9 @@ final class RawReader {
     }
   }
 
-  /** Lets the engine close, and the scan be ended, every few hundred entries. */
+  /** Charges the request for one entry, and briefly releases the engine every few hundred. */
   private void pause(InPlaceCursor cursor) {
+    cursor.charge(1);
     if (--untilPause == 0) {
       untilPause = ENTRIES_HELD;
       cursor.release();

@@ -28,8 +28,10 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   /** Lookups and cursor moves between two checks: some tenths of a millisecond. */
   private static final int STEPS_PER_CHECK = 256;
 
-  /** The work budget, which is a few thousand entries. */
-  private static final int CHECKS_MAX = 16;
+  private static final int BUDGET_STEPS = 4096;
+
+  /** What it costs to open a cursor over a range. */
+  private static final int OPEN_STEPS = 8;
 
   /** What only a write command needs. */
   private record ForCommand(MemoryAccount memory, NeighborLookup locks) {}
@@ -42,8 +44,8 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   private final @Nullable ForCommand command;
   private SortedTree<byte[]> unreplicatedLocks;
   private @Nullable Prefetched prefetched;
-  private int steps;
-  private int checks;
+  private long steps;
+  private long checkedSteps;
 
   private RequestSnapshot(
       RegionSnapshot snapshot,
@@ -90,13 +92,13 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   /** If so, the request's outcome is void, even if it has caught the exception. */
   public boolean isOverBudget() {
-    return checks > CHECKS_MAX;
+    return budgeted && checkedSteps > BUDGET_STEPS;
   }
 
   private void step(int count) {
     steps += count;
-    if (steps >= STEPS_PER_CHECK) {
-      steps = 0;
+    if (steps - checkedSteps >= STEPS_PER_CHECK) {
+      checkedSteps = steps;
       check();
     }
   }
@@ -105,7 +107,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     if (cancellation != null) {
       cancellation.run();
     }
-    if (budgeted && ++checks > CHECKS_MAX) {
+    if (isOverBudget()) {
       throw CacheOnlyReads.isActive() ? CacheOnlyReads.abandon() : new IncompleteReadException();
     }
   }
@@ -140,10 +142,11 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     return new Cursor(snapshot.iterator(cf, lower, upper, options));
   }
 
-  /** Such a cursor is checked once per batch of rows. */
+  /** The scan must {@linkplain InPlaceCursor#charge charge} the entries that it passes. */
   @Override
   public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    return snapshot.inPlace(cf, lower, upper, options).checkedBy(this::check);
+    step(OPEN_STEPS);
+    return snapshot.inPlace(cf, lower, upper, options).meteredBy(this::step);
   }
 
   @Override

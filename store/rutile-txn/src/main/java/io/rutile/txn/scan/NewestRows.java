@@ -47,7 +47,7 @@ public abstract sealed class NewestRows implements AutoCloseable
   /** Steps to try before a seek. */
   static final int SEEK_BOUND = 8;
 
-  /** Entries after which the engine may close, or the scan be ended, at the latest. */
+  /** Entries after which the engine may close, at the latest. */
   private static final int ENTRIES_HELD = 512;
 
   final ReadSpec spec;
@@ -198,8 +198,9 @@ public abstract sealed class NewestRows implements AutoCloseable
     pauseAfter(1);
   }
 
-  /** Lets go of the engine for a moment when it was held for many entries. */
+  /** Charges the request for these entries, and briefly releases the engine every few hundred. */
   final void pauseAfter(int entries) {
+    writes.charge(entries);
     untilPause -= entries;
     if (untilPause <= 0) {
       untilPause = ENTRIES_HELD;

@@ -1,0 +1,100 @@
+package io.rutile.txn.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.Numbers;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.IncompleteReadException;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.rocks.RocksConfig;
+import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.mvcc.ReadSpec;
+import io.rutile.txn.mvcc.ReadStatistics;
+import io.rutile.txn.mvcc.RowBlock;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
+import io.rutile.txn.scan.RowBlocks;
+import io.rutile.txn.testing.SingleEngineGate;
+import java.nio.file.Path;
+import java.util.concurrent.CancellationException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The work budget counts entries, however they are divided into ranges. */
+class RequestSnapshotTest {
+  private static final int ROWS = 10_000;
+
+  private static KvEngine engine;
+
+  @BeforeAll
+  static void load(@TempDir Path directory) {
+    engine = RocksKvEngine.open(directory, RocksConfig.small());
+    byte[] put = new Write(WriteType.PUT, 1, new byte[1]).encode();
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      for (int row = 0; row < ROWS; row++) {
+        byte[] key = KeyCodec.dataKey(KeyCodec.encode(Numbers.longBytes(row)));
+        batch.put(Cf.WRITE, KeyCodec.appendTimestamp(key, 2), put);
+      }
+      engine.write(batch, false);
+    }
+    engine.flush();
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"17, 1, false", "128, 4, false", "128, 4, true", "1, 3000, false"})
+  void fewRowsAreWithinTheBudget(int ranges, int rowsEach, boolean backward) {
+    assertThat(scan(ranges, rowsEach, backward, () -> {})).isEqualTo(ranges * rowsEach);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 10000, false", "1, 10000, true", "100, 100, false", "1000, 0, false"})
+  void manyRowsOrRangesExceedIt(int ranges, int rowsEach, boolean backward) {
+    assertThatThrownBy(() -> scan(ranges, rowsEach, backward, () -> {}))
+        .isInstanceOf(IncompleteReadException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCancelledScanEnds(boolean backward) {
+    Runnable cancelled =
+        () -> {
+          throw new CancellationException();
+        };
+    assertThatThrownBy(() -> scan(1, 300, backward, cancelled))
+        .isInstanceOf(CancellationException.class);
+  }
+
+  private static int scan(int ranges, long rowsEach, boolean backward, Runnable cancellation) {
+    RowBlock rows = new RowBlock();
+    try (RegionSnapshot region =
+            new SingleEngineGate(engine)
+                .snapshot(RegionContext.of(Context.getDefaultInstance()), ReadGuard.LEADER)
+                .toCompletableFuture()
+                .join();
+        RequestSnapshot snapshot = RequestSnapshot.forRead(region, true, cancellation);
+        RowBlocks scanner =
+            new RowBlocks(snapshot, ReadSpec.at(2), backward, false, new ReadStatistics())) {
+      for (int i = 0; i < ranges; i++) {
+        scanner.begin(Numbers.longBytes(i * rowsEach), Numbers.longBytes((i + 1) * rowsEach));
+        scanner.fill(rows, ROWS);
+      }
+    }
+    return rows.size();
+  }
+}
