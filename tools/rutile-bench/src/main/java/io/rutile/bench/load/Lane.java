@@ -114,7 +114,7 @@ final class Lane {
         if (response.hasPrewrite()) {
           prewritten(slots[number], response.getPrewrite());
         } else {
-          done();
+          done(slots[number]);
         }
         settle();
       }
@@ -151,15 +151,15 @@ final class Lane {
     }
   }
 
-  private void done() {
-    run.measurement().done(System.nanoTime() - sentNanos);
+  private void done(Slot slot) {
+    run.measurement().done(slot.operation, System.nanoTime() - sentNanos);
   }
 
   private void prewritten(Slot slot, PrewriteResponse response) {
     if (response.getOnePcCommitTs() != 0) {
-      done();
+      done(slot);
     } else if (run.config().commit() == LoadConfig.Commit.ASYNC && response.getMinCommitTs() != 0) {
-      done();
+      done(slot);
       run.lateCommits().send(number, slot.keys, slot.startTs, response.getMinCommitTs());
     } else {
       slot.prewritten = true;

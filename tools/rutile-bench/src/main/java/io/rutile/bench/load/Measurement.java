@@ -5,9 +5,12 @@ import io.rutile.bench.error.BenchException;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +23,7 @@ final class Measurement {
 
   private final String name;
   private final ConcurrentHistogram latencies = new ConcurrentHistogram(LATENCY_NANOS_MAX, DIGITS);
+  private final Map<Operation, ConcurrentHistogram> latenciesByType = new ConcurrentSkipListMap<>();
   private final LongAdder operations = new LongAdder();
   private final LongAdder errors = new LongAdder();
   private final LongAdder retries = new LongAdder();
@@ -78,6 +82,16 @@ final class Measurement {
     if (running) {
       operations.increment();
       latencies.recordValue(Math.min(latencyNanos, LATENCY_NANOS_MAX));
+    }
+  }
+
+  /** Also records the latency under the operation's type. */
+  void done(Operation type, long latencyNanos) {
+    done(latencyNanos);
+    if (running) {
+      latenciesByType
+          .computeIfAbsent(type, _ -> new ConcurrentHistogram(LATENCY_NANOS_MAX, DIGITS))
+          .recordValue(Math.min(latencyNanos, LATENCY_NANOS_MAX));
     }
   }
 
@@ -141,34 +155,60 @@ final class Measurement {
     map.put("operations", operations());
     map.put("seconds", rounded(seconds()));
     map.put("perSecond", rounded(perSecond()));
-    map.put("p50Millis", rounded(millis(50)));
-    map.put("p95Millis", rounded(millis(95)));
-    map.put("p99Millis", rounded(millis(99)));
-    map.put("p999Millis", rounded(millis(99.9)));
-    map.put("maxMillis", rounded(latencies.getMaxValue() / 1e6));
+    map.putAll(percentiles(latencies));
     if (!Double.isNaN(serverMicros())) {
       map.put("serverMicros", rounded(serverMicros()));
     }
     map.put("errors", errors());
     map.put("retries", retries.sum());
+    byType().forEach((type, histogram) -> map.put(type, percentiles(histogram)));
     return map;
   }
 
-  /** One line of the table whose head is {@link #tableHead()}. */
+  /** A row under {@link #tableHead()}, and for a mixed load, one more per type of operation. */
   String toRow() {
-    return String.format(
-        Locale.ROOT,
-        "%-22s %12.0f %9.3f %9.3f %9.3f %9.3f %9.3f %10s %8d %8d",
-        name,
-        perSecond(),
-        millis(50),
-        millis(95),
-        millis(99),
-        millis(99.9),
-        latencies.getMaxValue() / 1e6,
-        Double.isNaN(serverMicros()) ? "-" : String.format(Locale.ROOT, "%.1f", serverMicros()),
-        errors(),
-        retries.sum());
+    StringJoiner rows = new StringJoiner(System.lineSeparator());
+    rows.add(
+        latencyColumns(name, latencies)
+            + String.format(
+                Locale.ROOT,
+                " %10s %8d %8d",
+                Double.isNaN(serverMicros())
+                    ? "-"
+                    : String.format(Locale.ROOT, "%.1f", serverMicros()),
+                errors(),
+                retries.sum()));
+    byType().forEach((type, histogram) -> rows.add(latencyColumns("  " + type, histogram)));
+    return rows.toString();
+  }
+
+  /** Empty unless the load was mixed. */
+  private Map<String, Histogram> byType() {
+    Map<String, Histogram> named = new LinkedHashMap<>();
+    latenciesByType.forEach(
+        (type, histogram) -> named.put(type.name().toLowerCase(Locale.ROOT), histogram));
+    return named.size() > 1 ? named : Map.of();
+  }
+
+  private String latencyColumns(String label, Histogram histogram) {
+    StringBuilder row =
+        new StringBuilder(
+            String.format(
+                Locale.ROOT, "%-22s %12.0f", label, histogram.getTotalCount() / seconds()));
+    for (double millis : percentiles(histogram).values()) {
+      row.append(String.format(Locale.ROOT, " %9.3f", millis));
+    }
+    return row.toString();
+  }
+
+  private static Map<String, Double> percentiles(Histogram histogram) {
+    Map<String, Double> millis = new LinkedHashMap<>();
+    millis.put("p50Millis", rounded(histogram.getValueAtPercentile(50) / 1e6));
+    millis.put("p95Millis", rounded(histogram.getValueAtPercentile(95) / 1e6));
+    millis.put("p99Millis", rounded(histogram.getValueAtPercentile(99) / 1e6));
+    millis.put("p999Millis", rounded(histogram.getValueAtPercentile(99.9) / 1e6));
+    millis.put("maxMillis", rounded(histogram.getMaxValue() / 1e6));
+    return millis;
   }
 
   static String tableHead() {

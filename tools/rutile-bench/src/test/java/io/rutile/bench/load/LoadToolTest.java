@@ -157,6 +157,21 @@ class LoadToolTest {
     assertThat(command.execute("raw", "dance")).isEqualTo(2);
   }
 
+  @Test
+  void aMixedLoadReportsReadsAndWritesApart() {
+    Measurement cluster = new Measurement("cluster");
+    cluster.start();
+    cluster.done(Operation.PUT, 2_000_000);
+    assertThat(cluster.toRow()).hasLineCount(1);
+    cluster.done(Operation.GET, 100_000);
+    cluster.stop();
+
+    assertThat(cluster.toRow())
+        .hasLineCount(3)
+        .containsSubsequence("  get", "0.100", "  put", "2.00");
+    assertThat(cluster.toMap()).containsEntry("operations", 2L).containsKeys("get", "put");
+  }
+
   private static Measurement measured(String name) {
     return measured(new Measurement(name));
   }
