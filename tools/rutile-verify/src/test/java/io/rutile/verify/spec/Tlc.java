@@ -1,10 +1,10 @@
 package io.rutile.verify.spec;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.file.Directories;
 import io.rutile.verify.trace.Trace;
+import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.DirectoryStream;
@@ -17,11 +17,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tlc2.TLC;
 
 /** The model checker of TLA+, as a process of its own, with one worker and little memory. */
 final class Tlc {
   static final Path SPECS = Path.of("../../specs");
 
+  private static final String OUTPUT = "output.txt";
   private static final Pattern COUNTS =
       Pattern.compile("(\\d+) states generated, (\\d+) distinct states found");
   private static final Pattern DEPTH = Pattern.compile("state graph search is (\\d+)\\.");
@@ -100,8 +102,12 @@ final class Tlc {
       }
       long start = System.nanoTime();
       Process process = start(module, directory);
-      String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-      process.waitFor();
+      try {
+        process.waitFor(); // The test's timeout interrupts this.
+      } finally {
+        process.destroyForcibly();
+      }
+      String output = read(directory.resolve(OUTPUT));
       return result(output, (System.nanoTime() - start) / 1e9);
     } catch (IOException e) {
       throw new AssertionError(e);
@@ -132,27 +138,22 @@ final class Tlc {
             "-Xmx700m",
             "-Djava.io.tmpdir=" + directory.toAbsolutePath(),
             "-cp",
-            jar(),
-            "tlc2.TLC",
+            location(TLC.class) + File.pathSeparator + location(TlcMain.class),
+            TlcMain.class.getName(),
             "-workers",
             "1",
             "-nowarning",
             module)
         .directory(directory.toFile())
         .redirectErrorStream(true)
+        .redirectOutput(directory.resolve(OUTPUT).toFile())
         .start();
   }
 
-  private static String jar() {
+  private static String location(Class<?> type) {
     try {
-      return Path.of(
-              Class.forName("tlc2.TLC", false, Tlc.class.getClassLoader())
-                  .getProtectionDomain()
-                  .getCodeSource()
-                  .getLocation()
-                  .toURI())
-          .toString();
-    } catch (ClassNotFoundException | URISyntaxException e) {
+      return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()).toString();
+    } catch (URISyntaxException e) {
       throw new AssertionError(e);
     }
   }
