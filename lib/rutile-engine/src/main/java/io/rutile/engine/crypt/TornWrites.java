@@ -1,12 +1,15 @@
 package io.rutile.engine.crypt;
 
+import static io.rutile.engine.logformat.LogFormat.BLOCK_BYTES;
+import static io.rutile.engine.logformat.LogFormat.HEADER_BYTES;
+
 import io.rutile.base.text.Causes;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.logformat.LogFormat;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,11 +35,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class TornWrites {
   private static final Logger LOG = LoggerFactory.getLogger(TornWrites.class);
-
-  // RocksDB's log format: blocks of records, each with a checksum, a two-byte length and a type.
-  private static final int BLOCK_BYTES = 32 << 10;
-  private static final int HEADER_BYTES = 7;
-  private static final int LENGTH_OFFSET = 4;
 
   private TornWrites() {}
 
@@ -115,19 +113,10 @@ public final class TornWrites {
   /** The first record boundary at or after an offset of the decrypted contents. */
   private static long recordBoundary(Path file, FileKeys keys, long offset) throws IOException {
     long blockStart = offset - offset % BLOCK_BYTES;
-    ByteBuffer block;
     try (InputStream in = new EncryptedFiles(keys).read(file)) {
       in.skipNBytes(blockStart);
-      block = ByteBuffer.wrap(in.readNBytes(BLOCK_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+      return blockStart
+          + LogFormat.nextBoundary(in.readNBytes(BLOCK_BYTES), (int) (offset - blockStart));
     }
-    int at = 0;
-    while (blockStart + at < offset) {
-      // The end of a block that is too short for a header is padding.
-      at =
-          at + HEADER_BYTES > block.limit()
-              ? BLOCK_BYTES
-              : at + HEADER_BYTES + Short.toUnsignedInt(block.getShort(at + LENGTH_OFFSET));
-    }
-    return blockStart + at;
   }
 }

@@ -1,15 +1,15 @@
 package io.rutile.engine.rocks;
 
-import static io.rutile.engine.rocks.LogFormat.BLOCK_BYTES;
-import static io.rutile.engine.rocks.LogFormat.FIRST;
-import static io.rutile.engine.rocks.LogFormat.FULL;
-import static io.rutile.engine.rocks.LogFormat.HEADER_BYTES;
-import static io.rutile.engine.rocks.LogFormat.LAST;
-import static io.rutile.engine.rocks.LogFormat.LENGTH_OFFSET;
-import static io.rutile.engine.rocks.LogFormat.MIDDLE;
-import static io.rutile.engine.rocks.LogFormat.TYPE_OFFSET;
+import static io.rutile.engine.logformat.LogFormat.BLOCK_BYTES;
+import static io.rutile.engine.logformat.LogFormat.FIRST;
+import static io.rutile.engine.logformat.LogFormat.FULL;
+import static io.rutile.engine.logformat.LogFormat.HEADER_BYTES;
+import static io.rutile.engine.logformat.LogFormat.LAST;
+import static io.rutile.engine.logformat.LogFormat.MIDDLE;
+import static io.rutile.engine.logformat.LogFormat.TYPE_OFFSET;
 
 import io.rutile.engine.api.DataFiles;
+import io.rutile.engine.logformat.LogFormat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -100,7 +100,7 @@ final class LogScan {
     int at = 0;
     while (at + HEADER_BYTES <= block.limit()) {
       byte type = block.get(at + TYPE_OFFSET);
-      int length = Short.toUnsignedInt(block.getShort(at + LENGTH_OFFSET));
+      int length = LogFormat.payloadLength(block, at);
       int next = at + HEADER_BYTES + length;
       boolean expected =
           withinRecord ? type == MIDDLE || type == LAST : type == FULL || type == FIRST;

@@ -4,6 +4,7 @@ import io.rutile.base.file.Directories;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.logformat.LogFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

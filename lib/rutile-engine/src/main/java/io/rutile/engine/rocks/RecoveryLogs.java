@@ -3,6 +3,7 @@ package io.rutile.engine.rocks;
 import io.rutile.base.file.Directories;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.logformat.LogFormat;
 import io.rutile.engine.rocks.LogScan.BadHeader;
 import io.rutile.engine.rocks.LogScan.End;
 import java.io.IOException;

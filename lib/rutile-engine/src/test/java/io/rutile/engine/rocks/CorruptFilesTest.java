@@ -18,6 +18,7 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.crypt.DataCipher;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.crypt.MasterKey;
+import io.rutile.engine.logformat.LogFormat;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;

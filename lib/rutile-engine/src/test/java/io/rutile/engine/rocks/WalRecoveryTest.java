@@ -15,6 +15,7 @@ import io.rutile.engine.crypt.DataCipher;
 import io.rutile.engine.crypt.EncryptedFiles;
 import io.rutile.engine.crypt.FileKeys;
 import io.rutile.engine.crypt.MasterKey;
+import io.rutile.engine.logformat.LogFormat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,4 +1,4 @@
-package io.rutile.engine.rocks;
+package io.rutile.engine.logformat;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -8,35 +8,53 @@ import java.util.zip.CRC32C;
  * The format of RocksDB's WAL and MANIFEST: blocks of fragments, each with a checksum, a two-byte
  * length and a type. A record that does not fit into its block is split.
  */
-final class LogFormat {
-  static final int BLOCK_BYTES = 32 << 10;
-  static final int HEADER_BYTES = 7;
-  static final int LENGTH_OFFSET = 4;
-  static final int TYPE_OFFSET = 6;
+public final class LogFormat {
+  public static final int BLOCK_BYTES = 32 << 10;
+  public static final int HEADER_BYTES = 7;
+  public static final int LENGTH_OFFSET = 4;
+  public static final int TYPE_OFFSET = 6;
 
   // Types of fragments.
-  static final byte FULL = 1;
-  static final byte FIRST = 2;
-  static final byte MIDDLE = 3;
-  static final byte LAST = 4;
+  public static final byte FULL = 1;
+  public static final byte FIRST = 2;
+  public static final byte MIDDLE = 3;
+  public static final byte LAST = 4;
 
   private static final int CRC_MASK = 0xa282ead8;
 
   private LogFormat() {}
 
-  static int checksum(byte type, byte[] payload, int from, int length) {
+  /** The payload length in the header at that offset of a little-endian block. */
+  public static int payloadLength(ByteBuffer block, int header) {
+    return Short.toUnsignedInt(block.getShort(header + LENGTH_OFFSET));
+  }
+
+  /** The first fragment boundary at or after an offset of a block. Checksums are not verified. */
+  public static int nextBoundary(byte[] block, int offset) {
+    ByteBuffer headers = ByteBuffer.wrap(block).order(ByteOrder.LITTLE_ENDIAN);
+    int at = 0;
+    while (at < offset) {
+      if (at + HEADER_BYTES > block.length) {
+        return BLOCK_BYTES; // the rest of the block is padding
+      }
+      at += HEADER_BYTES + payloadLength(headers, at);
+    }
+    return at;
+  }
+
+  public static int checksum(byte type, byte[] payload, int from, int length) {
     CRC32C crc = new CRC32C();
     crc.update(type);
     crc.update(payload, from, length);
     return masked(crc);
   }
 
-  static int masked(CRC32C crc) {
+  public static int masked(CRC32C crc) {
     return Integer.rotateRight((int) crc.getValue(), 15) + CRC_MASK;
   }
 
   /** The bytes that append a short payload to a log of that length. */
-  static byte[] record(byte[] payload, long logBytes) {
+  public static byte[] record(byte[] payload, long logBytes) {
     ByteBuffer out =
         ByteBuffer.allocate(payload.length + 2 * HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     int room = BLOCK_BYTES - (int) (logBytes % BLOCK_BYTES);
