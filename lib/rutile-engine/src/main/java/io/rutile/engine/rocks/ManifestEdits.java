@@ -34,7 +34,7 @@ final class ManifestEdits {
     for (long field : new long[] {COLUMN_FAMILY, cf.ordinal(), DELETED_FILE, level, number}) {
       writeVarint(edit, field);
     }
-    Path manifest = directory.resolve(currentManifest(directory, files));
+    Path manifest = currentManifest(directory, files);
     Path copy = directory.resolve(manifest.getFileName() + ".dbtmp");
     try (InputStream in = files.read(manifest);
         OutputStream out = files.write(copy)) {
@@ -47,16 +47,32 @@ final class ManifestEdits {
     Directories.force(directory);
   }
 
-  static String currentManifest(Path directory, DataFiles files) throws IOException {
+  /**
+   * @throws EngineException of kind CORRUPTION unless CURRENT names a MANIFEST that exists
+   */
+  static Path currentManifest(Path directory, DataFiles files) throws IOException {
+    Path manifest = directory.resolve(currentName(directory, files));
+    if (!Directories.mayExist(manifest)) {
+      throw noManifest(directory);
+    }
+    return manifest;
+  }
+
+  /** The name in CURRENT. An open database may replace that file at any time. */
+  static String currentName(Path directory, DataFiles files) throws IOException {
     try (InputStream in = files.read(directory.resolve(EngineDirectory.CURRENT))) {
       String name = new String(in.readAllBytes(), StandardCharsets.US_ASCII).strip();
       if (!name.matches("MANIFEST-\\d{1,18}")) {
-        throw new EngineException(
-            EngineException.Kind.CORRUPTION,
-            directory.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
+        throw noManifest(directory);
       }
       return name;
     }
+  }
+
+  private static EngineException noManifest(Path directory) {
+    return new EngineException(
+        EngineException.Kind.CORRUPTION,
+        directory.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
   }
 
   private static void writeVarint(ByteArrayOutputStream out, long value) {

@@ -114,8 +114,7 @@ final class ManifestMark extends AbstractEventListener {
   }
 
   private long currentNumber() throws IOException {
-    return Long.parseLong(
-        ManifestEdits.currentManifest(directory, files).substring(PREFIX.length()));
+    return Long.parseLong(ManifestEdits.currentName(directory, files).substring(PREFIX.length()));
   }
 
   private Path manifest() {

@@ -1,6 +1,5 @@
 package io.rutile.engine.rocks;
 
-import io.rutile.base.file.Directories;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.logformat.LogFormat;
@@ -47,7 +46,9 @@ final class RecoveryLogs {
    */
   static RecoveryLogs prepare(Path directory, DataFiles files) throws IOException {
     // Zeros in the MANIFEST may stay: ManifestMark vouches for all of it that matters.
-    retype(LogScan.of(manifest(directory, files), files), RecoveryLogs::looksRecycled);
+    retype(
+        LogScan.of(ManifestEdits.currentManifest(directory, files), files),
+        RecoveryLogs::looksRecycled);
     List<LogScan> wals = new ArrayList<>();
     for (Path file : EngineDirectory.walFiles(directory).reversed()) {
       LogScan wal = LogScan.of(file, files);
@@ -62,23 +63,13 @@ final class RecoveryLogs {
   /** For a check that must change nothing: throws if RocksDB would never finish reading a file. */
   static void requireReadable(Path directory, DataFiles files) throws IOException {
     List<Path> logs = new ArrayList<>(EngineDirectory.walFiles(directory));
-    logs.add(manifest(directory, files));
+    logs.add(ManifestEdits.currentManifest(directory, files));
     for (Path log : logs) {
       if (LogScan.of(log, files).badHeaders().stream().anyMatch(RecoveryLogs::looksRecycled)) {
         throw new EngineException(
             EngineException.Kind.CORRUPTION, log + ": a record is torn or corrupt");
       }
     }
-  }
-
-  private static Path manifest(Path directory, DataFiles files) throws IOException {
-    Path manifest = directory.resolve(ManifestEdits.currentManifest(directory, files));
-    if (!Directories.mayExist(manifest)) {
-      throw new EngineException(
-          EngineException.Kind.CORRUPTION,
-          directory.resolve(EngineDirectory.CURRENT) + ": does not name a readable MANIFEST");
-    }
-    return manifest;
   }
 
   /** Whether all that is wrong with the WAL is what a full disk leaves. */

@@ -284,7 +284,7 @@ class CorruptFilesTest {
     long length;
     Path flushed;
     try (RocksKvEngine engine = open()) {
-      manifest = db().resolve(ManifestEdits.currentManifest(db(), engine.files()));
+      manifest = ManifestEdits.currentManifest(db(), engine.files());
       length = Files.size(manifest);
       flushed = writeFlushed(engine, "a");
     }

@@ -210,7 +210,7 @@ class WalRecoveryTest {
   @Test
   void aManifestHeaderThatLooksRecycledIsRefused() throws IOException {
     writePartlyFlushed();
-    Path manifest = db.resolve(ManifestEdits.currentManifest(db, files()));
+    Path manifest = ManifestEdits.currentManifest(db, files());
     flip(manifest, headers(manifest).getLast() + LogFormat.TYPE_OFFSET, 4);
     Files.delete(db.resolve("SYNCED"));
 
@@ -220,7 +220,7 @@ class WalRecoveryTest {
   @Test
   void aMissingManifestIsRefusedWithoutAMark() throws IOException {
     writePartlyFlushed();
-    Files.delete(db.resolve(ManifestEdits.currentManifest(db, files())));
+    Files.delete(ManifestEdits.currentManifest(db, files()));
     Files.delete(db.resolve("SYNCED"));
 
     assertRefused();
