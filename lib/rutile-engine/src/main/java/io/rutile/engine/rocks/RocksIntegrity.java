@@ -196,8 +196,12 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return List.copyOf(corrupt.values());
   }
 
-  /** The stalls return only once compactions have caught up. Call within the gate. */
-  synchronized void adjustStalls() throws RocksDBException {
+  /**
+   * The stalls return only once compactions have caught up. Call within the gate.
+   *
+   * @return whether L0 is backlogged
+   */
+  synchronized boolean adjustStalls() throws RocksDBException {
     boolean backlogged = source.live().isLevel0Backlogged();
     if (!corrupt.isEmpty() || (blobFailedCompaction && backlogged)) {
       source.live().allowBacklog(true);
@@ -205,6 +209,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
       blobFailedCompaction = false;
       source.live().allowBacklog(false);
     }
+    return backlogged;
   }
 
   /** For a stalled write, which may come before anything else inspects the files, as at startup. */
