@@ -21,6 +21,7 @@ import io.rutile.engine.crypt.TornWrites;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +65,38 @@ class EncryptedEngineTest {
     try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
       assertThat(engine.get(Cf.DEFAULT, bytes(SECRET + " 1999"))).isEqualTo(bytes(SECRET + 2));
     }
+  }
+
+  /** RocksJava leaks JNI local references on a thread that the cipher has attached to the JVM. */
+  @Test
+  void flushEventsDoNotAccumulateOnTheHeap() throws IOException, JMException {
+    Path db = directory.resolve("db");
+    int flushes = 12;
+    try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small(), Map.of(), keys("ab"))) {
+      long before = liveTableProperties();
+      for (int i = 0; i < flushes; i++) {
+        put(engine, "key");
+        engine.flush();
+      }
+      assertThat(liveTableProperties() - before).isLessThan(flushes);
+    }
+  }
+
+  private static long liveTableProperties() throws JMException {
+    Object histogram =
+        ManagementFactory.getPlatformMBeanServer()
+            .invoke(
+                new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                "gcClassHistogram",
+                new Object[] {new String[0]},
+                new String[] {String[].class.getName()});
+    return histogram
+        .toString()
+        .lines()
+        .map(String::strip)
+        .filter(line -> line.endsWith(" org.rocksdb.TableProperties"))
+        .mapToLong(line -> Long.parseLong(line.split(" +", -1)[1]))
+        .sum();
   }
 
   /** Snapshots and imports are ingested by link, and once more from the same file after a crash. */

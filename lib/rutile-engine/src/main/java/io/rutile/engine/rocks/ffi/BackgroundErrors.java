@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
  * {@link NativeCompactionFilters}). So a second listener is the JVM's function that detaches the
  * calling thread. It does nothing on a thread that has Java frames.
  *
+ * <p>That listener also runs after each flush. Encryption leaves the flush thread attached, and the
+ * JNI local references that RocksJava creates for its events are freed only when it detaches.
+ *
  * <p>Invariant: no exception leaves the upcall, since that would end the process.
  */
 // Calls into C are what this class is for; the upcall is found by name and has a fixed signature.
@@ -46,6 +49,7 @@ public final class BackgroundErrors {
   /** A listener is its state, its destructor and ten callbacks, none of which may be null. */
   private static final int LISTENER_ARGUMENTS = 12;
 
+  private static final int FLUSH_COMPLETED_CALLBACK = 3;
   private static final int ERROR_CALLBACK = 9;
 
   private static final FunctionDescriptor ONE_POINTER = FunctionDescriptor.ofVoid(JAVA_LONG);
@@ -74,15 +78,17 @@ public final class BackgroundErrors {
 
   /** Call after {@link DBOptions#setListeners}, which replaces all listeners. */
   public static void install(DBOptions options) {
-    add(options, ON_ERROR);
-    add(options, NativeCompactionFilters.DETACH_THREAD);
+    add(options, ON_ERROR, ERROR_CALLBACK);
+    add(options, NativeCompactionFilters.DETACH_THREAD, ERROR_CALLBACK, FLUSH_COMPLETED_CALLBACK);
   }
 
   /** The C API's options start with the database's, and the call touches nothing else. */
-  private static void add(DBOptions options, long onError) {
+  private static void add(DBOptions options, long function, int... callbacks) {
     Long[] arguments = Collections.nCopies(LISTENER_ARGUMENTS, IGNORE).toArray(Long[]::new);
     arguments[0] = NativeCompactionFilters.JVM;
-    arguments[ERROR_CALLBACK] = onError;
+    for (int callback : callbacks) {
+      arguments[callback] = function;
+    }
     try {
       long listener = (long) NEW_LISTENER.invokeWithArguments((Object[]) arguments);
       ADD_LISTENER.invokeExact(options.getNativeHandle(), listener);
