@@ -65,7 +65,6 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private final AtomicBoolean admitted = new AtomicBoolean();
   private CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
   private boolean receivedChunk;
-  private boolean refused;
 
   // Guarded by the monitor.
   private int queued;
@@ -148,19 +147,19 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   /** Returns false if the stream is refused. */
   private boolean admit() {
-    if (!admitted.get() && !refused) {
-      if (streams.tryAcquire(holder)) {
-        admitted.set(true);
-        if (closed.get()) {
-          releaseAdmission();
-        }
-      } else {
-        // At once rather than after the queued chunk: the client is filling the window.
-        refused = true;
-        reportFailure(streams.refusal().asRuntimeException());
-      }
+    if (admitted.get()) {
+      return true;
     }
-    return !refused;
+    if (!streams.tryAcquire(holder)) {
+      // At once rather than after the queued chunk: the client is filling the window.
+      reportFailure(streams.refusal().asRuntimeException());
+      return false;
+    }
+    admitted.set(true);
+    if (closed.get()) {
+      releaseAdmission();
+    }
+    return true;
   }
 
   /** The close handler then closes the taker. */
