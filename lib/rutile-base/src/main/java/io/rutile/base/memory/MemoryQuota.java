@@ -55,6 +55,16 @@ public final class MemoryQuota {
   }
 
   /**
+   * The fair-share rule: beyond its first reservation, a connection may hold as much as it leaves
+   * free.
+   *
+   * @param freeBytes what is left of the quota before {@code bytes} are taken
+   */
+  public static boolean fitsShare(long heldByConnection, long bytes, long freeBytes) {
+    return bytes + (heldByConnection == 0 ? 0 : heldByConnection + bytes) <= freeBytes;
+  }
+
+  /**
    * Accounts for {@code bytes} more of a request that has acquired {@code held} so far. Large
    * requests that grow side by side could refuse each other forever, so one of them wins: a request
    * may pass the limit while all others together hold at most half of it.

@@ -15,18 +15,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.regex.PatternSyntaxException;
 
 /** The service {@code diagnosticspb.Diagnostics}. A process that logs to no file finds nothing. */
 public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
-  private static final int BATCH = 1024;
   private static final long READY_POLL_NANOS = 5_000_000L;
+  private static final int BATCH = 1024;
+  private static final int BATCH_BYTES = 256 << 10;
+  private static final int SEARCHES_MAX = 16;
+  private static final int REQUEST_BYTES_MAX = 16 << 10;
 
   private final Supplier<Optional<Path>> logFile;
   private final MachineInfo machine;
   private final Executor blocking;
+  private final Semaphore searches = new Semaphore(SEARCHES_MAX);
 
   /**
    * @param logFile where the process logs at present
@@ -49,8 +54,28 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
 
   @Override
   public void searchLog(SearchLogRequest request, StreamObserver<SearchLogResponse> observer) {
+    if (request.getSerializedSize() > REQUEST_BYTES_MAX) { // A compiled pattern is far larger.
+      observer.onError(
+          Status.INVALID_ARGUMENT
+              .withDescription("the log search patterns exceed 16 KB")
+              .asRuntimeException());
+      return;
+    }
+    if (!searches.tryAcquire()) {
+      observer.onError(
+          Status.RESOURCE_EXHAUSTED
+              .withDescription("too many log searches; retry later")
+              .asRuntimeException());
+      return;
+    }
     Answers answers = new Answers((ServerCallStreamObserver<SearchLogResponse>) observer);
-    blocking.execute(() -> search(request, observer, answers));
+    blocking.execute(() -> {
+      try {
+        search(request, observer, answers);
+      } finally {
+        searches.release();
+      }
+    });
   }
 
   private void search(
@@ -77,6 +102,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   private static final class Answers {
     private final ServerCallStreamObserver<SearchLogResponse> out;
     private final List<LogMessage> batch = new ArrayList<>(BATCH);
+    private long batchBytes;
 
     private Answers(ServerCallStreamObserver<SearchLogResponse> out) {
       this.out = out;
@@ -86,7 +112,8 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
     /** Whether the client still listens. */
     private boolean add(LogMessage message) {
       batch.add(message);
-      return batch.size() < BATCH || send();
+      batchBytes += message.getSerializedSize();
+      return (batch.size() < BATCH && batchBytes < BATCH_BYTES) || send();
     }
 
     private boolean send() {
@@ -98,6 +125,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
       }
       out.onNext(SearchLogResponse.newBuilder().addAllMessages(batch).build());
       batch.clear();
+      batchBytes = 0;
       return true;
     }
 

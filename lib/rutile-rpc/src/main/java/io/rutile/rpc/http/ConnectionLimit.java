@@ -51,6 +51,11 @@ public final class ConnectionLimit {
         : Integer.MAX_VALUE;
   }
 
+  /** One connection for every {@code bytes} of the heap. */
+  public static int shareOfHeap(int bytes) {
+    return Math.clamp(Runtime.getRuntime().maxMemory() / bytes, MIN_CONNECTIONS, Integer.MAX_VALUE);
+  }
+
   /** Counts a new connection. Call it on the connection's event loop. */
   public void admit(Channel channel) {
     Connection connection = new Connection(channel);
@@ -67,7 +72,9 @@ public final class ConnectionLimit {
           .addKeyValue("limit", max)
           .addKeyValue("closed", closed)
           .addKeyValue("last_client", victim.channel.remoteAddress())
-          .log("too many connections, closing idle ones; look for a leak, or raise ulimit -n");
+          .log(
+              "too many connections, closing idle ones; look for a leak, or raise ulimit -n"
+                  + " and the heap size");
     }
     // From the head of the pipeline, past HTTP/2's graceful shutdown, which keeps the descriptor.
     ChannelHandlerContext head = victim.channel.pipeline().firstContext();

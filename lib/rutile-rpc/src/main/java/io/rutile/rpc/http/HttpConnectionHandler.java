@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One connection: requests are handled one after the other in the order in which they came, and
- * reading pauses while one is being handled. Owned by the connection's event loop; only the router
- * and compression run elsewhere.
+ * reading pauses while one is being handled or the client is behind with the responses. Owned by
+ * the connection's event loop; only the router and compression run elsewhere.
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
 
@@ -35,6 +35,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private final Executor executor;
   private final ArrayDeque<Exchange> waiting = new ArrayDeque<>();
   private boolean busy;
+  private boolean awaitsClient;
 
   HttpConnectionHandler(Router router, HttpGuard guard, Executor executor) {
     this.router = router;
@@ -78,8 +79,17 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     ctx.close();
   }
 
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    if (awaitsClient) {
+      next(ctx);
+    }
+    ctx.fireChannelWritabilityChanged();
+  }
+
   private void next(ChannelHandlerContext ctx) {
-    if (busy) {
+    awaitsClient = !busy && !ctx.channel().isWritable();
+    if (busy || awaitsClient) {
       return;
     }
     Exchange exchange = waiting.poll();

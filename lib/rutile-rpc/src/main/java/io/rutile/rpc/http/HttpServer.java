@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A server for HTTP alone, as the status port of a store is. Safe for use by any thread. */
 public final class HttpServer implements AutoCloseable {
-  /** The largest request body unless another limit is given. */
-  public static final int MAX_BODY_BYTES = 8 << 20;
+  /** Every connection may be receiving a body, and the largest is a list of settings. */
+  private static final int MAX_BODY_BYTES = 64 << 10;
+
+  private static final int HEAP_BYTES_PER_CONNECTION = 4 << 20;
 
   private final Channel listening;
   private final ChannelGroup connections;
@@ -94,7 +96,11 @@ public final class HttpServer implements AutoCloseable {
     private final HttpPipeline http;
     private final @Nullable TlsIdentity tls;
     private final ChannelGroup all;
-    private final ConnectionLimit limit = new ConnectionLimit(ConnectionLimit.shareOfOpenFiles(64));
+    private final ConnectionLimit limit =
+        new ConnectionLimit(
+            Math.min(
+                ConnectionLimit.shareOfOpenFiles(64),
+                ConnectionLimit.shareOfHeap(HEAP_BYTES_PER_CONNECTION)));
 
     Connections(HttpPipeline http, @Nullable TlsIdentity tls, ChannelGroup all) {
       this.http = http;

@@ -62,8 +62,18 @@ public final class DecodedSize {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
         int start = in.getTotalBytesRead();
+        if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_START_GROUP) {
+          bytes +=
+              (long) FIELD_BYTES * (length - start) / 2; // as if all the rest were empty fields
+          return;
+        }
         if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
-          in.skipField(tag);
+          // Skipping would reject an overlong varint that the decoder accepts.
+          if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {
+            in.readUInt64();
+          } else {
+            in.skipField(tag);
+          }
           boolean kept = field == null || field.isRepeated();
           bytes += kept ? (long) SMALL_FIELD_EXPANSION * (in.getTotalBytesRead() - start) : 0;
           continue;

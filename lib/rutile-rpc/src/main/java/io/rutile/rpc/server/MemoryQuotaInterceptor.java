@@ -23,10 +23,20 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
       call.close(Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal()), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    ServerCall.Listener<Q> handler = next.startCall(call, headers);
+    ServerCall.Listener<Q> handler = start(call, headers, next);
     return call.getMethodDescriptor().getType().clientSendsOneMessage()
         ? new UnaryListener<>(call, handler)
         : handler;
+  }
+
+  private static <Q, R> ServerCall.Listener<Q> start(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    StalledStreams.Call stream = MemoryQuotaTracer.currentStream();
+    if (stream == null) {
+      return next.startCall(call, headers);
+    }
+    BufferedCall<Q, R> buffered = new BufferedCall<>(call, stream);
+    return buffered.releasing(next.startCall(buffered, headers));
   }
 
   private static final class UnaryListener<Q, R> extends SimpleForwardingServerCallListener<Q> {

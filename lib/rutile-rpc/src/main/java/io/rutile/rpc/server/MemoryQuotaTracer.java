@@ -1,11 +1,13 @@
 package io.rutile.rpc.server;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.rutile.base.memory.MemoryQuota;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +21,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   private static final Context.Key<MemoryQuotaTracer> KEY = Context.key("rutile-memory-quota");
 
   private final MemoryQuota quota;
+  private final StalledStreams.@Nullable Call stream = StalledStreams.watchNewCall();
   private final UnsentResponses unsent;
   private final RequestReservation request;
   private volatile boolean unary;
@@ -28,7 +31,7 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   private MemoryQuotaTracer(MemoryQuota quota) {
     this.quota = quota;
     this.request = new RequestReservation(quota);
-    this.unsent = StalledStreams.watchNewCall(quota);
+    this.unsent = stream == null ? new UnsentResponses(quota, new AtomicLong()) : stream.unsent;
   }
 
   static ServerStreamTracer.Factory factory(MemoryQuota quota) {
@@ -38,6 +41,11 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
         return new MemoryQuotaTracer(quota);
       }
     };
+  }
+
+  static StalledStreams.@Nullable Call currentStream() {
+    MemoryQuotaTracer tracer = KEY.get();
+    return tracer == null ? null : tracer.stream;
   }
 
   /** Why the current call's request was refused, or null. */
@@ -59,6 +67,14 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
       tracer.reserve(Math.max(0, tracer.quota.messageBytes(encoded, bytes) - encoded));
     }
     return tracer.refusal == null;
+  }
+
+  /** A stream's messages are handled one at a time, so each is only held to the size limit. */
+  static void checkStreamed(long decodedBytes) throws InvalidProtocolBufferException {
+    MemoryQuotaTracer tracer = KEY.get();
+    if (tracer != null && decodedBytes > tracer.quota.messageLimitBytes()) {
+      throw new InvalidProtocolBufferException(tracer.quota.tooLarge(decodedBytes));
+    }
   }
 
   private void reserve(long bytes) {
@@ -104,6 +120,9 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
 
   @Override
   public void streamClosed(Status status) {
+    if (stream != null) {
+      stream.onEnded();
+    }
     unsent.onCallEnded();
     request.release();
   }

@@ -14,11 +14,11 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
+import io.netty.util.internal.PlatformDependent;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
-import io.rutile.rpc.http.HttpServer;
 import io.rutile.rpc.http.Router;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.netty.ServerStartException;
@@ -55,6 +55,9 @@ public final class OnePortServer implements AutoCloseable {
   private static final long FOREVER_DAYS = 3650;
   private static final int PERMIT_PING_MILLIS = 500;
   private static final int MAX_METADATA_BYTES = 64 << 10;
+  private static final int HEAP_BYTES_PER_CONNECTION = 128 << 10;
+  private static final int MAX_BODY_BYTES = 8 << 20;
+  private static final int MAX_UNROUTED_BODY_BYTES = 4 << 10;
   private static final long CLOSE_MILLIS = 1_000;
 
   private final Server server;
@@ -169,7 +172,13 @@ public final class OnePortServer implements AutoCloseable {
     private final Set<String> direct = new HashSet<>();
     private final Set<String> peerPaths = new HashSet<>();
     private int maxRequestBytes = Integer.MAX_VALUE;
-    private int maxConnections = ConnectionLimit.shareOfOpenFiles(8);
+    private int maxConnections =
+        Math.min(
+            ConnectionLimit.shareOfOpenFiles(8),
+            ConnectionLimit.shareOfHeap(HEAP_BYTES_PER_CONNECTION));
+    private int maxBodyBytes = MAX_UNROUTED_BODY_BYTES;
+    private TransportQuota transport =
+        new TransportQuota(PlatformDependent.maxDirectMemory(), Runtime.getRuntime().maxMemory());
     private boolean serving = true;
 
     private Builder() {}
@@ -212,13 +221,21 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
+    Builder transportQuota(TransportQuota limits) {
+      this.transport = limits;
+      return this;
+    }
+
     /** The largest gRPC message accepted; by default as large as the quota. */
     public Builder maxRequestBytes(int bytes) {
       this.maxRequestBytes = bytes;
       return this;
     }
 
-    /** See {@link ConnectionLimit}; by default an eighth of the process's open files. */
+    /**
+     * See {@link ConnectionLimit}; by default an eighth of the process's open files, or fewer with
+     * a small heap.
+     */
     public Builder maxConnections(int connections) {
       this.maxConnections = connections;
       return this;
@@ -227,6 +244,7 @@ public final class OnePortServer implements AutoCloseable {
     /** HTTP routes; by default none. */
     public Builder routes(Router routes) {
       this.router = routes;
+      this.maxBodyBytes = MAX_BODY_BYTES;
       return this;
     }
 
@@ -283,8 +301,9 @@ public final class OnePortServer implements AutoCloseable {
     private List<ChannelHandler> beforeGrpc(
         GrpcHttp2ConnectionHandler grpc, MemoryQuota limit, ReceiveQuota receiving) {
       Duration stallTimeout = config.keepAlive().plus(config.keepAliveTimeout());
-      PartialMessages.install(grpc, receiving, stallTimeout);
-      ChannelHandler stalls = new StalledStreams(grpc, limit, stallTimeout);
+      TransportQuota.Account buffers = transport.newBufferAccount();
+      PartialMessages.install(grpc, receiving, buffers, transport.newCallAccount(), stallTimeout);
+      ChannelHandler stalls = new StalledStreams(grpc, limit, buffers, stallTimeout);
       return direct.isEmpty()
           ? List.of(stalls)
           : List.of(stalls, new DirectStreams(grpc.connection(), config.streamWindowBytes()));
@@ -318,8 +337,7 @@ public final class OnePortServer implements AutoCloseable {
           NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
               .protocolNegotiator(
                   new OnePortNegotiator(
-                      new HttpPipeline(
-                          router, virtualThreads, HttpServer.MAX_BODY_BYTES, tls, access),
+                      new HttpPipeline(router, virtualThreads, maxBodyBytes, tls, access),
                       tls,
                       new ConnectionLimit(maxConnections),
                       grpc -> beforeGrpc(grpc, limit, receiving)))
@@ -354,8 +372,9 @@ public final class OnePortServer implements AutoCloseable {
         builder.intercept(config.gzip());
       }
       services.forEach(service -> builder.addService(ReservingMarshaller.install(service)));
-      builder.addService(health.getHealthService());
-      builder.addService(ProtoReflectionServiceV1.newInstance());
+      builder.addService(ReservingMarshaller.install(health.getHealthService().bindService()));
+      builder.addService(
+          ReservingMarshaller.install(ProtoReflectionServiceV1.newInstance().bindService()));
       return listen(builder.build(), health, limit, receiving, late);
     }
 

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * there, or its call ends with {@code RESOURCE_EXHAUSTED}. An admitted message thus never competes
  * for buffers again. It loses them only if its client stops sending it.
  *
+ * <p>These messages, the frames of streams that their service has paused, and the calls themselves
+ * also count against the {@link TransportQuota}.
+ *
  * <p>Owned by the connection's event loop.
  */
 final class PartialMessages extends Http2FrameListenerDecorator {
@@ -36,6 +39,8 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   private static final String NO_ROOM =
       "memory quota exceeded: too many large requests are being received"
           + " (server.grpc-memory-pool-quota); retry later";
+  private static final String TOO_MANY_CALLS =
+      "too many open calls for the server's heap; retry later";
   private static final String STALLED = "the client stopped sending in the middle of a message";
 
   private static final class Call {
@@ -47,6 +52,8 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
     long missingBytes;
     long reservedBytes;
+    long bufferedBytes;
+    boolean counted;
     boolean hasDelivered;
 
     /** Whether the service was not reading the stream at the last check. */
@@ -61,24 +68,39 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   private final Http2Connection connection;
   private final Http2Connection.PropertyKey callKey;
   private final ReceiveQuota quota;
+  private final TransportQuota.Account buffers;
+  private final TransportQuota.Account calls;
   private final long stallNanos;
+  private long bufferedBytes;
   private long reservedBytes;
   private boolean checkScheduled;
 
   /** Not per call: a client with many messages may leave one waiting while it sends the others. */
   private boolean progressed;
 
-  private PartialMessages(GrpcHttp2ConnectionHandler grpc, ReceiveQuota quota, Duration stall) {
+  private PartialMessages(
+      GrpcHttp2ConnectionHandler grpc,
+      ReceiveQuota quota,
+      TransportQuota.Account buffers,
+      TransportQuota.Account calls,
+      Duration stall) {
     super(grpc.decoder().frameListener());
     this.grpc = grpc;
     this.connection = grpc.connection();
     this.callKey = connection.newKey();
     this.quota = quota;
+    this.buffers = buffers;
+    this.calls = calls;
     this.stallNanos = stall.toNanos();
   }
 
-  static void install(GrpcHttp2ConnectionHandler grpc, ReceiveQuota quota, Duration stall) {
-    PartialMessages messages = new PartialMessages(grpc, quota, stall);
+  static void install(
+      GrpcHttp2ConnectionHandler grpc,
+      ReceiveQuota quota,
+      TransportQuota.Account buffers,
+      TransportQuota.Account calls,
+      Duration stall) {
+    PartialMessages messages = new PartialMessages(grpc, quota, buffers, calls, stall);
     grpc.decoder().frameListener(messages);
     grpc.connection()
         .addListener(
@@ -87,7 +109,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
               public void onStreamClosed(Http2Stream stream) {
                 Call call = stream.removeProperty(messages.callKey);
                 if (call != null) {
-                  messages.release(call);
+                  messages.onClosed(call);
                 }
               }
             });
@@ -106,7 +128,15 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       throws Http2Exception {
     Http2Stream stream = connection.stream(streamId);
     if (stream != null && stream.getProperty(callKey) == null) {
-      stream.setProperty(callKey, new Call(headers.path()));
+      Call call = new Call(headers.path());
+      stream.setProperty(callKey, call);
+      if (connection.numActiveStreams() > TransportQuota.FREE_CALLS) {
+        call.counted = calls.tryAdd(0, 1);
+        if (!call.counted && !quota.isExempt(call.path)) {
+          refuse(ctx, stream, Status.Code.RESOURCE_EXHAUSTED, TOO_MANY_CALLS);
+          return;
+        }
+      }
     }
     super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, last);
   }
@@ -120,7 +150,8 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (stream == null || call == null) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
-    if (advance(call, data) && !last && !reserve(ctx, stream, call)) {
+    if ((advance(call, data) && !last && !reserve(ctx, stream, call))
+        || !recount(ctx, stream, call)) {
       refuse(ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
       return 0; // closing the stream has returned its bytes to the connection's window
     }
@@ -135,6 +166,41 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       return super.onDataRead(ctx, streamId, copy, padding, last);
     } finally {
       copy.release();
+    }
+  }
+
+  /**
+   * Updates what the call holds in buffers; false if that no longer fits. A backlog that its
+   * service has read is released at the next frame or check.
+   */
+  private boolean recount(ChannelHandlerContext ctx, Http2Stream stream, Call call) {
+    int unread = connection.local().flowController().unconsumedBytes(stream);
+    long received =
+        call.missingBytes == 0 ? 0 : Integer.toUnsignedLong(call.length) - call.missingBytes;
+    long bytes = Math.max(call.reservedBytes, received) + (unread > BACKLOG_BYTES ? unread : 0);
+    long growth = bytes - call.bufferedBytes;
+    if (growth == 0) {
+      return true;
+    }
+    if (growth < 0 || bytes <= TransportQuota.SMALL_BYTES || quota.isExempt(call.path)) {
+      buffers.add(growth);
+    } else if (!buffers.tryAdd(call.bufferedBytes, growth)) {
+      return false;
+    }
+    call.bufferedBytes = bytes;
+    bufferedBytes += growth;
+    scheduleCheck(ctx);
+    return true;
+  }
+
+  private void onClosed(Call call) {
+    release(call);
+    if (call.bufferedBytes > 0) {
+      buffers.add(-call.bufferedBytes);
+      bufferedBytes -= call.bufferedBytes;
+    }
+    if (call.counted) {
+      calls.add(-1);
     }
   }
 
@@ -180,7 +246,6 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     }
     call.reservedBytes = bytes;
     reservedBytes += bytes;
-    scheduleCheck(ctx);
     return true;
   }
 
@@ -193,7 +258,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   }
 
   private void scheduleCheck(ChannelHandlerContext ctx) {
-    if (!checkScheduled && reservedBytes > 0) {
+    if (!checkScheduled && bufferedBytes > 0) {
       checkScheduled = true;
       var _ = ctx.executor().schedule(() -> endStalled(ctx), stallNanos, TimeUnit.NANOSECONDS);
     }
@@ -207,6 +272,9 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     try {
       connection.forEachActiveStream(stream -> {
         Call call = stream.getProperty(callKey);
+        if (call != null) {
+          var _ = recount(ctx, stream, call);
+        }
         if (call != null && call.reservedBytes > 0) {
           boolean paused = connection.local().flowController().unconsumedBytes(stream) > 0;
           if (idle && !paused && !call.wasPaused) {

@@ -29,7 +29,11 @@ final class ReceiveQuota {
 
   /** gRPC itself refuses an oversized message at its prefix, with a more precise error. */
   boolean appliesTo(@Nullable CharSequence path, long bytes) {
-    return bytes <= maxMessageBytes && (path == null || !exemptPaths.contains(path.toString()));
+    return bytes <= maxMessageBytes && !isExempt(path);
+  }
+
+  boolean isExempt(@Nullable CharSequence path) {
+    return path != null && exemptPaths.contains(path.toString());
   }
 
   boolean tryAcquire(long bytes, long heldByConnection, boolean established) {
@@ -38,10 +42,10 @@ final class ReceiveQuota {
     if (!established && bytes > Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE) {
       limit -= limit / 4;
     }
-    long keptFree = heldByConnection == 0 ? 0 : heldByConnection + bytes;
+
     while (true) {
       long before = used.get();
-      if (before > 0 && before + bytes + keptFree > limit) {
+      if (before > 0 && !MemoryQuota.fitsShare(heldByConnection, bytes, limit - before)) {
         return false;
       }
       if (used.compareAndSet(before, before + bytes)) {

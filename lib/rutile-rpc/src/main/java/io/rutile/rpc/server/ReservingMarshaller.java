@@ -3,6 +3,7 @@ package io.rutile.rpc.server;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -15,9 +16,13 @@ import java.util.Objects;
 /**
  * Reserves the {@link DecodedSize} of a request before decoding it. If that fails the request is
  * left empty, and {@link MemoryQuotaInterceptor} ends the call.
+ *
+ * @param streamed whether the call has many requests, which are not reserved. One that is too large
+ *     to decode counts as malformed.
  */
-record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain) implements PrototypeMarshaller<Q> {
-  /** The service, with this marshaller for each method that takes one protobuf request. */
+record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
+    implements PrototypeMarshaller<Q> {
+  /** The service, with this marshaller for each method that is not just an upload. */
   static ServerServiceDefinition install(ServerServiceDefinition service) {
     return ServiceMethods.replace(
         service,
@@ -28,11 +33,13 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain) implements Prototype
 
   private static <Q, R> ServerMethodDefinition<Q, R> install(ServerMethodDefinition<Q, R> method) {
     var descriptor = method.getMethodDescriptor();
-    if (descriptor.getType().clientSendsOneMessage()
+    boolean streamed = descriptor.getType() == MethodType.BIDI_STREAMING;
+    if ((streamed || descriptor.getType().clientSendsOneMessage())
         && descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<Q> plain
         && plain.getMessagePrototype() instanceof Message) {
       return ServerMethodDefinition.create(
-          descriptor.toBuilder(new ReservingMarshaller<>(plain), descriptor.getResponseMarshaller())
+          descriptor.toBuilder(
+                  new ReservingMarshaller<>(plain, streamed), descriptor.getResponseMarshaller())
               .setSchemaDescriptor(descriptor.getSchemaDescriptor())
               .build(),
           method.getServerCallHandler());
@@ -45,7 +52,8 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain) implements Prototype
     try {
       boolean knownLength = stream instanceof KnownLength;
       if (knownLength && stream.available() < DecodedSize.SCANNED_FROM_BYTES) {
-        return MemoryQuotaTracer.reserveForCurrentCall(DecodedSize.ofSmall(stream.available()))
+        return streamed
+                || MemoryQuotaTracer.reserveForCurrentCall(DecodedSize.ofSmall(stream.available()))
             ? plain.parse(stream)
             : getMessagePrototype();
       }
@@ -68,7 +76,9 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain) implements Prototype
   private Q parse(byte[] encoded) throws InvalidProtocolBufferException {
     Message prototype = (Message) getMessagePrototype();
     long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
-    if (!MemoryQuotaTracer.reserveForCurrentCall(size)) {
+    if (streamed) {
+      MemoryQuotaTracer.checkStreamed(size);
+    } else if (!MemoryQuotaTracer.reserveForCurrentCall(size)) {
       return getMessagePrototype();
     }
     return getMessageClass().cast(prototype.getParserForType().parseFrom(encoded));

@@ -1,5 +1,6 @@
 package io.rutile.rpc.server;
 
+import io.grpc.ServerCall;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
@@ -11,10 +12,13 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.concurrent.FastThreadLocal;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.log.LogThrottle;
 import io.rutile.base.memory.MemoryQuota;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Cancels the calls of a connection whose client has stopped reading their {@link UnsentResponses},
- * if over a quarter of the quota is in use.
+ * if over a quarter of the quota is in use. A call whose responses hold only network buffers is
+ * cancelled once half of the {@link TransportQuota} is.
  *
  * <p>It works below gRPC for two reasons. gRPC would queue a call's status behind its unread data,
  * and free nothing. And it reports progress by whole messages, so a slow link would look stalled.
@@ -33,17 +38,73 @@ import org.slf4j.LoggerFactory;
  */
 final class StalledStreams extends ChannelDuplexHandler {
   private static final Logger LOG = LoggerFactory.getLogger(StalledStreams.class);
+  private static final LogThrottle REFUSALS =
+      new LogThrottle(Clock.system(), Duration.ofMinutes(1));
   private static final int CHECKS_PER_TIMEOUT = 3;
 
   /** The handler whose frames gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable StalledStreams> READING = new FastThreadLocal<>();
 
-  private static final class Call {
-    final UnsentResponses unsent;
-    long stalledChecks;
+  /** The responses of one call. Its methods are safe for use by any thread. */
+  final class Call {
+    final UnsentResponses unsent = new UnsentResponses(quota, unsentBytes);
+    private final Http2Stream stream;
+    private long stalledChecks;
 
-    Call(UnsentResponses unsent) {
-      this.unsent = unsent;
+    // Guarded by the monitor.
+    private long bufferedBytes;
+    private boolean serializing;
+    private boolean holdsRequestMemory;
+    private boolean ended;
+
+    private Call(Http2Stream stream) {
+      this.stream = stream;
+    }
+
+    /**
+     * @param oneRequest whether a handler holds request memory while it waits for the client
+     */
+    synchronized boolean reserveOrReset(int bytes, boolean oneRequest) {
+      if (ended) {
+        return false;
+      }
+      if (!buffers.tryAdd(bufferedBytes, bytes)) {
+        ChannelHandlerContext ctx = Objects.requireNonNull(context);
+        ctx.executor().execute(() -> refuse(ctx, stream));
+        return false;
+      }
+      bufferedBytes += bytes;
+      serializing = true;
+      holdsRequestMemory = oneRequest;
+      return true;
+    }
+
+    synchronized void onSerialized() {
+      serializing = false;
+    }
+
+    synchronized void releaseIfSent(ServerCall<?, ?> call) {
+      if (bufferedBytes > 0 && !serializing && call.isReady()) {
+        release();
+      }
+    }
+
+    synchronized void onEnded() {
+      ended = true;
+      if (bufferedBytes > 0) {
+        release();
+      }
+    }
+
+    private void release() {
+      buffers.add(-bufferedBytes);
+      bufferedBytes = 0;
+    }
+
+    private synchronized boolean holdsScarceMemory() {
+      boolean requests = unsent.bytes() > 0 || (bufferedBytes > 0 && holdsRequestMemory);
+      return (requests && quota.usedBytes() > quota.limitBytes() / 4)
+          || (bufferedBytes > 0 && buffers.isPoolHalfFull());
     }
   }
 
@@ -54,8 +115,15 @@ final class StalledStreams extends ChannelDuplexHandler {
   private final long checkNanos;
   private final AtomicLong unsentBytes = new AtomicLong();
   private final FrameScanner outbound = new FrameScanner(0);
+  private final TransportQuota.Account buffers;
+  private volatile @Nullable ChannelHandlerContext context;
 
-  StalledStreams(GrpcHttp2ConnectionHandler grpc, MemoryQuota quota, Duration timeout) {
+  StalledStreams(
+      GrpcHttp2ConnectionHandler grpc,
+      MemoryQuota quota,
+      TransportQuota.Account buffers,
+      Duration timeout) {
+    this.buffers = buffers;
     this.grpc = grpc;
     this.connection = grpc.connection();
     this.callKey = connection.newKey();
@@ -64,19 +132,20 @@ final class StalledStreams extends ChannelDuplexHandler {
   }
 
   /** Starts to watch the call whose headers gRPC is reading on this thread. */
-  static UnsentResponses watchNewCall(MemoryQuota quota) {
+  static @Nullable Call watchNewCall() {
     StalledStreams reading = READING.get();
-    return reading == null ? new UnsentResponses(quota, new AtomicLong()) : reading.watchNewest();
+    return reading == null ? null : reading.watchNewest();
   }
 
-  private UnsentResponses watchNewest() {
-    Call call = new Call(new UnsentResponses(quota, unsentBytes));
-    connection.stream(connection.remote().lastStreamCreated()).setProperty(callKey, call);
-    return call.unsent;
+  private Call watchNewest() {
+    Call call = new Call(connection.stream(connection.remote().lastStreamCreated()));
+    call.stream.setProperty(callKey, call);
+    return call;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
+    context = ctx;
     Future<?> checks =
         ctx.executor()
             .scheduleWithFixedDelay(() -> check(ctx), checkNanos, checkNanos, TimeUnit.NANOSECONDS);
@@ -113,14 +182,14 @@ final class StalledStreams extends ChannelDuplexHandler {
       connection.forEachActiveStream(stream -> {
         Call call = stream.getProperty(callKey);
         if (call != null
-            && call.unsent.bytes() > 0
             && connection.remote().flowController().hasFlowControlled(stream)
-            && ++call.stalledChecks > CHECKS_PER_TIMEOUT) {
+            && ++call.stalledChecks > CHECKS_PER_TIMEOUT
+            && call.holdsScarceMemory()) {
           stalled.add(stream);
         }
         return true;
       });
-      if (!stalled.isEmpty() && quota.usedBytes() > quota.limitBytes() / 4) {
+      if (!stalled.isEmpty()) {
         cancel(ctx.pipeline().context(grpc), stalled);
       }
     } catch (Http2Exception | RuntimeException e) {
@@ -134,7 +203,30 @@ final class StalledStreams extends ChannelDuplexHandler {
         .addKeyValue("calls", streams.size())
         .addKeyValue("unsent_bytes", unsentBytes.get())
         .log("cancelling gRPC calls: the client has stopped reading their responses");
-    long code = Http2Error.CANCEL.code();
+    reset(ctx, streams, Http2Error.CANCEL.code());
+  }
+
+  private void refuse(ChannelHandlerContext ctx, Http2Stream stream) {
+    if (stream.state() == Http2Stream.State.CLOSED) {
+      return;
+    }
+    long calls = REFUSALS.record();
+    if (calls > 0) {
+      LOG.atWarn()
+          .addKeyValue("last_client", ctx.channel().remoteAddress())
+          .addKeyValue("calls", calls)
+          .log("resetting gRPC calls: no network buffers are left for their responses");
+    }
+    try {
+      // Clients read this code as RESOURCE_EXHAUSTED.
+      reset(ctx.pipeline().context(grpc), List.of(stream), Http2Error.ENHANCE_YOUR_CALM.code());
+    } catch (Http2Exception | RuntimeException e) {
+      ctx.fireExceptionCaught(e);
+    }
+  }
+
+  private void reset(ChannelHandlerContext ctx, List<Http2Stream> streams, long code)
+      throws Http2Exception {
     for (Http2Stream stream : streams) {
       grpc.decoder().frameListener().onRstStreamRead(ctx, stream.id(), code); // tells the service
       var _ = grpc.resetStream(ctx, stream.id(), code, ctx.newPromise());

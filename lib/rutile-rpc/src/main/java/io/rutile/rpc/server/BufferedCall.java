@@ -1,0 +1,88 @@
+package io.rutile.rpc.server;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+
+/**
+ * Reserves a large response from the {@link TransportQuota} before it is serialized. If it does not
+ * fit, the stream is reset: the service sees a cancellation, and the client {@code
+ * RESOURCE_EXHAUSTED} after an unbroken prefix of the responses. Used as gRPC's calls are.
+ */
+final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  private final StalledStreams.Call stream;
+  private volatile boolean refused;
+
+  BufferedCall(ServerCall<Q, R> call, StalledStreams.Call stream) {
+    super(call);
+    this.stream = stream;
+  }
+
+  /** The listener that releases a stream's buffers as its client reads. */
+  Listener<Q> releasing(Listener<Q> listener) {
+    if (getMethodDescriptor().getType().serverSendsOneMessage()) {
+      return listener;
+    }
+    return new SimpleForwardingServerCallListener<>(listener) {
+      @Override
+      public void onReady() {
+        stream.releaseIfSent(BufferedCall.this);
+        super.onReady();
+      }
+    };
+  }
+
+  @Override
+  public void sendMessage(R message) {
+    if (refused) {
+      return;
+    }
+    int bytes = sizeOf(message);
+    if (bytes <= TransportQuota.SMALL_BYTES) {
+      super.sendMessage(message);
+      return;
+    }
+    MethodType type = getMethodDescriptor().getType();
+    stream.releaseIfSent(this);
+    if (!stream.reserveOrReset(bytes, type.clientSendsOneMessage())) {
+      refused = true;
+      return;
+    }
+    super.sendMessage(message);
+    // A single response is flushed only when its call closes.
+    if (!type.serverSendsOneMessage()) {
+      stream.onSerialized();
+      stream.releaseIfSent(this);
+    }
+  }
+
+  private int sizeOf(R message) {
+    if (message instanceof MessageLite proto) {
+      return proto.getSerializedSize();
+    }
+    try (InputStream unread = getMethodDescriptor().streamResponse(message)) {
+      return unread.available();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public boolean isReady() {
+    return !refused && super.isReady();
+  }
+
+  @Override
+  public void close(Status status, Metadata trailers) {
+    if (!refused) {
+      super.close(status, trailers);
+    }
+  }
+}

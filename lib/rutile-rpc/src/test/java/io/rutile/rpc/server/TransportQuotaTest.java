@@ -1,0 +1,149 @@
+package io.rutile.rpc.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class TransportQuotaTest {
+  private static final int MB = 1 << 20;
+  private static final MethodDescriptor<byte[], byte[]> STREAM =
+      EchoService.ECHO.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
+
+  /** 12 MB of buffers and 32 calls. */
+  private final TransportQuota quota = new TransportQuota(16 * MB, MB);
+
+  private final Semaphore cancelled = new Semaphore(0);
+  private final List<ManagedChannel> channels = new ArrayList<>();
+  private final OnePortServer server =
+      OnePortServer.builder()
+          .transportQuota(quota)
+          .onEventLoop()
+          .service(
+              ServerServiceDefinition.builder("rutile.test.Echo")
+                  .addMethod(STREAM, (call, _) -> serve(call))
+                  .build())
+          .start();
+
+  /** Answers the first request with as many megabytes as it has bytes, and reads no more. */
+  private ServerCall.Listener<byte[]> serve(ServerCall<byte[], byte[]> call) {
+    call.request(1);
+    call.sendHeaders(new Metadata());
+    return new ServerCall.Listener<>() {
+      @Override
+      public void onMessage(byte[] request) {
+        call.sendMessage(new byte[request.length * MB]);
+      }
+
+      @Override
+      public void onCancel() {
+        cancelled.release();
+      }
+    };
+  }
+
+  @AfterEach
+  void stop() {
+    channels.forEach(ManagedChannel::shutdownNow);
+    server.close();
+  }
+
+  @Test
+  void refusesAResponseBeyondTheConnectionsShare() throws Exception {
+    ManagedChannel greedy = connect();
+    Call unread = new Call(greedy, 4);
+    await(() -> quota.bufferedBytes() == 4 * MB);
+    assertThat(new Call(greedy, 4).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    cancelled.acquire();
+
+    Call other = new Call(connect(), 4);
+    await(() -> quota.bufferedBytes() == 8 * MB);
+    unread.grpc.request(1);
+    other.grpc.cancel("done", null);
+    await(() -> quota.bufferedBytes() == 0);
+    assertThat(unread.status).isNotDone();
+  }
+
+  @Test
+  void pausedStreamsAndResponsesShareTheLimit() throws Exception {
+    new Call(connect(), 11);
+    await(() -> quota.bufferedBytes() == 11 * MB);
+    Call paused = new Call(connect(), 0);
+    paused.grpc.request(1);
+    for (int i = 0; i < 200; i++) {
+      paused.grpc.sendMessage(new byte[10_000]);
+    }
+    assertThat(paused.status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    await(() -> quota.bufferedBytes() == 11 * MB);
+  }
+
+  @Test
+  void aConnectionGetsHalfOfTheCalls() throws Exception {
+    ManagedChannel greedy = connect();
+    List<Call> open = new ArrayList<>();
+    for (int i = 0; i < TransportQuota.FREE_CALLS + 16; i++) {
+      open.add(new Call(greedy, 0));
+      open.getLast().accepted.get();
+    }
+    assertThat(new Call(greedy, 0).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    new Call(connect(), 0).accepted.get();
+
+    open.getLast().grpc.cancel("done", null);
+    cancelled.acquire();
+    new Call(greedy, 0).accepted.get();
+  }
+
+  private ManagedChannel connect() {
+    channels.add(
+        NettyChannelBuilder.forAddress("127.0.0.1", server.port())
+            .usePlaintext()
+            .flowControlWindow(64 << 10)
+            .build());
+    return channels.getLast();
+  }
+
+  private static void await(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      assertThat(Thread.currentThread().isInterrupted()).isFalse();
+      Thread.yield();
+    }
+  }
+
+  private static final class Call extends ClientCall.Listener<byte[]> {
+    final CompletableFuture<Metadata> accepted = new CompletableFuture<>();
+    final CompletableFuture<Status.Code> status = new CompletableFuture<>();
+    final ClientCall<byte[], byte[]> grpc;
+
+    Call(ManagedChannel channel, int responseMb) {
+      grpc = channel.newCall(STREAM, CallOptions.DEFAULT);
+      grpc.start(this, new Metadata());
+      grpc.sendMessage(new byte[responseMb]);
+    }
+
+    @Override
+    public void onHeaders(Metadata headers) {
+      accepted.complete(headers);
+    }
+
+    @Override
+    public void onClose(Status closed, Metadata trailers) {
+      status.complete(closed.getCode());
+    }
+  }
+}
