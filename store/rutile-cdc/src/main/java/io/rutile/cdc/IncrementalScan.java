@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
  * <p>The scan runs as a chain of short tasks, one batch of rows each, and never blocks a thread.
  * Between tasks it may wait for the rate limiter or for its client. It then keeps its snapshot but
  * closes its cursors, which would pin flushed memtables. That exposes it to GC in compactions,
- * which {@link SafePointCheck} rules out at the end. Checkpoint 0 is exempt from that check, so its
- * scan keeps its cursors. Owned by whichever thread runs the current task.
+ * which {@link SafePointCheck} rules out at the end. Checkpoint 0 needs no check: it asks for the
+ * history that is left, and a compaction drops only versions that a newer one hides. Owned by
+ * whichever thread runs the current task.
  */
 final class IncrementalScan {
   private static final Logger LOG = LoggerFactory.getLogger(IncrementalScan.class);
@@ -113,7 +114,7 @@ final class IncrementalScan {
     }
     long wireBytes = batch.rows().stream().mapToLong(Row::getSerializedSize).sum();
     long delayNanos = wireBytes == 0 ? 0 : env.limiter().reserve(wireBytes);
-    if (checkpointTs != 0 && (delayNanos > 0 || stop == RowBatcher.Stop.NO_MEMORY)) {
+    if (delayNanos > 0 || stop == RowBatcher.Stop.NO_MEMORY) {
       cursor.releaseCursors();
     }
     Runnable next =

@@ -47,12 +47,12 @@ class SuspendedScanTest {
   }
 
   @Test
-  void aScanWithoutASafePointCheckKeepsItsCursors() {
+  void aScanFromCheckpointZeroClosesItsCursorsToo() {
     CdcFixture cdc = new CdcFixture(SCARCE);
     write(cdc, new SplittableRandom(1), KvAPI.TiDB);
     Client client = cdc.subscribe(0);
 
-    assertThat(cdc.cursors.count()).isPositive();
+    assertThat(cdc.cursors.count()).isZero();
     assertThat(client.read().types()).endsWith(INITIALIZED);
     assertThat(cdc.cursors.count()).isZero();
   }

@@ -17,6 +17,7 @@ import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.groups.BackgroundQuota;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,6 +35,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Backs up the regions that this store leads. Others are skipped silently: the client asks every
@@ -56,6 +58,7 @@ public final class BackupEndpoint {
    * @param folder for files that are being built; emptied now
    * @param executor runs the export of one region, which blocks in the engine
    * @param memory large values are reserved from it
+   * @param safePoints at least those up to which this store has collected
    */
   public record Parts(
       Store store,
@@ -67,7 +70,8 @@ public final class BackupEndpoint {
       Clock clock,
       Executor executor,
       StorageOpener storages,
-      MemoryQuota memory) {}
+      MemoryQuota memory,
+      Supplier<SafePoints> safePoints) {}
 
   public BackupEndpoint(Parts parts, BackupSettings settings) {
     this.parts = parts;

@@ -85,6 +85,11 @@ final class TxnRows implements Rows {
   }
 
   @Override
+  public void releaseCursors() {
+    scanner.releaseCursors();
+  }
+
+  @Override
   public void close() {
     scanner.close();
   }

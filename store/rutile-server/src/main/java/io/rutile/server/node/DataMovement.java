@@ -173,7 +173,8 @@ final class DataMovement implements AutoCloseable {
                 with.clock(),
                 workers,
                 backend -> Storages.open(backend, live.current().backup().partBytes()),
-                with.memory()),
+                with.memory(),
+                with.storage()::safePoints),
             config.backup());
     live.onChange(changed -> opened.setSettings(changed.backup()));
     backups = opened;

@@ -394,6 +394,29 @@ class BackupTest {
   }
 
   @Test
+  void aRawBackupResumesAfterEachUpload() throws Exception {
+    long expected = 0;
+    for (int i = 0; i < 12; i++) {
+      String key = "\3raw" + i;
+      String value = "v".repeat(i % 4 == 0 ? 70_000 : 30_000);
+      stores
+          .tikv(stores.leaderStore(bytes(key)))
+          .rawPut(
+              RawPutRequest.newBuilder()
+                  .setContext(stores.leader(bytes(key)))
+                  .setKey(string(key))
+                  .setValue(string(value))
+                  .build());
+      expected ^= crc(key, value);
+    }
+    List<File> files =
+        files(askAll(request("\3", "\4", 0, "raws").setIsRawKv(true).setCf("default").build()));
+    assertThat(files).hasSizeGreaterThan(2);
+    assertThat(files.stream().mapToLong(File::getCrc64Xor).reduce(0, (a, b) -> a ^ b))
+        .isEqualTo(expected);
+  }
+
+  @Test
   void aStorageThatIsNotThereIsSaidAsBrExpects() throws Exception {
     StorageBackend none =
         StorageBackend.newBuilder()

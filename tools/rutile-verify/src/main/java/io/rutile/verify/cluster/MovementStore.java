@@ -146,7 +146,8 @@ final class MovementStore implements SimUpper.Extension {
             with.fibers(),
             with.fibers(),
             cluster.bucket.opener(index),
-            memory),
+            memory,
+            with.storage()::safePoints),
         settings.backup());
   }
 
