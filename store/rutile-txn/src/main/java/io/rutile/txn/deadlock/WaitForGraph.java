@@ -1,6 +1,7 @@
 package io.rutile.txn.deadlock;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.proto.deadlock.WaitForEntry;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -17,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Who waits for whom, and why. An edge that is not reported again dies after a time to live:
- * waiters that vanished must not refuse others for ever. Not safe for use by several threads.
+ * waiters that vanished must not refuse others for ever. Dead edges are swept as reports come in. A
+ * graph that is too large even then is cleared, which costs a deadlocked waiter its timeout. Not
+ * safe for use by several threads.
  */
 final class WaitForGraph {
   /**
@@ -41,8 +44,14 @@ final class WaitForGraph {
   /** A step of the search, with the way back to where it began. */
   private record Step(long txn, @Nullable Step previous, @Nullable Edge by) {}
 
+  /** The bytes of reports between two sweeps, and the most that a sweep keeps. */
+  static final long SWEEP_BYTES = Math.max(4 << 20, Share.PESSIMISTIC_LOCKS.bytes());
+
+  private static final int WAIT_OVERHEAD_BYTES = 512;
+
   private final Clock clock;
   private long ttlNanos;
+  private long reportedBytes;
   private final Map<Long, Map<Long, Edge>> edges = new HashMap<>();
 
   WaitForGraph(Clock clock, Duration ttl) {
@@ -56,6 +65,10 @@ final class WaitForGraph {
 
   /** Adds the wait, unless it closes a cycle. */
   Optional<Cycle> detect(WaitForEntry wait) {
+    reportedBytes += sizeOf(wait);
+    if (reportedBytes > SWEEP_BYTES) {
+      sweep();
+    }
     Edge known = edges.getOrDefault(wait.getTxn(), Map.of()).get(wait.getWaitForTxn());
     if (known == null || expired(known)) {
       Optional<Cycle> cycle = search(wait.getTxn(), wait.getWaitForTxn());
@@ -70,6 +83,27 @@ final class WaitForGraph {
     edge.reasons.put(wait.getKeyHash(), wait);
     edge.reportedNanos = clock.monotonicNanos();
     return Optional.empty();
+  }
+
+  private void sweep() {
+    reportedBytes = 0;
+    edges.values().forEach(out -> out.values().removeIf(this::expired));
+    edges.values().removeIf(Map::isEmpty);
+    if (bytes() > SWEEP_BYTES) {
+      clear();
+    }
+  }
+
+  long bytes() {
+    return edges.values().stream()
+        .flatMap(out -> out.values().stream())
+        .flatMap(edge -> edge.reasons.values().stream())
+        .mapToLong(WaitForGraph::sizeOf)
+        .sum();
+  }
+
+  private static long sizeOf(WaitForEntry wait) {
+    return (long) WAIT_OVERHEAD_BYTES + wait.getSerializedSize();
   }
 
   /** Looks for a way from {@code holder} to {@code waiter}, dropping dead edges on the way. */

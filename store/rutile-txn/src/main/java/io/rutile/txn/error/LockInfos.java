@@ -56,4 +56,11 @@ public final class LockInfos {
       case PESSIMISTIC -> Op.PessimisticLock;
     };
   }
+
+  /** Estimates the heap of a lock's contents. Short secondaries take many times their encoding. */
+  public static long heapBytes(LockInfo lock) {
+    return lock.getSerializedSize()
+        + 48L * lock.getSecondariesCount()
+        + 256L * lock.getSharedLockInfosCount();
+  }
 }

@@ -5,6 +5,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.memory.MemoryBudget.Share;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
@@ -14,6 +16,7 @@ import io.rutile.proto.deadlock.WaitForEntry;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
 import io.rutile.txn.command.action.AcquiredLock;
 import io.rutile.txn.command.action.ReleasedLock;
 import io.rutile.txn.deadlock.DeadlockDetector;
@@ -65,6 +68,9 @@ public final class LockManager implements LockEvents {
   private volatile Duration waitTimeout;
   private volatile Duration wakeUpDelay;
   private long nextNumber;
+
+  /** Each waiter keeps its own copy of the lock, which can be far larger than its request. */
+  private final MemoryQuota awaitedLocks = new MemoryQuota(Share.PESSIMISTIC_LOCKS.bytes());
 
   public LockManager(
       DeadlockDetector detector,
@@ -139,6 +145,12 @@ public final class LockManager implements LockEvents {
 
   /** Puts a request into the queue of its key. Called under the key's latch. */
   void await(WaitRequest request, LockInfo lock, long timeoutNanos) {
+    if (awaitedLocks.isUsedUp()) {
+      request
+          .answers()
+          .refuse(RegionErrors.serverIsBusy("too many requests are waiting for locks"));
+      return;
+    }
     Waiter waiter;
     List<WaitForEntry> reported;
     synchronized (this) {
@@ -148,6 +160,7 @@ public final class LockManager implements LockEvents {
       queueLengths.observe(queue.size());
       waits.increment();
       waiting.incrementAndGet();
+      awaitedLocks.charge(waiter.lockBytes);
       waiter.timeout = timers.after(timeoutNanos, () -> onTimeout(waiter));
       reported = request.firstLock() ? List.of() : waiter.edges();
       waiter.reported = reported;
@@ -274,8 +287,9 @@ public final class LockManager implements LockEvents {
   private void update(KeyQueue queue, AcquiredLock lock) {
     queue.lastChangeNanos = clock.monotonicNanos();
     boolean stays = false;
+    LockInfo holder = LockInfos.of(KeyCodec.decode(lock.encodedKey()), lock.record());
     for (Waiter waiter : queue.all()) {
-      waiter.lock = LockInfos.of(waiter.request.rawKey(), lock.record());
+      waiter.lock = holder;
       waiter.lockUpdated = true;
       waiter.lockUpdatedNanos = clock.monotonicNanos();
       stays |= !waiter.request.firstLock();
@@ -401,6 +415,7 @@ public final class LockManager implements LockEvents {
     waiter.done = true;
     waiter.timeout.cancel();
     waiting.decrementAndGet();
+    awaitedLocks.release(waiter.lockBytes);
     lifetimes.observeNanos(clock.monotonicNanos() - waiter.sinceNanos);
     List<WaitForEntry> reported = waiter.reported;
     if (!reported.isEmpty()) {

@@ -6,6 +6,7 @@ import io.rutile.proto.deadlock.WaitForEntry;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.txn.deadlock.KeyHash;
+import io.rutile.txn.error.LockInfos;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,6 +15,7 @@ final class Waiter {
   final WaitRequest request;
   final long number;
   final long sinceNanos;
+  final long lockBytes;
   LockInfo lock;
   long lockUpdatedNanos;
   boolean lockUpdated;
@@ -27,6 +29,7 @@ final class Waiter {
   Waiter(WaitRequest request, LockInfo lock, long number, long nowNanos) {
     this.request = request;
     this.lock = lock;
+    this.lockBytes = LockInfos.heapBytes(lock);
     this.number = number;
     this.sinceNanos = nowNanos;
     this.lockUpdatedNanos = nowNanos;

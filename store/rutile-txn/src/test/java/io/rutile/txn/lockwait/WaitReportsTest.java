@@ -58,6 +58,24 @@ class WaitReportsTest {
   }
 
   @Test
+  void waitersForLargeLocksAreLimitedByBytes() {
+    var large =
+        LockInfos.of(RAW_KEY, Lock.builder(LockType.PESSIMISTIC, new byte[4 << 20], 1).build());
+    for (int i = 0; i < WAITERS; i++) {
+      locks.await(
+          new WaitRequest(
+              1, KEY, RAW_KEY, 1000 + i, RAW_KEY, true, false, false, ByteString.EMPTY, IGNORED),
+          large,
+          1);
+    }
+    assertThat(locks.waits()).hasSizeBetween(1, WAITERS / 2);
+
+    timers.advanceNanos(2);
+    queueUp();
+    assertThat(locks.waits()).hasSize(WAITERS);
+  }
+
+  @Test
   void reportsDoNotGrowWithTheChangesOfTheHolder() {
     queueUp();
     assertThat(reports).hasSize(WAITERS);

@@ -11,7 +11,9 @@ import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.SharedLocks;
 import io.rutile.txn.record.Write;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The changes that a command has decided on so far, in record terms. Nothing takes effect until the
@@ -26,6 +28,9 @@ public final class TxnChanges {
   private final MemoryAccount memory;
   private final List<ValueBefore> before = new ArrayList<>();
   private long sizeBytes;
+
+  /** What {@link #unlock} last left of a shared lock. */
+  private Modify.@Nullable Put sharedRest;
 
   public TxnChanges() {
     this(false, MemoryAccount.UNLIMITED);
@@ -81,11 +86,18 @@ public final class TxnChanges {
    */
   public void unlock(byte[] encodedKey, LockRecord record, Lock own, long commitTs) {
     if (record instanceof SharedLocks shared) {
+      // Ending many sharers of a key would otherwise write the square of their number.
+      if (sharedRest != null && Arrays.equals(sharedRest.key(), encodedKey)) {
+        modifies.remove(modifies.lastIndexOf(sharedRest));
+        sizeBytes -= encodedKey.length + sharedRest.value().length;
+      }
+      sharedRest = null;
       SharedLocks rest = shared.without(own.startTs());
       if (rest.isEmpty()) {
         deleteLock(encodedKey);
       } else {
         putLock(encodedKey, rest);
+        sharedRest = (Modify.Put) modifies.getLast();
       }
     } else {
       deleteLock(encodedKey);
@@ -120,6 +132,7 @@ public final class TxnChanges {
   /** Forgets everything. */
   void clear() {
     modifies.clear();
+    sharedRest = null;
     released.clear();
     acquired.clear();
     before.clear();
