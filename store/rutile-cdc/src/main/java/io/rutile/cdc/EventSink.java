@@ -23,7 +23,7 @@ final class EventSink {
   /** Small, because the transport buffers one message per connection outside the quota. */
   private static final long MESSAGE_BYTES_MAX = 1 << 20;
 
-  private static final int ERRORS_MAX = 10_000;
+  private static final int ERRORS_MAX = 256;
 
   private sealed interface Entry {
     /**

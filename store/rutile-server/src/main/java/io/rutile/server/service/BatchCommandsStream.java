@@ -72,6 +72,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   /** Requests that may be unanswered before the stream is not read any more. */
   static final int IN_FLIGHT_MAX = 1 << 15;
 
+  private static final long DELAY_MILLIS_MAX = 60_000;
+
   private final ServerCallStreamObserver<BatchAnswer> call;
   private final Storage storage;
   private final Commands commands;
@@ -148,11 +150,17 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
     if (context.memory().tryAcquire(work.memoryBytes)) {
+      work.admitted = true;
       RequestScope.run(
           call::isCancelled,
           writer::isOverShare,
           context.inline() ? writer.eventLoop() : null,
           () -> serve(work, count));
+    } else if (writer.isOverShare()
+        && context.memory().usedBytes() / 3 > context.memory().limitBytes() / 2) {
+      // Refusals take memory too, and this client is not reading its responses.
+      refused = true;
+      writer.fail(Status.RESOURCE_EXHAUSTED.withDescription(context.memory().refusal()));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }
@@ -221,6 +229,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     private final Thread eventLoop = Thread.currentThread();
     private final long beginNanos;
     private final long memoryBytes;
+    private boolean admitted;
     private final Iterator<Request> others;
 
     /** Null unless the caller is limited to some keys. */
@@ -350,7 +359,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
         // One that came with another command in the same item, of which the last one counts.
         case RAWGET -> take(id, RawGet.of(item.getRawGet()));
         case CMD_NOT_SET -> writer.add(id, Response.getDefaultInstance());
-        case EMPTY -> answerEmpty(id, item.getEmpty());
+        case EMPTY -> answerEmpty(id, item.getEmpty(), this);
         case GETHEALTHFEEDBACK -> {
           if (accepts(item.getGetHealthFeedback().getContext())) {
             answerHealth(id);
@@ -478,18 +487,24 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  private void answerEmpty(long id, BatchCommandsEmptyRequest request) {
+  private void answerEmpty(long id, BatchCommandsEmptyRequest request, Frame frame) {
     Response answer =
         Response.newBuilder()
             .setEmpty(BatchCommandsEmptyResponse.newBuilder().setTestId(request.getTestId()))
             .build();
-    if (request.getDelayTime() == 0) {
+    if (request.getDelayTime() == 0 || !frame.admitted) {
       writer.add(id, answer);
     } else {
+      // The timer outlives a cancelled stream, so it holds the frame's memory, for a limited time.
+      frame.open.incrementAndGet();
       context
           .delays()
           .after(
-              TimeUnit.MILLISECONDS.toNanos(request.getDelayTime()), () -> writer.add(id, answer));
+              TimeUnit.MILLISECONDS.toNanos(Math.min(request.getDelayTime(), DELAY_MILLIS_MAX)),
+              () -> {
+                writer.add(id, answer);
+                frame.answered(1);
+              });
     }
   }
 

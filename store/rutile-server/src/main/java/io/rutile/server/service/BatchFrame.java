@@ -3,7 +3,6 @@ package io.rutile.server.service;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.CommitRequest;
@@ -335,11 +334,13 @@ final class BatchFrame {
   }
 
   /**
-   * Reads an unknown field as messages do, not by {@link CodedInputStream#skipField}: the two
-   * differ in which overlong varints they let through.
+   * Skips an unknown field. A varint is read as messages do, since {@link
+   * CodedInputStream#skipField} rejects some overlong ones that they accept.
    */
   private static void passOver(CodedInputStream in, int tag) throws IOException {
-    if (!UnknownFieldSet.newBuilder().mergeFieldFrom(tag, in)) {
+    if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {
+      in.readUInt64();
+    } else if (!in.skipField(tag)) {
       throw new InvalidProtocolBufferException("unmatched protobuf end-group tag");
     }
   }

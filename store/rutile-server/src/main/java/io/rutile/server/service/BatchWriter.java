@@ -44,6 +44,9 @@ final class BatchWriter {
   /** A frame is closed early at this size, so that 128 large scans do not make one huge message. */
   private static final int FRAME_BYTES_MAX = 16 << 20;
 
+  /** The objects of a queued response, beyond its serialized size. */
+  private static final int ITEM_OVERHEAD_BYTES = 192;
+
   /**
    * Answers that were finished together, at most {@link #FRAME_ITEMS_MAX}.
    *
@@ -61,7 +64,7 @@ final class BatchWriter {
     private static long sizeOf(List<? extends MessageLite> responses) {
       long bytes = 0;
       for (MessageLite response : responses) {
-        bytes += response.getSerializedSize();
+        bytes += ITEM_OVERHEAD_BYTES + response.getSerializedSize();
       }
       return bytes;
     }

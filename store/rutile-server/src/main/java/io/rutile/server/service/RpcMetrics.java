@@ -19,6 +19,8 @@ final class RpcMetrics {
   /** Clients make the names, so that there may be any number of them: later ones are one. */
   private static final int NAMES_MAX = 200;
 
+  private static final int NAME_CHARS_MAX = 256;
+
   private static final String OTHERS = "others";
   private static final double[] BATCH_SIZES = Histogram.exponentialBuckets(1, 2, 10);
 
@@ -108,7 +110,8 @@ final class RpcMetrics {
     CompatCounter.Child child = known.get(name);
     return child != null
         ? child
-        : known.computeIfAbsent(known.size() < NAMES_MAX ? name : OTHERS, made);
+        : known.computeIfAbsent(
+            known.size() < NAMES_MAX && name.length() <= NAME_CHARS_MAX ? name : OTHERS, made);
   }
 
   /** Gets that came together. */
