@@ -31,6 +31,9 @@ final class RangeDeletions {
   /** As many may lie in the memtable with the deletion that covers them, by RocksDB's estimate. */
   private static final int COVERED_MAX = 64;
 
+  /** The most that point deletes may add to a batch, which is on the heap. */
+  private static final int POINT_BYTES_MAX = 4 << 20;
+
   private RangeDeletions() {}
 
   /**
@@ -59,7 +62,14 @@ final class RangeDeletions {
           @Override
           public void deleteRange(Cf cf, byte[] start, byte[] end) {
             ranges.accept(new DeletedSpace.Span(cf, start, end));
-            List<byte[]> stored = keys(engine, cf, start, end, keysMax);
+            List<byte[]> stored =
+                keys(
+                    engine,
+                    cf,
+                    start,
+                    end,
+                    keysMax,
+                    POINT_BYTES_MAX + batch.sizeBytes() - resolved.sizeBytes());
             if (stored == null) {
               flushCovered(engine, cf, start, end);
               resolved.deleteRange(cf, start, end);
@@ -78,19 +88,24 @@ final class RangeDeletions {
     return resolved;
   }
 
-  /** The keys of the range; null if there are more than {@code keysMax}, or they are corrupt. */
+  /** The keys of the range; null if they exceed a limit or are corrupt. */
   private static @Nullable List<byte[]> keys(
-      RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int keysMax) {
+      RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int keysMax, long bytesMax) {
     List<byte[]> keys = new ArrayList<>();
     if (Arrays.equals(start, end)) {
       return keys;
     }
+    long bytes = 0;
     ReadOptions once = ReadOptions.DEFAULT.withFillCache(false);
     try (RocksCursor cursor = engine.open(cf, start, end, once, null)) {
       for (boolean valid = cursor.seekToFirst();
           valid && keys.size() <= keysMax;
           valid = cursor.next()) {
         keys.add(cursor.key());
+        bytes += keys.getLast().length;
+        if (bytes > bytesMax) {
+          return null;
+        }
       }
     } catch (EngineException e) {
       if (!EngineException.isCorruption(e)) {
