@@ -45,6 +45,9 @@ import org.slf4j.LoggerFactory;
 final class Splits {
   private static final Logger LOG = LoggerFactory.getLogger(Splits.class);
 
+  /** Limits requested splits. Too many regions would exhaust the heap again at every restart. */
+  private static final long PEERS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 3;
+
   private final Replica replica;
   private final Leadership leadership;
   private final AdminProposer proposer;
@@ -174,6 +177,11 @@ final class Splits {
     }
     if (error == null) {
       error = replica.store().standstill().refusal();
+    }
+    if (error == null && replica.store().directory().heapBytesAfterSplit(keys) > PEERS_BYTES_MAX) {
+      error =
+          RegionErrors.serverIsBusy(
+              "too many regions for this store's heap; add stores or raise memory-usage-limit");
     }
     if (error != null) {
       request.done().completeExceptionally(error);

@@ -25,6 +25,12 @@ public final class RegionDirectory {
   /** Regions named in epoch_not_match besides the one that was asked for. */
   private static final int MAX_SIBLINGS = 10;
 
+  /** The heap of an idle peer, if its keys are short. */
+  private static final long PEER_BYTES = 8 << 10;
+
+  private static final int SHORT_KEY_BYTES = 256;
+  private static final int KEY_COPIES = 6;
+
   private final Map<Long, RegionHandle> byId = new ConcurrentHashMap<>();
   private final TreeMap<byte[], RegionImage> byStart = new TreeMap<>(Bytes.ORDER);
 
@@ -226,5 +232,18 @@ public final class RegionDirectory {
 
   private @Nullable RegionImage after(RegionImage image) {
     return image.end().length == 0 ? null : byStart.get(image.end());
+  }
+
+  /** Estimates the heap of all peers after a split at these keys. */
+  public synchronized long heapBytesAfterSplit(List<byte[]> keys) {
+    long bytes = PEER_BYTES * (byId.size() + keys.size());
+    if (keys.stream().anyMatch(key -> key.length > SHORT_KEY_BYTES)) {
+      bytes +=
+          KEY_COPIES
+              * Stream.concat(byStart.keySet().stream(), keys.stream())
+                  .mapToLong(key -> key.length)
+                  .sum();
+    }
+    return bytes;
   }
 }
