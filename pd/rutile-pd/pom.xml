@@ -17,6 +17,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-base</artifactId>
     </dependency>

@@ -7,7 +7,7 @@ import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.MinResolvedTs;
 import io.rutile.pd.config.GoDuration;
 import io.rutile.pd.core.ClusterImage;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.gc.GcBarrier;
 import io.rutile.pd.gc.GcScope;
@@ -216,7 +216,7 @@ public final class ClusterRoutes {
     List<KeyspaceMeta> page = session.keyspaces().list(start, limit + 1);
     Map<String, Object> json = new LinkedHashMap<>();
     json.put(
-        "keyspaces", MappedList.of(page.subList(0, Math.min(limit, page.size())), Json::keyspace));
+        "keyspaces", Lists.transform(page.subList(0, Math.min(limit, page.size())), Json::keyspace));
     json.put("next_page_token", page.size() > limit ? String.valueOf(page.getLast().getId()) : "");
     return Json.streamed(json);
   }

@@ -2,7 +2,7 @@ package io.rutile.pd.http;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.cluster.LeaderSession;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.hot.Dimension;
 import io.rutile.pd.schedule.hot.HotBucket;
@@ -108,7 +108,7 @@ public final class HotRoutes {
     cluster
         .schedule(coordinator -> coordinator.hotBuckets().atLeast(degree, regions))
         .forEach((region, hot) ->
-            json.put(String.valueOf(region), MappedList.of(hot, HotRoutes::bucket)));
+            json.put(String.valueOf(region), Lists.transform(hot, HotRoutes::bucket)));
     return Json.streamed(json);
   }
 

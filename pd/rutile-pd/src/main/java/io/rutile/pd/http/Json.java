@@ -5,7 +5,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.config.GoDuration;
 import io.rutile.pd.core.ClusterImage;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.core.RegionFlow;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -206,7 +206,7 @@ public final class Json {
     return json;
   }
 
-  /** For a value that grows with stored data. Its long lists should be {@link MappedList}s. */
+  /** For a value that grows with stored data. Its long lists should come from {@link Lists#transform}. */
   static HttpResponse streamed(Object value) {
     return spooled(json -> json.writePOJO(value));
   }

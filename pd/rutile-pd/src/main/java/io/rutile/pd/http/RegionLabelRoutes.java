@@ -1,7 +1,7 @@
 package io.rutile.pd.http;
 
 import io.rutile.pd.cluster.LeaderSession;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.placement.RegionLabelRule;
 import io.rutile.pd.schedule.placement.RegionLabeler;
@@ -45,7 +45,7 @@ public final class RegionLabelRoutes {
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
     return Json.streamed(
-        MappedList.of(List.copyOf(labeler(session).current().rules()), RuleJson::label));
+        Lists.transform(List.copyOf(labeler(session).current().rules()), RuleJson::label));
   }
 
   private static HttpResponse byIds(LeaderSession session, HttpRequest request) {
@@ -56,7 +56,7 @@ public final class RegionLabelRoutes {
         found.add(rule);
       }
     }
-    return Json.streamed(MappedList.of(found, RuleJson::label));
+    return Json.streamed(Lists.transform(found, RuleJson::label));
   }
 
   private static HttpResponse one(LeaderSession session, HttpRequest request) {

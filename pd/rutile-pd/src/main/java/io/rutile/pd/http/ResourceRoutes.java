@@ -1,7 +1,7 @@
 package io.rutile.pd.http;
 
 import io.rutile.pd.cluster.LeaderSession;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.resource.ControllerSettings;
 import io.rutile.pd.resource.ResourceGroupException;
 import io.rutile.pd.resource.ResourceGroups;
@@ -57,7 +57,7 @@ public final class ResourceRoutes {
   private static HttpResponse groups(LeaderSession session, HttpRequest request) {
     List<ResourceGroup> groups =
         session.resourceGroups().list(keyspace(session, request), withStatistics(request));
-    return Json.streamed(MappedList.of(groups, ResourceGroupJson::write));
+    return Json.streamed(Lists.transform(groups, ResourceGroupJson::write));
   }
 
   private static HttpResponse group(LeaderSession session, HttpRequest request) {

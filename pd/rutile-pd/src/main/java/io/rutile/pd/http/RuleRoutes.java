@@ -3,7 +3,7 @@ package io.rutile.pd.http;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterImage;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.placement.PlacementRule;
 import io.rutile.pd.schedule.placement.PlacementRules;
@@ -84,7 +84,7 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse list(List<PlacementRule> rules) {
-    return Json.streamed(MappedList.of(rules, RuleJson::rule));
+    return Json.streamed(Lists.transform(rules, RuleJson::rule));
   }
 
   private static HttpResponse all(LeaderSession session, HttpRequest request) {
@@ -189,7 +189,7 @@ public final class RuleRoutes {
   }
 
   private static HttpResponse groups(LeaderSession session, HttpRequest request) {
-    return Json.streamed(MappedList.of(rules(session).groups(), RuleJson::group));
+    return Json.streamed(Lists.transform(rules(session).groups(), RuleJson::group));
   }
 
   private static HttpResponse group(LeaderSession session, HttpRequest request) {
@@ -218,13 +218,13 @@ public final class RuleRoutes {
     json.put("group_id", group.id());
     json.put("group_index", group.index());
     json.put("group_override", group.override());
-    json.put("rules", MappedList.of(rules.ofGroup(group.id()), RuleJson::rule));
+    json.put("rules", Lists.transform(rules.ofGroup(group.id()), RuleJson::rule));
     return json;
   }
 
   private static HttpResponse bundles(LeaderSession session, HttpRequest request) {
     RuleSet rules = rules(session);
-    return Json.streamed(MappedList.of(rules.groups(), group -> bundle(rules, group)));
+    return Json.streamed(Lists.transform(rules.groups(), group -> bundle(rules, group)));
   }
 
   private static HttpResponse bundleOfGroup(LeaderSession session, HttpRequest request) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Generates a streamed body before its handler returns, so that a slow client keeps no old version
- * of the rules or regions alive. The body is compressed, and moves to an unlinked temporary file
+ * of the rules or regions alive. A long body is compressed, and moves to an unlinked temporary file
  * when it outgrows a small buffer. Sending the response releases the file, so a handler must return
  * the response that it has spooled.
  *
@@ -69,10 +69,13 @@ final class SpooledBody extends OutputStream {
 
   static HttpResponse of(HttpResponse streamed, Disk disk) {
     SpooledBody body = new SpooledBody(disk);
-    try (Deflater deflater = new Deflater(Deflater.BEST_SPEED)) {
-      DeflaterOutputStream compressed = new DeflaterOutputStream(body, deflater);
-      Objects.requireNonNull(streamed.writer()).writeTo(compressed);
-      compressed.finish();
+    Compressor compressor = new Compressor(body);
+try {
+Objects.requireNonNull(streamed.writer()).writeTo(compressor);
+if (compressor.compressed == null) {
+return new HttpResponse(streamed.status(), streamed.headers(), compressor.plain.toByteArray());
+}
+compressor.compressed.finish();
       if (body.file != null) {
         body.spill();
       }
@@ -82,7 +85,7 @@ final class SpooledBody extends OutputStream {
     } catch (RuntimeException e) {
       body.release();
       throw Objects.requireNonNullElse(body.refusal, e);
-    }
+    } finally { compressor.release(); }
     return HttpResponse.streamed(streamed.status(), streamed.headers(), body::sendTo);
   }
 
@@ -157,4 +160,29 @@ final class SpooledBody extends OutputStream {
       }
     }
   }
+
+/** Starts to compress once the body is too long to be sent as it is. */
+private static final class Compressor extends OutputStream {
+private static final int PLAIN_BYTES_MAX = 16 << 10;
+
+private final OutputStream target;
+private final ByteArrayOutputStream plain = new ByteArrayOutputStream();
+private @Nullable Deflater deflater;
+private @Nullable DeflaterOutputStream compressed;
+
+Compressor(OutputStream target) { this.target = target; }
+
+@Override public void write(int b) throws IOException { write(new byte[] {(byte) b}, 0, 1); }
+
+@Override public void write(byte[] bytes, int offset, int length) throws IOException {
+if (compressed == null && plain.size() + length > PLAIN_BYTES_MAX) {
+deflater = new Deflater(Deflater.BEST_SPEED);
+compressed = new DeflaterOutputStream(target, deflater);
+plain.writeTo(compressed);
+}
+(compressed == null ? plain : compressed).write(bytes, offset, length);
+}
+
+void release() { if (deflater != null) { deflater.end(); } }
+}
 }

@@ -4,7 +4,7 @@ import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.StoreProgress;
 import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.core.ClusterImage;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreSettings;
 import io.rutile.pd.schedule.checker.MissingReplicas;
@@ -166,7 +166,7 @@ public final class StoreRoutes {
   private static Map<String, Object> counted(List<StoreInfo> stores, ClusterImage image) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("count", stores.size());
-    json.put("stores", MappedList.of(stores, store -> Json.store(store, image)));
+    json.put("stores", Lists.transform(stores, store -> Json.store(store, image)));
     return json;
   }
 

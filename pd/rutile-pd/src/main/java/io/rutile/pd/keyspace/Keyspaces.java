@@ -1,10 +1,12 @@
 package io.rutile.pd.keyspace;
 
+import io.rutile.meta.KeyRanges;
+import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.core.ClusterException;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.core.Stored;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.proto.etcdserverpb.TxnRequest;
@@ -188,12 +190,14 @@ public final class Keyspaces {
    * read from the list.
    */
   public List<KeyspaceMeta> list(int startId, int limit) {
-    List<KeyValue> found =
-        meta.prefix(paths.keyspaceMetaPrefix()).stream()
-            .filter(pair -> Stored.parse(KeyspaceMeta.parser(), pair).getId() >= startId)
-            .limit(limit > 0 ? limit : Long.MAX_VALUE)
-            .toList();
-    return MappedList.of(found, pair -> Stored.parse(KeyspaceMeta.parser(), pair));
+    return Lists.transform(records(startId, limit), pair -> Stored.parse(KeyspaceMeta.parser(), pair));
+}
+
+/** The stored form of {@link #list}. */
+public List<KeyValue> records(int startId, int limit) {
+RangeRequest range = RangeRequest.newBuilder().setKey(MetaKv.key(metaPath(Math.clamp(startId, 0, MAX_ID + 2))))
+.setRangeEnd(KeyRanges.prefixEnd(MetaKv.key(paths.keyspaceMetaPrefix()))).setLimit(limit).build();
+return meta.store().range(range).getKvsList();
   }
 
   /**

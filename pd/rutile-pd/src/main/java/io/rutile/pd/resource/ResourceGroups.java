@@ -6,7 +6,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MetaKv;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.resourcemanager.Consumption;
 import io.rutile.proto.resourcemanager.GrantedRUTokenBucket;
@@ -93,7 +93,7 @@ public final class ResourceGroups {
     if (pairs.stream().noneMatch(pair -> pair.getKey().equals(defaultKey))) {
       pairs.add(KeyValue.newBuilder().setValue(defaultGroup().toByteString()).build());
     }
-    return MappedList.of(
+    return Lists.transform(
         pairs, pair -> described(keyspaceId, parse(pair.getValue().toByteArray()), withStatistics));
   }
 

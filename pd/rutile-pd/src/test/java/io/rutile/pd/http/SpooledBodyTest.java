@@ -60,7 +60,7 @@ class SpooledBodyTest {
     assertThatThrownBy(() -> spool(LARGE))
         .hasMessageContaining(message)
         .isInstanceOfSatisfying(HttpException.class, e -> assertThat(e.status()).isEqualTo(503));
-    assertThat(read(spool(List.of(1L)))).isEqualTo(HttpResponse.json(List.of(1L)).body());
+    assertThat(spool(List.of(1L)).body()).isEqualTo(HttpResponse.json(List.of(1L)).body());
   }
 
   private HttpResponse spool(List<Long> source) {
@@ -69,7 +69,8 @@ class SpooledBodyTest {
 
   private static byte[] read(HttpResponse response) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    response.writer().writeTo(out);
+    if (response.writer() == null) { return response.body(); }
+response.writer().writeTo(out);
     return out.toByteArray();
   }
 

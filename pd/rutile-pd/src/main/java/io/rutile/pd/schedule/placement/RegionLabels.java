@@ -54,15 +54,7 @@ public final class RegionLabels {
 
   /** Whether a label forbids this kind of touch: {@link #SCHEDULE} or {@link #MERGE}. */
   public boolean denies(RegionInfo region, String kind) {
-    boolean denied = false;
-    for (RegionLabelRule rule : index.around(region.startKey(), region.endKey())) {
-      for (RegionLabelRule.Label label : rule.labels()) {
-        if (label.key().equals(kind)) {
-          denied = label.value().equals(DENY);
-        }
-      }
-    }
-    return denied;
+    return DENY.equals(of(region).get(kind));
   }
 
   /** Boundaries of labels strictly between two keys; an empty end is unbounded. */

@@ -3,7 +3,7 @@ package io.rutile.pd.schedule.placement;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ReadableDuration;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -38,7 +38,7 @@ public final class RuleJson {
     json.put("is_witness", false);
     json.put("count", rule.count());
     if (!rule.constraints().isEmpty()) {
-      json.put("label_constraints", MappedList.of(rule.constraints(), RuleJson::constraint));
+      json.put("label_constraints", Lists.transform(rule.constraints(), RuleJson::constraint));
     }
     if (!rule.locationLabels().isEmpty()) {
       json.put("location_labels", rule.locationLabels());
@@ -114,9 +114,9 @@ public final class RuleJson {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("id", rule.id());
     json.put("index", rule.index());
-    json.put("labels", MappedList.of(rule.labels(), RuleJson::labelJson));
+    json.put("labels", Lists.transform(rule.labels(), RuleJson::labelJson));
     json.put("rule_type", KEY_RANGE);
-    json.put("data", MappedList.of(rule.ranges(), RuleJson::rangeJson));
+    json.put("data", Lists.transform(rule.ranges(), RuleJson::rangeJson));
     return json;
   }
 

@@ -3,7 +3,7 @@ package io.rutile.pd.schedule.placement;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.config.ReplicationConfig;
-import io.rutile.pd.core.MappedList;
+import com.google.common.collect.Lists;
 import io.rutile.pd.core.RegionInfo;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -118,7 +118,7 @@ public final class RuleSet {
   public List<PlacementRule> ofGroup(String groupId) {
     Comparator<RuleGroup> order =
         Comparator.comparingInt(RuleGroup::index).thenComparing(RuleGroup::id);
-    List<RuleGroup> owners = MappedList.of(rules, rule -> group(rule.groupId()));
+    List<RuleGroup> owners = Lists.transform(rules, rule -> group(rule.groupId()));
     int first = Collections.binarySearch(owners, group(groupId), order);
     if (first < 0) {
       return List.of();
