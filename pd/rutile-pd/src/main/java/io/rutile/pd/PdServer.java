@@ -331,7 +331,7 @@ public final class PdServer implements AutoCloseable {
         .address(address.host(), Math.max(0, address.port()))
         .tls(tls)
         .access(access.clientPort())
-        .maxConnections(ConnectionLimit.shareOfOpenFiles(2))
+        .maxConnections(Math.min(ConnectionLimit.shareOfOpenFiles(2), RequestLimits.CONNECTIONS))
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))

@@ -10,7 +10,12 @@ public final class BodyQuota implements Router.Around {
   /** JSON parsed into maps and lists takes about this many times its text. */
   private static final int PARSED_SIZE_FACTOR = 16;
 
-  private final MemoryQuota quota;
+  /** A map with its table, and the copy that a handler makes of it. */
+private static final int OBJECT_BYTES = 256;
+
+private static final int ELEMENT_BYTES = 64;
+
+private final MemoryQuota quota;
 
   /**
    * @param limitBytes for the parsed bodies of all requests in flight
@@ -23,7 +28,7 @@ public final class BodyQuota implements Router.Around {
   public HttpHandler wrap(String method, String path, HttpHandler handler) {
     return request -> {
       int length = request.body().length;
-      long bytes = (long) length * PARSED_SIZE_FACTOR;
+      long bytes = parsedBytes(request.body());
       if (bytes == 0) {
         return handler.handle(request);
       }
@@ -33,7 +38,7 @@ public final class BodyQuota implements Router.Around {
             "request body of "
                 + length
                 + " bytes exceeds the limit of "
-                + quota.limitBytes() / PARSED_SIZE_FACTOR
+                + quota.limitBytes() * length / bytes
                 + " bytes; split the request or increase the server's heap");
       }
       if (!quota.tryAcquire(bytes)) {
@@ -46,4 +51,13 @@ public final class BodyQuota implements Router.Around {
       }
     };
   }
+
+/** Tiny objects and elements take far more than their text suggests. */
+private static long parsedBytes(byte[] json) {
+long structure = 0;
+for (byte b : json) {
+structure += switch (b) { case '{' -> OBJECT_BYTES; case '[', ',', ':' -> ELEMENT_BYTES; default -> 0; };
+}
+return Math.max(structure, (long) json.length * PARSED_SIZE_FACTOR);
+}
 }

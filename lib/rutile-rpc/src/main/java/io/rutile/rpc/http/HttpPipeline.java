@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class HttpPipeline {
   private static final int IDLE_SECONDS = 300;
 
-  private final Router router;
+  private final HttpBuffers buffers = HttpBuffers.forHeap();
+private final Router router;
   private final Executor executor;
   private final int maxBodyBytes;
   private final @Nullable TlsIdentity tls;
@@ -50,7 +51,7 @@ public final class HttpPipeline {
     return List.of(
         new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
         new HttpServerCodec(),
-        new HttpObjectAggregator(maxBodyBytes),
-        new HttpConnectionHandler(router, HttpGuard.of(tls, session, access), executor));
+        
+        new HttpConnectionHandler(router, HttpGuard.of(tls, session, access), executor, buffers, maxBodyBytes));
   }
 }

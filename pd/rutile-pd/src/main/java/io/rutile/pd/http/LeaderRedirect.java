@@ -1,5 +1,6 @@
 package io.rutile.pd.http;
 
+import java.util.concurrent.Semaphore;
 import io.rutile.base.text.Causes;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.pd.monitor.Fetcher;
@@ -52,7 +53,10 @@ public final class LeaderRedirect implements AutoCloseable {
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(5);
   private static final long FETCH_BYTES_MAX = 8 << 20;
 
-  private final MemberDirectory members;
+  /** Each forwarded request has its own connection and buffers. */
+private final Semaphore inFlight = new Semaphore(512);
+
+private final MemberDirectory members;
   private final IdentityCheck check;
   private final Supplier<HttpClient> newClient;
   private @Nullable HttpClient client;
@@ -151,7 +155,9 @@ public final class LeaderRedirect implements AutoCloseable {
    * @throws IOException when it does not answer
    */
   HttpResponse send(java.net.http.HttpRequest request) throws IOException, InterruptedException {
-    var answer = client().send(request, BodyHandlers.ofInputStream());
+    java.net.http.HttpResponse<InputStream> answer;
+if (!inFlight.tryAcquire()) { throw new HttpException(503, "too many forwarded requests in flight; retry later"); }
+try { answer = client().send(request, BodyHandlers.ofInputStream()); } finally { inFlight.release(); }
     Map<String, String> headers = new HashMap<>();
     headers.put("content-type", "application/octet-stream");
     for (String name : HANDED_BACK) {

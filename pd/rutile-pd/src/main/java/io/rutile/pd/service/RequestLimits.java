@@ -14,7 +14,10 @@ public final class RequestLimits {
   /** Keys, ids or ranges of one batch, each of which costs a few hundred bytes to handle. */
   private static final long BATCH_ITEMS = QUOTA_BYTES / 1024;
 
-  private RequestLimits() {}
+  /** One per 64 KB of heap. A container often allows a million open files. */
+public static final int CONNECTIONS = (int) (QUOTA_BYTES / (16 << 10));
+
+private RequestLimits() {}
 
   /**
    * @throws ClusterException when the batch is too large
