@@ -1,5 +1,6 @@
 package io.rutile.pd;
 
+import io.rutile.pd.service.CallQuota;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
@@ -127,7 +128,8 @@ public final class PdServer implements AutoCloseable {
 
   private static final long START_MILLIS = 30_000;
   private static final long LINGER_MILLIS = 5_000;
-  private static final long RESIGN_MILLIS = 1_000;
+  private static final int FORWARDING_WINDOW_BYTES = 64 << 10;
+private static final long RESIGN_MILLIS = 1_000;
   private static final long SHUTDOWN_GRACE_MILLIS = 500;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
@@ -205,7 +207,7 @@ public final class PdServer implements AutoCloseable {
       MemberChannels toMembers = new MemberChannels(channels, member.identity());
       this.regionSync = opened(new RegionSyncClient(store, members, toMembers, regions));
       HostPort clientListen = HostPort.parse(config.clientUrl());
-      OnePortServer server = opened(listen(clientListen, etcd, members, toMembers));
+      OnePortServer server = opened(listen(clientListen, etcd, members, forwarding(member)));
       this.clientPort = server.port();
       String urls = advertised(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
@@ -322,11 +324,18 @@ public final class PdServer implements AutoCloseable {
         .build();
   }
 
-  private OnePortServer listen(
+  /** A forwarded stream whose client stops reading buffers a whole window, so that is small. */
+private MemberChannels forwarding(MemberStore member) {
+ChannelOptions options = new ChannelOptions(channelOptions.keepAliveMillis(), channelOptions.keepAliveTimeoutMillis(), FORWARDING_WINDOW_BYTES, channelOptions.maxMessageBytes(), channelOptions.ssl(), channelOptions.gzip());
+return new MemberChannels(opened(new ChannelPool(options)), member.identity());
+}
+
+private OnePortServer listen(
       HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
     Gate gate = new Gate(cycle);
     MemoryQuota inFlight = new MemoryQuota(Share.REQUESTS.bytes());
-    WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
+    CallQuota calls = new CallQuota(inFlight);
+WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
     return OnePortServer.builder()
         .address(address.host(), Math.max(0, address.port()))
         .tls(tls)
@@ -335,20 +344,20 @@ public final class PdServer implements AutoCloseable {
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))
-        .interceptor(check)
+        .interceptor(check).interceptor(calls)
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(watches)
         .interceptor(new MemberForwarding(store, memberId, channels))
-        .service(new PdService(gate, members))
+        .service(calls.bind(new PdService(gate, members)))
         .onEventLoop(PDGrpc.getTsoMethod())
         .service(new KeyspaceService(gate))
         .interceptor(new LeaderCalls(etcd, channels))
         .service(new MetaStorageService(gate))
-        .service(new ResourceManagerService(gate))
+        .service(calls.bind(new ResourceManagerService(gate)))
         .service(new EtcdClusterService(etcd, clock))
         .service(new EtcdKvService(etcd))
-        .service(new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong()))
-        .service(new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches))
+        .service(calls.bind(new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong())))
+        .service(calls.bind(new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches)))
         .service(new EtcdMaintenanceService(etcd, clock))
         .service(new EtcdAuthService(etcd))
         .service(new DiagnosticsService(() -> Logging.file(), config.dataDir(), Runnable::run))

@@ -14,13 +14,12 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The heap of all watches. A connection may hold as much as it leaves free: one connection gets at
- * most half of the quota, and each further one half of the rest. Thread-safe.
+ * The heap of all watches. Thread-safe.
  *
  * <p>An etcd stream charges each of its watches. In PD's own protocols a call is one watch, which
  * this interceptor charges.
  */
-public final class WatchQuota implements ServerInterceptor {
+public final class WatchQuota extends ConnectionQuota implements ServerInterceptor {
   /** The objects of a call and its watch, beyond its keys. */
   private static final long CALL_BYTES = 4096;
 
@@ -28,32 +27,7 @@ public final class WatchQuota implements ServerInterceptor {
       Status.RESOURCE_EXHAUSTED.withDescription(
           "too many watches; cancel some, or increase PD's heap");
 
-  private final Map<Object, Long> heldByConnection = new HashMap<>();
-  private long freeBytes;
-
-  public WatchQuota(long limitBytes) {
-    this.freeBytes = limitBytes;
-  }
-
-  synchronized boolean tryAcquire(Object connection, long bytes) {
-    long held = heldByConnection.getOrDefault(connection, 0L) + bytes;
-    if (held > freeBytes - bytes) {
-      return false;
-    }
-    heldByConnection.put(connection, held);
-    freeBytes -= bytes;
-    return true;
-  }
-
-  synchronized void release(Object connection, long bytes) {
-    heldByConnection.computeIfPresent(connection, (_, held) -> held == bytes ? null : held - bytes);
-    freeBytes += bytes;
-  }
-
-  /** Identifies a call's connection by the client's address and port. */
-  static Object connectionOf(ServerCall<?, ?> call) {
-    return Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-  }
+  public WatchQuota(long limitBytes) { super(limitBytes); }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(

@@ -418,7 +418,7 @@ public final class Cluster implements AutoCloseable {
   public StoreInfo heartbeat(StoreStats stats) {
     StoreInfo store = reportingStore(stats.getStoreId());
     usage.onHeartbeat(stats);
-    loop.offer(new ClusterCommand.StoreReport(stats, clock.wallMillis() * 1_000_000L));
+    loop.report(new ClusterCommand.StoreReport(stats, clock.wallMillis() * 1_000_000L), stats.getSerializedSize());
     if (clock.monotonicNanos() - store.persistedNanos() > PERSIST_NANOS) {
       stores.persistHeartbeat(store.id());
     }

@@ -26,7 +26,7 @@ final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
   private final ConcurrentMap<Long, RegionSyncCall> byMember;
   private final ServerCallStreamObserver<SyncRegionResponse> out;
   private final Semaphore wakeUp = new Semaphore(0);
-  private boolean started;
+  private boolean started; private volatile boolean closed;
 
   /**
    * @param byMember the newest stream of each member; shared by all calls
@@ -39,16 +39,16 @@ final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
     this.byMember = byMember;
     this.out = (ServerCallStreamObserver<SyncRegionResponse>) observer;
     out.setOnReadyHandler(wakeUp::release);
-    out.setOnCancelHandler(wakeUp::release);
+    out.setOnCancelHandler(wakeUp::release); out.setOnCloseHandler(() -> closed = true);
   }
 
   @Override
   public void onNext(SyncRegionRequest request) {
     if (!started) {
-      started = true;
+      started = true; long memberId = request.getMember().getMemberId();
       Thread.ofVirtual()
           .name("pd-region-feed")
-          .start(() -> serve(request.getMember().getMemberId()));
+          .start(() -> serve(memberId));
     }
   }
 
@@ -57,7 +57,7 @@ final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
       LeaderSession session = gate.leader();
       byMember.put(memberId, this);
       RegionFeed feed = new RegionFeed();
-      while (!out.isCancelled()) {
+      while (!out.isCancelled() && !closed) {
         checkStillWanted(session, memberId);
         SyncRegionResponse page =
             session.isBootstrapped() && out.isReady()
