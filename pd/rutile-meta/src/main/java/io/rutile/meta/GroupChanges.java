@@ -33,7 +33,9 @@ final class GroupChanges {
   /** For how long a successor is looked for: a member that is there answers within two ticks. */
   private static final int SUCCESSOR_TICKS = 10;
 
-  private final long selfId;
+  private static final int MEMBERS_MAX = 64;
+
+private final long selfId;
   private final RaftNode node;
   private final MetaMachine machine;
   private final PendingWrites pending;
@@ -88,7 +90,7 @@ final class GroupChanges {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, text);
   }
 
-  private @Nullable MetaStoreException addition(MemberRecord record) {
+  private @Nullable MetaStoreException addition(MemberRecord record) { if (machine.members().size() >= MEMBERS_MAX) { return refused("etcdserver: too many members; remove those that never started"); }
     for (MemberRecord member : machine.members()) {
       if (member.getId() == record.getId()) {
         return refused("etcdserver: member ID already exist");

@@ -1,5 +1,6 @@
 package io.rutile.meta;
 
+import java.util.concurrent.CompletableFuture;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.proto.etcdserverpb.Compare;
@@ -216,7 +217,13 @@ public final class MetaKv {
         .build();
   }
 
-  /** Waits for a stage of the store. Failures come out as {@link MetaStoreException}. */
+  /** Waits for a {@linkplain MetaStore#readBarrier read barrier}, and withdraws it on a timeout. */
+public static void awaitBarrier(MetaStore store) {
+CompletableFuture<Void> barrier = store.readBarrier().toCompletableFuture();
+try { await(barrier); } finally { barrier.cancel(false); }
+}
+
+/** Waits for a stage of the store. Failures come out as {@link MetaStoreException}. */
   public static <T> T await(CompletionStage<T> stage) {
     try {
       return stage.toCompletableFuture().get(COMMIT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);

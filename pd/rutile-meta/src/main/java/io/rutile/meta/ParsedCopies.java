@@ -17,7 +17,11 @@ public final class ParsedCopies {
   public static final String RULES = "/rules/";
   public static final String SCHEDULERS = "/scheduler_config/";
 
-  /** A list of short labels takes about six times its JSON; long strings take much less. */
+  // GC barriers are parsed all at once for each use.
+public static final String GC = "/gc/";
+public static final String KEYSPACE_BARRIERS = "/keyspaces/service_safe_point/";
+
+/** A list of short labels takes about six times its JSON; long strings take much less. */
   private static final int BYTES_PER_STORED_BYTE = 7;
 
   private static final ByteString PD = ByteString.copyFromUtf8("/pd/");
@@ -26,7 +30,7 @@ public final class ParsedCopies {
   private static final Pattern PARSED =
       Pattern.compile(
           "/pd/\\d+("
-              + String.join("|", CONFIG, STORES, REGION_LABELS, RULE_GROUPS, RULES, SCHEDULERS)
+              + String.join("|", CONFIG, STORES, REGION_LABELS, RULE_GROUPS, RULES, SCHEDULERS, GC, KEYSPACE_BARRIERS)
               + ")");
 
   private static final int PREFIX_BYTES_MAX = 64;

@@ -40,10 +40,12 @@ final class SnapshotParser extends AbstractParser<MetaSnapshot> {
             HistoryRecord.VERSIONS_FIELD_NUMBER,
             () -> history.addVersions(KeyHistory.packed(KeyValue.parseFrom(in))));
     history.mergeFrom(rest);
-    if (history.getVersionsCount() > 0
-        && history.getVersions(0).getKey().equals(history.getKey())) {
-      history.setKey(history.getVersions(0).getKey()); // keep one copy
-    }
+    for (int i = 0; i < history.getVersionsCount(); i++) { // keep one copy of the key
+KeyValue version = history.getVersions(i);
+if (version.getKey().equals(history.getKey())) {
+if (i == 0) { history.setKey(version.getKey()); } else { history.setVersions(i, version.toBuilder().setKey(history.getKey())); }
+}
+}
     return history.build();
   }
 

@@ -199,7 +199,7 @@ final class TxnRun {
 
   private PutResponse put(PutRequest put) {
     @Nullable KeyValue old = state.get(put.getKey(), revision);
-    KeyValue pair = KeyHistory.packed(version(put, old, revision));
+    KeyValue pair = state.withStoredKey(KeyHistory.packed(version(put, old, revision)));
     state.append(pair);
     if (pair.getLease() != 0) {
       state.leases().attach(pair.getKey(), pair.getLease());

@@ -1,5 +1,6 @@
 package io.rutile.meta;
 
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -162,7 +163,18 @@ class MvccStateTest {
     assertThat(state.footprint().totalBytes()).isEqualTo(both);
   }
 
-  @Test
+  @Test void versionsShareTheirKey() throws IOException {
+put("a", "1");
+put("a", "2");
+MetaSnapshot.Builder saved = MetaSnapshot.newBuilder();
+state.save(saved);
+for (MetaSnapshot snapshot : List.of(saved.build(), new SnapshotParser().parseFrom(saved.build().toByteString()))) {
+var history = snapshot.getHistories(0);
+assertThat(history.getVersions(1).getKey()).isSameAs(history.getKey());
+}
+}
+
+@Test
   void aSnapshotIsTheWholeState() {
     state.grant(LeaseGrantRequest.newBuilder().setID(7).setTTL(10).build());
     put("a", "1");

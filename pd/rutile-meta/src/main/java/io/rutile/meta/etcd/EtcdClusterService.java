@@ -27,7 +27,10 @@ import java.util.List;
  * for it is answered at once.
  */
 public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
-  private final EtcdNode node;
+  /** Of all URLs of one member; member records are outside the space quota. */
+private static final int URL_CHARS_MAX = 4 << 10;
+
+private final EtcdNode node;
   private final Clock clock;
 
   public EtcdClusterService(EtcdNode node, Clock clock) {
@@ -50,7 +53,7 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private static void checkUrls(List<String> urls) {
-    if (urls.isEmpty() || !urls.stream().allMatch(EtcdClusterService::isUrl)) {
+    if (urls.isEmpty() || urls.stream().mapToLong(String::length).sum() > URL_CHARS_MAX || !urls.stream().allMatch(EtcdClusterService::isUrl)) {
       throw EtcdNode.invalid("given member URLs are invalid");
     }
   }

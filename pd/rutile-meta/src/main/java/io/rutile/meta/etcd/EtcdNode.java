@@ -81,7 +81,7 @@ public final class EtcdNode {
 
   /** Waits until what is read here contains every write that was acknowledged before. */
   void barrier() {
-    MetaKv.await(store.readBarrier());
+    MetaKv.awaitBarrier(store);
   }
 
   /** Runs the call, which may wait, and sends its answer or etcd's status for its failure. */

@@ -140,7 +140,7 @@ public final class MetaPaths {
   }
 
   public String gcPrefix() {
-    return root + "/gc/";
+    return root + ParsedCopies.GC;
   }
 
   public String keyspaceGcSafePointPrefix() {
@@ -148,7 +148,7 @@ public final class MetaPaths {
   }
 
   public String keyspaceBarrierPrefix() {
-    return root + "/keyspaces/service_safe_point/";
+    return root + ParsedCopies.KEYSPACE_BARRIERS;
   }
 
   /** Prefixes that a formatted id follows. */

@@ -93,7 +93,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
   @Override
   public void get(GetRequest request, StreamObserver<GetResponse> out) {
     try {
-      MetaKv.await(gate.leader().meta().store().readBarrier());
+      MetaKv.awaitBarrier(gate.leader().meta().store());
     } catch (RuntimeException e) {
       out.onError(Gate.status(e));
       return;
