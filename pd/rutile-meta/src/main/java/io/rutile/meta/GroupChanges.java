@@ -35,7 +35,7 @@ final class GroupChanges {
 
   private static final int MEMBERS_MAX = 64;
 
-private final long selfId;
+  private final long selfId;
   private final RaftNode node;
   private final MetaMachine machine;
   private final PendingWrites pending;
@@ -90,7 +90,10 @@ private final long selfId;
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, text);
   }
 
-  private @Nullable MetaStoreException addition(MemberRecord record) { if (machine.members().size() >= MEMBERS_MAX) { return refused("etcdserver: too many members; remove those that never started"); }
+  private @Nullable MetaStoreException addition(MemberRecord record) {
+    if (machine.members().size() >= MEMBERS_MAX) {
+      return refused("etcdserver: too many members; remove those that never started");
+    }
     for (MemberRecord member : machine.members()) {
       if (member.getId() == record.getId()) {
         return refused("etcdserver: member ID already exist");

@@ -1,6 +1,5 @@
 package io.rutile.meta;
 
-import java.util.concurrent.CompletableFuture;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.proto.etcdserverpb.Compare;
@@ -14,6 +13,7 @@ import io.rutile.proto.mvccpb.KeyValue;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -218,12 +218,16 @@ public final class MetaKv {
   }
 
   /** Waits for a {@linkplain MetaStore#readBarrier read barrier}, and withdraws it on a timeout. */
-public static void awaitBarrier(MetaStore store) {
-CompletableFuture<Void> barrier = store.readBarrier().toCompletableFuture();
-try { await(barrier); } finally { barrier.cancel(false); }
-}
+  public static void awaitBarrier(MetaStore store) {
+    CompletableFuture<Void> barrier = store.readBarrier().toCompletableFuture();
+    try {
+      await(barrier);
+    } finally {
+      barrier.cancel(false);
+    }
+  }
 
-/** Waits for a stage of the store. Failures come out as {@link MetaStoreException}. */
+  /** Waits for a stage of the store. Failures come out as {@link MetaStoreException}. */
   public static <T> T await(CompletionStage<T> stage) {
     try {
       return stage.toCompletableFuture().get(COMMIT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);

@@ -207,12 +207,14 @@ final class MvccState {
   }
 
   /** All versions share the map's copy of their key, which outlives the first of them. */
-KeyValue withStoredKey(KeyValue version) {
-ByteString stored = histories.ceilingKey(version.getKey());
-return stored != null && stored.equals(version.getKey()) ? version.toBuilder().setKey(stored).build() : version;
-}
+  KeyValue withStoredKey(KeyValue version) {
+    ByteString stored = histories.ceilingKey(version.getKey());
+    return stored != null && stored.equals(version.getKey())
+        ? version.toBuilder().setKey(stored).build()
+        : version;
+  }
 
-/** Records a version made by the running command; not visible before its revision is. */
+  /** Records a version made by the running command; not visible before its revision is. */
   void append(KeyValue version) {
     KeyHistory before = histories.get(version.getKey());
     KeyHistory after = before == null ? KeyHistory.of(version) : before.append(version);

@@ -18,10 +18,10 @@ public final class ParsedCopies {
   public static final String SCHEDULERS = "/scheduler_config/";
 
   // GC barriers are parsed all at once for each use.
-public static final String GC = "/gc/";
-public static final String KEYSPACE_BARRIERS = "/keyspaces/service_safe_point/";
+  public static final String GC = "/gc/";
+  public static final String KEYSPACE_BARRIERS = "/keyspaces/service_safe_point/";
 
-/** A list of short labels takes about six times its JSON; long strings take much less. */
+  /** A list of short labels takes about six times its JSON; long strings take much less. */
   private static final int BYTES_PER_STORED_BYTE = 7;
 
   private static final ByteString PD = ByteString.copyFromUtf8("/pd/");
@@ -30,14 +30,31 @@ public static final String KEYSPACE_BARRIERS = "/keyspaces/service_safe_point/";
   private static final Pattern PARSED =
       Pattern.compile(
           "/pd/\\d+("
-              + String.join("|", CONFIG, STORES, REGION_LABELS, RULE_GROUPS, RULES, SCHEDULERS, GC, KEYSPACE_BARRIERS)
+              + String.join(
+                  "|",
+                  CONFIG,
+                  STORES,
+                  REGION_LABELS,
+                  RULE_GROUPS,
+                  RULES,
+                  SCHEDULERS,
+                  GC,
+                  KEYSPACE_BARRIERS)
               + ")");
 
   private static final int PREFIX_BYTES_MAX = 64;
 
+  private static final ByteString RESOURCE_GROUPS = ByteString.copyFromUtf8("resource_group/");
+
+  /** The token bucket and statistics of a resource group. */
+  private static final int ACCOUNT_BYTES = 512;
+
   private ParsedCopies() {}
 
   static long bytes(KeyValue pair) {
+    if (pair.getKey().startsWith(RESOURCE_GROUPS)) {
+      return ACCOUNT_BYTES;
+    }
     return isParsed(pair.getKey()) ? (long) BYTES_PER_STORED_BYTE * pair.getValue().size() : 0;
   }
 

@@ -21,9 +21,7 @@ final class ReadBarriers {
   /** Ticks after which an unanswered question is asked again. */
   private static final int RETRY_TICKS = 5;
 
-  
-
-private static final class Question {
+  private static final class Question {
     private final List<CompletableFuture<Void>> waiting;
     private int ageTicks;
     private long index = -1;
@@ -66,9 +64,9 @@ private static final class Question {
   }
 
   /** Also drops the reads that have timed out, which would pile up while there is no leader. */
-void tick() {
-questions.values().forEach(question -> question.waiting.removeIf(CompletableFuture::isDone));
-questions.values().removeIf(question -> question.waiting.isEmpty());
+  void tick() {
+    questions.values().forEach(question -> question.waiting.removeIf(CompletableFuture::isDone));
+    questions.values().removeIf(question -> question.waiting.isEmpty());
     for (Map.Entry<Long, Question> entry : questions.entrySet()) {
       Question question = entry.getValue();
       question.ageTicks++;

@@ -41,11 +41,15 @@ final class SnapshotParser extends AbstractParser<MetaSnapshot> {
             () -> history.addVersions(KeyHistory.packed(KeyValue.parseFrom(in))));
     history.mergeFrom(rest);
     for (int i = 0; i < history.getVersionsCount(); i++) { // keep one copy of the key
-KeyValue version = history.getVersions(i);
-if (version.getKey().equals(history.getKey())) {
-if (i == 0) { history.setKey(version.getKey()); } else { history.setVersions(i, version.toBuilder().setKey(history.getKey())); }
-}
-}
+      KeyValue version = history.getVersions(i);
+      if (version.getKey().equals(history.getKey())) {
+        if (i == 0) {
+          history.setKey(version.getKey());
+        } else {
+          history.setVersions(i, version.toBuilder().setKey(history.getKey()));
+        }
+      }
+    }
     return history.build();
   }
 

@@ -1,6 +1,5 @@
 package io.rutile.meta;
 
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +12,7 @@ import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
 import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -163,18 +163,20 @@ class MvccStateTest {
     assertThat(state.footprint().totalBytes()).isEqualTo(both);
   }
 
-  @Test void versionsShareTheirKey() throws IOException {
-put("a", "1");
-put("a", "2");
-MetaSnapshot.Builder saved = MetaSnapshot.newBuilder();
-state.save(saved);
-for (MetaSnapshot snapshot : List.of(saved.build(), new SnapshotParser().parseFrom(saved.build().toByteString()))) {
-var history = snapshot.getHistories(0);
-assertThat(history.getVersions(1).getKey()).isSameAs(history.getKey());
-}
-}
+  @Test
+  void versionsShareTheirKey() throws IOException {
+    put("a", "1");
+    put("a", "2");
+    MetaSnapshot.Builder saved = MetaSnapshot.newBuilder();
+    state.save(saved);
+    for (MetaSnapshot snapshot :
+        List.of(saved.build(), new SnapshotParser().parseFrom(saved.build().toByteString()))) {
+      var history = snapshot.getHistories(0);
+      assertThat(history.getVersions(1).getKey()).isSameAs(history.getKey());
+    }
+  }
 
-@Test
+  @Test
   void aSnapshotIsTheWholeState() {
     state.grant(LeaseGrantRequest.newBuilder().setID(7).setTTL(10).build());
     put("a", "1");

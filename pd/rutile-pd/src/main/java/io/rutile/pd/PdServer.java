@@ -1,6 +1,5 @@
 package io.rutile.pd;
 
-import io.rutile.pd.service.CallQuota;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.ThreadTimers;
@@ -73,6 +72,7 @@ import io.rutile.pd.restore.StoreCopies;
 import io.rutile.pd.retention.RetentionWorker;
 import io.rutile.pd.schedule.hot.HotHistory;
 import io.rutile.pd.schedule.operator.OperatorJournal;
+import io.rutile.pd.service.CallQuota;
 import io.rutile.pd.service.Gate;
 import io.rutile.pd.service.KeyspaceService;
 import io.rutile.pd.service.MemberForwarding;
@@ -129,7 +129,7 @@ public final class PdServer implements AutoCloseable {
   private static final long START_MILLIS = 30_000;
   private static final long LINGER_MILLIS = 5_000;
   private static final int FORWARDING_WINDOW_BYTES = 64 << 10;
-private static final long RESIGN_MILLIS = 1_000;
+  private static final long RESIGN_MILLIS = 1_000;
   private static final long SHUTDOWN_GRACE_MILLIS = 500;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
@@ -325,17 +325,24 @@ private static final long RESIGN_MILLIS = 1_000;
   }
 
   /** A forwarded stream whose client stops reading buffers a whole window, so that is small. */
-private MemberChannels forwarding(MemberStore member) {
-ChannelOptions options = new ChannelOptions(channelOptions.keepAliveMillis(), channelOptions.keepAliveTimeoutMillis(), FORWARDING_WINDOW_BYTES, channelOptions.maxMessageBytes(), channelOptions.ssl(), channelOptions.gzip());
-return new MemberChannels(opened(new ChannelPool(options)), member.identity());
-}
+  private MemberChannels forwarding(MemberStore member) {
+    ChannelOptions options =
+        new ChannelOptions(
+            channelOptions.keepAliveMillis(),
+            channelOptions.keepAliveTimeoutMillis(),
+            FORWARDING_WINDOW_BYTES,
+            channelOptions.maxMessageBytes(),
+            channelOptions.ssl(),
+            channelOptions.gzip());
+    return new MemberChannels(opened(new ChannelPool(options)), member.identity());
+  }
 
-private OnePortServer listen(
+  private OnePortServer listen(
       HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
     Gate gate = new Gate(cycle);
     MemoryQuota inFlight = new MemoryQuota(Share.REQUESTS.bytes());
     CallQuota calls = new CallQuota(inFlight);
-WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
+    WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
     return OnePortServer.builder()
         .address(address.host(), Math.max(0, address.port()))
         .tls(tls)
@@ -344,7 +351,8 @@ WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))
-        .interceptor(check).interceptor(calls)
+        .interceptor(check)
+        .interceptor(calls)
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(watches)
         .interceptor(new MemberForwarding(store, memberId, channels))
@@ -356,8 +364,11 @@ WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
         .service(calls.bind(new ResourceManagerService(gate)))
         .service(new EtcdClusterService(etcd, clock))
         .service(new EtcdKvService(etcd))
-        .service(calls.bind(new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong())))
-        .service(calls.bind(new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches)))
+        .service(
+            calls.bind(new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong())))
+        .service(
+            calls.bind(
+                new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches)))
         .service(new EtcdMaintenanceService(etcd, clock))
         .service(new EtcdAuthService(etcd))
         .service(new DiagnosticsService(() -> Logging.file(), config.dataDir(), Runnable::run))

@@ -11,11 +11,11 @@ public final class BodyQuota implements Router.Around {
   private static final int PARSED_SIZE_FACTOR = 16;
 
   /** A map with its table, and the copy that a handler makes of it. */
-private static final int OBJECT_BYTES = 256;
+  private static final int OBJECT_BYTES = 256;
 
-private static final int ELEMENT_BYTES = 64;
+  private static final int ELEMENT_BYTES = 64;
 
-private final MemoryQuota quota;
+  private final MemoryQuota quota;
 
   /**
    * @param limitBytes for the parsed bodies of all requests in flight
@@ -52,12 +52,17 @@ private final MemoryQuota quota;
     };
   }
 
-/** Tiny objects and elements take far more than their text suggests. */
-private static long parsedBytes(byte[] json) {
-long structure = 0;
-for (byte b : json) {
-structure += switch (b) { case '{' -> OBJECT_BYTES; case '[', ',', ':' -> ELEMENT_BYTES; default -> 0; };
-}
-return Math.max(structure, (long) json.length * PARSED_SIZE_FACTOR);
-}
+  /** Tiny objects and elements take far more than their text suggests. */
+  private static long parsedBytes(byte[] json) {
+    long structure = 0;
+    for (byte b : json) {
+      structure +=
+          switch (b) {
+            case '{' -> OBJECT_BYTES;
+            case '[', ',', ':' -> ELEMENT_BYTES;
+            default -> 0;
+          };
+    }
+    return Math.max(structure, (long) json.length * PARSED_SIZE_FACTOR);
+  }
 }

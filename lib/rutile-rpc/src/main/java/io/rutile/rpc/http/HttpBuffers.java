@@ -2,25 +2,30 @@ package io.rutile.rpc.http;
 
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.memory.MemoryQuota;
+
 /**
- * The memory that a server's HTTP connections hold while they wait for their clients. Small requests and responses do not count, so probes and ordinary commands work under any load. Thread-safe.
+ * The memory that a server's HTTP connections hold while they wait for their clients. Small
+ * requests and responses do not count, so probes and ordinary commands work under any load.
+ * Thread-safe.
  *
  * @param requests from their first byte until they are answered
  * @param responses until the socket has taken them
  */
 record HttpBuffers(MemoryQuota requests, MemoryQuota responses) {
-private static final int FREE_RESPONSE_BYTES = 16 << 10;
+  private static final int FREE_RESPONSE_BYTES = 16 << 10;
 
-static final HttpResponse RESPONSE_REFUSED = HttpResponse.text(503, "the request was executed, but too many large responses are in flight; retry later");
+  static final HttpResponse RESPONSE_REFUSED =
+      HttpResponse.text(
+          503, "the request was executed, but too many large responses are in flight; retry later");
 
-static HttpBuffers forHeap() {
-long bytes = Math.max(Share.REQUESTS.bytes() / 4, 2L * HttpServer.MAX_BODY_BYTES);
-return new HttpBuffers(new MemoryQuota(bytes), new MemoryQuota(bytes));
-}
+  static HttpBuffers forHeap() {
+    long bytes = Math.max(Share.REQUESTS.bytes() / 4, 2L * HttpServer.MAX_BODY_BYTES);
+    return new HttpBuffers(new MemoryQuota(bytes), new MemoryQuota(bytes));
+  }
 
-/** A response counts as half of the quota at most, so that one of any size can be sent. */
-long chargeFor(HttpResponse response) {
-int length = response.body().length;
-return length <= FREE_RESPONSE_BYTES ? 0 : Math.min(length, responses.limitBytes() / 2);
-}
+  /** A response counts as half of the quota at most, so that one of any size can be sent. */
+  long chargeFor(HttpResponse response) {
+    int length = response.body().length;
+    return length <= FREE_RESPONSE_BYTES ? 0 : Math.min(length, responses.limitBytes() / 2);
+  }
 }

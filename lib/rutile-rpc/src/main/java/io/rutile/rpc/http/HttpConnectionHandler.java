@@ -1,25 +1,19 @@
 package io.rutile.rpc.http;
 
-import java.util.function.Supplier;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.Future;
-import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.handler.codec.http.HttpContent;
-import io.netty.handler.codec.http.HttpObject;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
-import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.timeout.IdleStateEvent;
 import java.util.ArrayDeque;
@@ -27,6 +21,8 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,16 +31,16 @@ import org.jspecify.annotations.Nullable;
  * and compression run elsewhere.
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject> {
-/** For a request to arrive, and for each megabyte of a response to be read. */
-private static final long TRANSFER_SECONDS = 60;
+  /** For a request to arrive, and for each megabyte of a response to be read. */
+  private static final long TRANSFER_SECONDS = 60;
 
-private static final int PIPELINED_MAX = 128;
+  private static final int PIPELINED_MAX = 128;
 
-/** The parsed head of a request that waits behind another. */
-private static final long PIPELINED_BYTES = 32 << 10;
+  /** The parsed head of a request that waits behind another. */
+  private static final long PIPELINED_BYTES = 32 << 10;
 
-private final HttpBuffers buffers;
-private final int maxBodyBytes;
+  private final HttpBuffers buffers;
+  private final int maxBodyBytes;
 
   private final Router router;
   private final HttpGuard guard;
@@ -52,10 +48,13 @@ private final int maxBodyBytes;
   private final ArrayDeque<Exchange> waiting = new ArrayDeque<>();
   private boolean busy;
 
-/** Null between requests, and while the body of a refused one is discarded. */
-private @Nullable Exchange arriving;
+  /** Null between requests, and while the body of a refused one is discarded. */
+  private @Nullable Exchange arriving;
 
-  HttpConnectionHandler(Router router, HttpGuard guard, Executor executor, HttpBuffers buffers, int maxBodyBytes) { this.buffers = buffers; this.maxBodyBytes = maxBodyBytes;
+  HttpConnectionHandler(
+      Router router, HttpGuard guard, Executor executor, HttpBuffers buffers, int maxBodyBytes) {
+    this.buffers = buffers;
+    this.maxBodyBytes = maxBodyBytes;
     this.router = router;
     this.guard = guard;
     this.executor = executor;
@@ -63,75 +62,82 @@ private @Nullable Exchange arriving;
 
   @Override
   protected void channelRead0(ChannelHandlerContext ctx, HttpObject message) {
-if (!ctx.channel().isActive()) { return; }
-if (message instanceof io.netty.handler.codec.http.HttpRequest head) { begin(ctx, head); }
-Exchange exchange = arriving;
-if (exchange == null) { return; }
-if (!message.decoderResult().isSuccess()) {
-exchange.keepAlive = false;
-refuse(ctx, exchange, 400, "not a valid HTTP request");
-} else if (message instanceof HttpContent content) {
-append(ctx, exchange, content);
-} else if (HttpUtil.getContentLength(exchange.head, 0L) > maxBodyBytes) {
-exchange.keepAlive &= !HttpUtil.is100ContinueExpected(exchange.head);
-refuseOversized(ctx, exchange);
-} else if (HttpUtil.is100ContinueExpected(exchange.head)) {
-ctx.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
-}
-}
+    if (!ctx.channel().isActive()) {
+      return;
+    }
+    if (message instanceof io.netty.handler.codec.http.HttpRequest head) {
+      begin(ctx, head);
+    }
+    Exchange exchange = arriving;
+    if (exchange == null) {
+      return;
+    }
+    if (!message.decoderResult().isSuccess()) {
+      exchange.keepAlive = false;
+      refuse(ctx, exchange, 400, "not a valid HTTP request");
+    } else if (message instanceof HttpContent content) {
+      append(ctx, exchange, content);
+    } else if (HttpUtil.getContentLength(exchange.head, 0L) > maxBodyBytes) {
+      exchange.keepAlive &= !HttpUtil.is100ContinueExpected(exchange.head);
+      refuseOversized(ctx, exchange);
+    } else if (HttpUtil.is100ContinueExpected(exchange.head)) {
+      ctx.writeAndFlush(
+          new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+    }
+  }
 
-private void begin(ChannelHandlerContext ctx, io.netty.handler.codec.http.HttpRequest head) {
-RequestBody body = new RequestBody(buffers.requests());
-if (busy && (waiting.size() >= PIPELINED_MAX || !body.tryCharge(PIPELINED_BYTES))) {
-ctx.close();
-} else {
-arriving = new Exchange(head, body, closeAfter(ctx, TRANSFER_SECONDS));
-}
-}
+  private void begin(ChannelHandlerContext ctx, io.netty.handler.codec.http.HttpRequest head) {
+    RequestBody body = new RequestBody(buffers.requests());
+    if (busy && (waiting.size() >= PIPELINED_MAX || !body.tryCharge(PIPELINED_BYTES))) {
+      ctx.close();
+    } else {
+      arriving = new Exchange(head, body, closeAfter(ctx, TRANSFER_SECONDS));
+    }
+  }
 
-private void append(ChannelHandlerContext ctx, Exchange exchange, HttpContent chunk) {
-if (exchange.body.size() + chunk.content().readableBytes() > maxBodyBytes) {
-refuseOversized(ctx, exchange);
-} else if (!exchange.body.tryAppend(chunk.content())) {
-refuse(ctx, exchange, 503, "too many large requests in flight; retry later");
-} else if (chunk instanceof LastHttpContent) {
-enqueue(ctx, exchange);
-}
-}
+  private void append(ChannelHandlerContext ctx, Exchange exchange, HttpContent chunk) {
+    if (exchange.body.size() + chunk.content().readableBytes() > maxBodyBytes) {
+      refuseOversized(ctx, exchange);
+    } else if (!exchange.body.tryAppend(chunk.content())) {
+      refuse(ctx, exchange, 503, "too many large requests in flight; retry later");
+    } else if (chunk instanceof LastHttpContent) {
+      enqueue(ctx, exchange);
+    }
+  }
 
-private void refuseOversized(ChannelHandlerContext ctx, Exchange exchange) {
-refuse(ctx, exchange, 413, "request body exceeds the limit of " + maxBodyBytes + " bytes");
-}
+  private void refuseOversized(ChannelHandlerContext ctx, Exchange exchange) {
+    refuse(ctx, exchange, 413, "request body exceeds the limit of " + maxBodyBytes + " bytes");
+  }
 
-private void refuse(ChannelHandlerContext ctx, Exchange exchange, int status, String reason) {
-exchange.refusal = HttpResponse.text(status, reason);
-enqueue(ctx, exchange);
-}
+  private void refuse(ChannelHandlerContext ctx, Exchange exchange, int status, String reason) {
+    exchange.refusal = HttpResponse.text(status, reason);
+    enqueue(ctx, exchange);
+  }
 
-private void enqueue(ChannelHandlerContext ctx, Exchange exchange) {
-arriving = null;
-exchange.deadline.cancel(false);
-waiting.add(exchange);
-ctx.channel().config().setAutoRead(false);
-next(ctx);
-}
+  private void enqueue(ChannelHandlerContext ctx, Exchange exchange) {
+    arriving = null;
+    exchange.deadline.cancel(false);
+    waiting.add(exchange);
+    ctx.channel().config().setAutoRead(false);
+    next(ctx);
+  }
 
-private static Future<?> closeAfter(ChannelHandlerContext ctx, long seconds) {
-Runnable close = ctx::close;
-return ctx.executor().schedule(close, seconds, TimeUnit.SECONDS);
-}
+  private static Future<?> closeAfter(ChannelHandlerContext ctx, long seconds) {
+    Runnable close = ctx::close;
+    return ctx.executor().schedule(close, seconds, TimeUnit.SECONDS);
+  }
 
-@Override
-public void channelInactive(ChannelHandlerContext ctx) {
-if (arriving != null) {
-arriving.deadline.cancel(false);
-arriving.body.release();
-arriving = null;
-}
-waiting.forEach(exchange -> exchange.body.release());
-waiting.clear();
-ctx.fireChannelInactive();
-}
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    if (arriving != null) {
+      arriving.deadline.cancel(false);
+      arriving.body.release();
+      arriving = null;
+    }
+    waiting.forEach(exchange -> exchange.body.release());
+    waiting.clear();
+    ctx.fireChannelInactive();
+  }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
@@ -158,48 +164,59 @@ ctx.fireChannelInactive();
     }
     busy = true;
     executor.execute(() -> {
-HttpResponse response = exchange.refusal == null ? answerOrStream(ctx, exchange) : exchange.refusal;
-long bytes = response == null ? 0 : buffers.chargeFor(response);
-if (bytes == 0 || buffers.responses().tryAcquire(bytes)) {
-ctx.executor().execute(() -> finish(ctx, exchange, response, bytes));
-} else {
-ctx.executor().execute(() -> finish(ctx, exchange, HttpBuffers.RESPONSE_REFUSED, 0));
-}
-});
-}
+      HttpResponse response =
+          exchange.refusal == null ? answerOrStream(ctx, exchange) : exchange.refusal;
+      long bytes = response == null ? 0 : buffers.chargeFor(response);
+      if (bytes == 0 || buffers.responses().tryAcquire(bytes)) {
+        ctx.executor().execute(() -> finish(ctx, exchange, response, bytes));
+      } else {
+        ctx.executor().execute(() -> finish(ctx, exchange, HttpBuffers.RESPONSE_REFUSED, 0));
+      }
+    });
+  }
 
-/** The next request waits until the socket has taken this response. */
-private void finish(ChannelHandlerContext ctx, Exchange exchange, @Nullable HttpResponse response, long chargedBytes) {
-exchange.body.release();
-boolean keepAlive = exchange.keepAlive;
-ChannelFuture written = response == null ? ctx.newSucceededFuture() : respond(ctx, response, keepAlive, exchange.head.method().equals(HttpMethod.HEAD));
-Future<?> deadline = closeAfter(ctx, TRANSFER_SECONDS * (1 + (chargedBytes >> 20)));
-written.addListener(_ -> {
-deadline.cancel(false);
-buffers.responses().release(chargedBytes);
-if (keepAlive && written.isSuccess()) {
-busy = false;
-next(ctx);
-} else {
-ctx.close();
-}
-});
-}
+  /** The next request waits until the socket has taken this response. */
+  private void finish(
+      ChannelHandlerContext ctx,
+      Exchange exchange,
+      @Nullable HttpResponse response,
+      long chargedBytes) {
+    exchange.body.release();
+    boolean keepAlive = exchange.keepAlive;
+    ChannelFuture written =
+        response == null
+            ? ctx.newSucceededFuture()
+            : respond(ctx, response, keepAlive, exchange.head.method().equals(HttpMethod.HEAD));
+    Future<?> deadline = closeAfter(ctx, TRANSFER_SECONDS * (1 + (chargedBytes >> 20)));
+    written.addListener(_ -> {
+      deadline.cancel(false);
+      buffers.responses().release(chargedBytes);
+      if (keepAlive && written.isSuccess()) {
+        busy = false;
+        next(ctx);
+      } else {
+        ctx.close();
+      }
+    });
+  }
 
-/** The response to send, or null if it has been streamed. */
-private @Nullable HttpResponse answerOrStream(ChannelHandlerContext ctx, Exchange exchange) {
-HttpRequest request;
-try {
-request = toRequest(exchange.head, exchange.body.take());
-} catch (IllegalArgumentException e) {
-exchange.keepAlive = false;
-return HttpResponse.text(400, "not a valid URL: " + exchange.head.uri());
-}
-HttpResponse response = answer(request);
-HttpResponse.BodyWriter writer = response.writer();
-boolean chunked = exchange.head.protocolVersion().equals(HttpVersion.HTTP_1_1);
-return writer == null ? response : new StreamedBody(ctx, response, chunked, buffers.responses()).send(writer, request.path());
-}
+  /** The response to send, or null if it has been streamed. */
+  private @Nullable HttpResponse answerOrStream(ChannelHandlerContext ctx, Exchange exchange) {
+    HttpRequest request;
+    try {
+      request = toRequest(exchange.head, exchange.body.take());
+    } catch (IllegalArgumentException e) {
+      exchange.keepAlive = false;
+      return HttpResponse.text(400, "not a valid URL: " + exchange.head.uri());
+    }
+    HttpResponse response = answer(request);
+    HttpResponse.BodyWriter writer = response.writer();
+    boolean chunked = exchange.head.protocolVersion().equals(HttpVersion.HTTP_1_1);
+    return writer == null
+        ? response
+        : new StreamedBody(ctx, response, chunked, buffers.responses())
+            .send(writer, request.path());
+  }
 
   private HttpResponse answer(HttpRequest request) {
     HttpResponse refusal = guard.refusal(router, request);
@@ -228,24 +245,22 @@ return writer == null ? response : new StreamedBody(ctx, response, chunked, buff
     headers.put(HttpRequest.TARGET, message.uri());
     guard.identify(headers);
     return new HttpRequest(
-        message.method().name(),
-        url.path(),
-        Map.of(),
-        url.parameters(),
-        headers,
-        body);
+        message.method().name(), url.path(), Map.of(), url.parameters(), headers, body);
   }
 
   /** One request. The handler's thread owns it while it runs. */
-private static final class Exchange {
-final io.netty.handler.codec.http.HttpRequest head;
-final RequestBody body;
-final Future<?> deadline;
-boolean keepAlive;
-@Nullable HttpResponse refusal;
+  private static final class Exchange {
+    final io.netty.handler.codec.http.HttpRequest head;
+    final RequestBody body;
+    final Future<?> deadline;
+    boolean keepAlive;
+    @Nullable HttpResponse refusal;
 
-Exchange(io.netty.handler.codec.http.HttpRequest head, RequestBody body, Future<?> deadline) {
-this.head = head; this.body = body; this.deadline = deadline; this.keepAlive = HttpUtil.isKeepAlive(head);
-}
-}
+    Exchange(io.netty.handler.codec.http.HttpRequest head, RequestBody body, Future<?> deadline) {
+      this.head = head;
+      this.body = body;
+      this.deadline = deadline;
+      this.keepAlive = HttpUtil.isKeepAlive(head);
+    }
+  }
 }

@@ -1,7 +1,6 @@
 package io.rutile.rpc.http;
 
 import io.netty.channel.ChannelHandler;
-import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.rutile.rpc.access.AccessControl;
@@ -17,7 +16,7 @@ public final class HttpPipeline {
   private static final int IDLE_SECONDS = 300;
 
   private final HttpBuffers buffers = HttpBuffers.forHeap();
-private final Router router;
+  private final Router router;
   private final Executor executor;
   private final int maxBodyBytes;
   private final @Nullable TlsIdentity tls;
@@ -51,7 +50,7 @@ private final Router router;
     return List.of(
         new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
         new HttpServerCodec(),
-        
-        new HttpConnectionHandler(router, HttpGuard.of(tls, session, access), executor, buffers, maxBodyBytes));
+        new HttpConnectionHandler(
+            router, HttpGuard.of(tls, session, access), executor, buffers, maxBodyBytes));
   }
 }

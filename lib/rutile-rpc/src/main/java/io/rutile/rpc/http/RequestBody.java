@@ -1,43 +1,50 @@
 package io.rutile.rpc.http;
 
-import io.netty.buffer.ByteBuf;
 import com.google.protobuf.ByteString;
+import io.netty.buffer.ByteBuf;
 import io.rutile.base.memory.MemoryQuota;
+
 /** Collects the body of one request against a quota. Used by one thread at a time. */
 final class RequestBody {
-private static final int FREE_BYTES = 4 << 10;
+  private static final int FREE_BYTES = 4 << 10;
 
-private final MemoryQuota quota;
-private ByteString content = ByteString.EMPTY;
-private long chargedBytes;
+  private final MemoryQuota quota;
+  private ByteString content = ByteString.EMPTY;
+  private long chargedBytes;
 
-RequestBody(MemoryQuota quota) { this.quota = quota; }
+  RequestBody(MemoryQuota quota) {
+    this.quota = quota;
+  }
 
-int size() { return content.size(); }
+  int size() {
+    return content.size();
+  }
 
-/** Copies the chunk, which would pin a whole network buffer. False if there is no room. */
-boolean tryAppend(ByteBuf chunk) {
-int length = chunk.readableBytes();
-if (size() + length > FREE_BYTES && !tryCharge(length)) { return false; }
-content = content.concat(ByteString.copyFrom(chunk.nioBuffer()));
-return true;
-}
+  /** Copies the chunk, which would pin a whole network buffer. False if there is no room. */
+  boolean tryAppend(ByteBuf chunk) {
+    int length = chunk.readableBytes();
+    if (size() + length > FREE_BYTES && !tryCharge(length)) {
+      return false;
+    }
+    content = content.concat(ByteString.copyFrom(chunk.nioBuffer()));
+    return true;
+  }
 
-boolean tryCharge(long bytes) {
-boolean fits = quota.tryAcquire(bytes);
-chargedBytes += fits ? bytes : 0;
-return fits;
-}
+  boolean tryCharge(long bytes) {
+    boolean fits = quota.tryAcquire(bytes);
+    chargedBytes += fits ? bytes : 0;
+    return fits;
+  }
 
-/** Hands over the content, which counts until {@link #release}. */
-byte[] take() {
-byte[] bytes = content.toByteArray();
-content = ByteString.EMPTY;
-return bytes;
-}
+  /** Hands over the content, which counts until {@link #release}. */
+  byte[] take() {
+    byte[] bytes = content.toByteArray();
+    content = ByteString.EMPTY;
+    return bytes;
+  }
 
-void release() {
-quota.release(chargedBytes);
-chargedBytes = 0;
-}
+  void release() {
+    quota.release(chargedBytes);
+    chargedBytes = 0;
+  }
 }

@@ -1,6 +1,5 @@
 package io.rutile.rpc.http;
 
-import io.rutile.base.memory.MemoryQuota;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -11,6 +10,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.rutile.base.memory.MemoryQuota;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -37,19 +37,22 @@ final class StreamedBody extends OutputStream {
   private static final long WRITE_TIMEOUT_SECONDS = 60;
 
   /** The chunk and the writer's buffers. A compressor takes as much again in native memory. */
-private static final long STREAM_BYTES = 256 << 10;
+  private static final long STREAM_BYTES = 256 << 10;
 
-private final MemoryQuota quota;
-private final ChannelHandlerContext ctx;
+  private final MemoryQuota quota;
+  private final ChannelHandlerContext ctx;
   private final HttpResponse response;
   private final boolean chunked;
   private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
-  private boolean started; private boolean refused;
+  private boolean started;
+  private boolean refused;
 
   /**
    * @param chunked false for an HTTP/1.0 client, for which closing the connection ends the body
    */
-  StreamedBody(ChannelHandlerContext ctx, HttpResponse response, boolean chunked, MemoryQuota quota) { this.quota = quota;
+  StreamedBody(
+      ChannelHandlerContext ctx, HttpResponse response, boolean chunked, MemoryQuota quota) {
+    this.quota = quota;
     this.ctx = ctx;
     this.response = response;
     this.chunked = chunked;
@@ -71,14 +74,18 @@ private final ChannelHandlerContext ctx;
       if (!ctx.channel().isActive()) {
         return null;
       }
-      if (refused) { return HttpBuffers.RESPONSE_REFUSED; }
-LOG.atWarn().addKeyValue("path", path).setCause(e).log("failed to send HTTP response");
+      if (refused) {
+        return HttpBuffers.RESPONSE_REFUSED;
+      }
+      LOG.atWarn().addKeyValue("path", path).setCause(e).log("failed to send HTTP response");
       if (!started) {
         return HttpResponse.text(500, "failed to write the response: " + e.getMessage());
       }
       ctx.channel().config().setOption(ChannelOption.SO_LINGER, 0);
       ctx.close();
-    } finally { quota.release(started ? STREAM_BYTES : 0); }
+    } finally {
+      quota.release(started ? STREAM_BYTES : 0);
+    }
     return null;
   }
 
@@ -98,8 +105,10 @@ LOG.atWarn().addKeyValue("path", path).setCause(e).log("failed to send HTTP resp
   private void sendChunk() throws IOException {
     if (!started) {
       refused = refused || !quota.tryAcquire(STREAM_BYTES);
-if (refused) { throw new IOException("too many large responses are in flight"); }
-started = true;
+      if (refused) {
+        throw new IOException("too many large responses are in flight");
+      }
+      started = true;
       DefaultHttpResponse head =
           new DefaultHttpResponse(
               HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(response.status()));

@@ -1,80 +1,100 @@
 package io.rutile.rpc.http;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpServerCodec;
-import java.nio.charset.StandardCharsets;
-import io.netty.buffer.Unpooled;
-import io.netty.buffer.ByteBuf;
-import java.util.concurrent.TimeUnit;
-import java.util.List;
-import org.junit.jupiter.api.Test;
 import io.rutile.base.memory.MemoryQuota;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
 class HttpBuffersTest {
-private static final String LARGE = "x".repeat(400_000);
-private static final String POST = "POST /small HTTP/1.1\r\nContent-Length: 400001\r\n\r\n" + LARGE;
+  private static final String LARGE = "x".repeat(400_000);
+  private static final String POST =
+      "POST /small HTTP/1.1\r\nContent-Length: 400001\r\n\r\n" + LARGE;
 
-private final HttpBuffers buffers = new HttpBuffers(new MemoryQuota(1_000_000), new MemoryQuota(1_000_000));
-private final Router router = new Router(new BodyQuota(8 << 20))
-.post("/small", _ -> HttpResponse.empty(200))
-.get("/large", _ -> HttpResponse.text(200, LARGE))
-.get("/stream", _ -> HttpResponse.streamedJson(json -> json.writeString(LARGE)));
+  private final HttpBuffers buffers =
+      new HttpBuffers(new MemoryQuota(1_000_000), new MemoryQuota(1_000_000));
+  private final Router router =
+      new Router(new BodyQuota(8 << 20))
+          .post("/small", _ -> HttpResponse.empty(200))
+          .get("/large", _ -> HttpResponse.text(200, LARGE))
+          .get("/stream", _ -> HttpResponse.streamedJson(json -> json.writeString(LARGE)));
 
-@Test void unfinishedBodiesHoldTheQuotaUntilTheirClientsLeave() {
-var stalled = List.of(send(POST, true), send(POST, true));
-assertThat(status(POST + "x")).isEqualTo(503);
-assertThat(status("POST /small HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}")).isEqualTo(200);
-stalled.forEach(HttpBuffersTest::timeOut);
-assertThat(status(POST + "x")).isEqualTo(200);
-assertThat(buffers.requests().usedBytes()).isZero();
-}
+  @Test
+  void unfinishedBodiesHoldTheQuotaUntilTheirClientsLeave() {
+    var stalled = List.of(send(POST, true), send(POST, true));
+    assertThat(status(POST + "x")).isEqualTo(503);
+    assertThat(status("POST /small HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}")).isEqualTo(200);
+    stalled.forEach(HttpBuffersTest::timeOut);
+    assertThat(status(POST + "x")).isEqualTo(200);
+    assertThat(buffers.requests().usedBytes()).isZero();
+  }
 
-@Test void aClientThatDoesNotReadHoldsOneResponse() {
-String get = "GET /large HTTP/1.1\r\n\r\n";
-EmbeddedChannel first = send(get.repeat(10), false);
-assertThat(buffers.responses().usedBytes()).isEqualTo(LARGE.length());
-EmbeddedChannel second = send(get, false);
-assertThat(status(get)).isEqualTo(503);
-assertThat(status("GET /stream HTTP/1.1\r\n\r\n")).isEqualTo(503);
-List.of(first, second).forEach(HttpBuffersTest::timeOut);
-assertThat(status("GET /stream HTTP/1.1\r\n\r\n")).isEqualTo(200);
-assertThat(buffers.responses().usedBytes()).isZero();
-assertThat(buffers.requests().usedBytes()).isZero();
-}
+  @Test
+  void aClientThatDoesNotReadHoldsOneResponse() {
+    String get = "GET /large HTTP/1.1\r\n\r\n";
+    EmbeddedChannel first = send(get.repeat(10), false);
+    assertThat(buffers.responses().usedBytes()).isEqualTo(LARGE.length());
+    EmbeddedChannel second = send(get, false);
+    assertThat(status(get)).isEqualTo(503);
+    assertThat(status("GET /stream HTTP/1.1\r\n\r\n")).isEqualTo(503);
+    List.of(first, second).forEach(HttpBuffersTest::timeOut);
+    assertThat(status("GET /stream HTTP/1.1\r\n\r\n")).isEqualTo(200);
+    assertThat(buffers.responses().usedBytes()).isZero();
+    assertThat(buffers.requests().usedBytes()).isZero();
+  }
 
-@Test void theDeclaredLengthDecidesWhetherAClientMayContinue() {
-String head = "POST /small HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: ";
-assertThat(status(head + "10\r\n\r\n")).isEqualTo(100);
-assertThat(status(head + "10000000\r\n\r\n")).isEqualTo(413);
-}
+  @Test
+  void theDeclaredLengthDecidesWhetherAClientMayContinue() {
+    String head = "POST /small HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: ";
+    assertThat(status(head + "10\r\n\r\n")).isEqualTo(100);
+    assertThat(status(head + "10000000\r\n\r\n")).isEqualTo(413);
+  }
 
-@Test void tinyObjectsCountWithTheirParsedSize() {
-assertThat(status(POST.replace("xxxx", "{}, ") + "x")).isEqualTo(413);
-}
+  @Test
+  void tinyObjectsCountWithTheirParsedSize() {
+    assertThat(status(POST.replace("xxxx", "{}, ") + "x")).isEqualTo(413);
+  }
 
-private static void timeOut(EmbeddedChannel channel) {
-channel.advanceTimeBy(61, TimeUnit.SECONDS);
-channel.runPendingTasks();
-channel.runPendingTasks();
-assertThat(channel.isActive()).isFalse();
-}
+  private static void timeOut(EmbeddedChannel channel) {
+    channel.advanceTimeBy(61, TimeUnit.SECONDS);
+    channel.runPendingTasks();
+    channel.runPendingTasks();
+    assertThat(channel.isActive()).isFalse();
+  }
 
-private int status(String request) {
-EmbeddedChannel channel = send(request, true);
-String code = channel.<ByteBuf>readOutbound().toString(9, 3, StandardCharsets.US_ASCII);
-channel.finishAndReleaseAll();
-return Integer.parseInt(code);
-}
+  private int status(String request) {
+    EmbeddedChannel channel = send(request, true);
+    String code = channel.<ByteBuf>readOutbound().toString(9, 3, StandardCharsets.US_ASCII);
+    channel.finishAndReleaseAll();
+    return Integer.parseInt(code);
+  }
 
-private EmbeddedChannel send(String request, boolean reads) {
-var socket = new ChannelOutboundHandlerAdapter() {
-@Override public void flush(ChannelHandlerContext ctx) { if (reads) { ctx.flush(); } }
-};
-var channel = new EmbeddedChannel(socket, new HttpServerCodec(), new HttpConnectionHandler(router, HttpGuard.of(null, null, null), Runnable::run, buffers, 1 << 20));
-channel.writeInbound(Unpooled.copiedBuffer(request, StandardCharsets.US_ASCII));
-channel.runPendingTasks();
-return channel;
-}
+  private EmbeddedChannel send(String request, boolean reads) {
+    var socket =
+        new ChannelOutboundHandlerAdapter() {
+          @Override
+          public void flush(ChannelHandlerContext ctx) {
+            if (reads) {
+              ctx.flush();
+            }
+          }
+        };
+    var channel =
+        new EmbeddedChannel(
+            socket,
+            new HttpServerCodec(),
+            new HttpConnectionHandler(
+                router, HttpGuard.of(null, null, null), Runnable::run, buffers, 1 << 20));
+    channel.writeInbound(Unpooled.copiedBuffer(request, StandardCharsets.US_ASCII));
+    channel.runPendingTasks();
+    return channel;
+  }
 }

@@ -1,11 +1,15 @@
 package io.rutile.meta.etcd;
 
-import io.grpc.ServerCall;
 import io.grpc.Grpc;
-import java.util.Objects;
+import io.grpc.ServerCall;
 import java.util.HashMap;
 import java.util.Map;
-/** Bytes that connections share. A connection may hold as much as it leaves free: one gets at most half of the quota, and each further one half of the rest. Thread-safe. */
+import java.util.Objects;
+
+/**
+ * Bytes that connections share. A connection may hold as much as it leaves free: one gets at most
+ * half of the quota, and each further one half of the rest. Thread-safe.
+ */
 public class ConnectionQuota {
   private final Map<Object, Long> heldByConnection = new HashMap<>();
   private long freeBytes;
@@ -33,5 +37,4 @@ public class ConnectionQuota {
   public static Object connectionOf(ServerCall<?, ?> call) {
     return Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
   }
-
 }

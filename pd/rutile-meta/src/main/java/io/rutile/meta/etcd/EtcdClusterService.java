@@ -28,9 +28,9 @@ import java.util.List;
  */
 public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
   /** Of all URLs of one member; member records are outside the space quota. */
-private static final int URL_CHARS_MAX = 4 << 10;
+  private static final int URL_CHARS_MAX = 4 << 10;
 
-private final EtcdNode node;
+  private final EtcdNode node;
   private final Clock clock;
 
   public EtcdClusterService(EtcdNode node, Clock clock) {
@@ -53,7 +53,9 @@ private final EtcdNode node;
   }
 
   private static void checkUrls(List<String> urls) {
-    if (urls.isEmpty() || urls.stream().mapToLong(String::length).sum() > URL_CHARS_MAX || !urls.stream().allMatch(EtcdClusterService::isUrl)) {
+    if (urls.isEmpty()
+        || urls.stream().mapToLong(String::length).sum() > URL_CHARS_MAX
+        || !urls.stream().allMatch(EtcdClusterService::isUrl)) {
       throw EtcdNode.invalid("given member URLs are invalid");
     }
   }

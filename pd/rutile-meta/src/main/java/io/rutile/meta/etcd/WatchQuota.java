@@ -2,16 +2,12 @@ package io.rutile.meta.etcd;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
 
 /**
  * The heap of all watches. Thread-safe.
@@ -27,7 +23,9 @@ public final class WatchQuota extends ConnectionQuota implements ServerIntercept
       Status.RESOURCE_EXHAUSTED.withDescription(
           "too many watches; cancel some, or increase PD's heap");
 
-  public WatchQuota(long limitBytes) { super(limitBytes); }
+  public WatchQuota(long limitBytes) {
+    super(limitBytes);
+  }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(

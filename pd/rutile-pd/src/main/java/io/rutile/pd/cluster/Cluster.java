@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -316,14 +317,14 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Two regions are about to come out of a split; they are not to be merged for a while. */
-  public void noteSplit(long oldRegion, long newRegion) {
+  /** Regions are about to come out of a split; they are not to be merged for a while. */
+  public void noteSplit(long oldRegion, LongStream newRegions) {
     loop.offer(
         new ClusterCommand.Call(
             () -> {
               long now = clock.monotonicNanos();
               scheduling.mergeChecker().noteSplit(oldRegion, now);
-              scheduling.mergeChecker().noteSplit(newRegion, now);
+              newRegions.forEach(id -> scheduling.mergeChecker().noteSplit(id, now));
             },
             () -> {}));
   }
@@ -418,7 +419,9 @@ public final class Cluster implements AutoCloseable {
   public StoreInfo heartbeat(StoreStats stats) {
     StoreInfo store = reportingStore(stats.getStoreId());
     usage.onHeartbeat(stats);
-    loop.report(new ClusterCommand.StoreReport(stats, clock.wallMillis() * 1_000_000L), stats.getSerializedSize());
+    loop.report(
+        new ClusterCommand.StoreReport(stats, clock.wallMillis() * 1_000_000L),
+        stats.getSerializedSize());
     if (clock.monotonicNanos() - store.persistedNanos() > PERSIST_NANOS) {
       stores.persistHeartbeat(store.id());
     }

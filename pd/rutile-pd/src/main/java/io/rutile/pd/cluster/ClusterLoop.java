@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * waits for a disk or another machine. A simulation of one thread calls {@link #turn} itself
  * instead of starting the loop's; then {@link #call} does its work at once.
  *
- * <p>The queue needs no bound of its own: heartbeats {@linkplain #report wait} while it is long, and every other command is one waiting request.
+ * <p>The queue needs no bound of its own: heartbeats {@linkplain #report wait} while it is long,
+ * and every other command is one waiting request.
  */
 public final class ClusterLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLoop.class);
@@ -40,7 +41,7 @@ public final class ClusterLoop implements AutoCloseable {
   private static final int BATCH = 1024;
 
   private static final int LARGE_REPORT_BYTES = 4 << 10;
-private static final long TICK_NANOS = 10_000_000L;
+  private static final long TICK_NANOS = 10_000_000L;
   private static final long KEEP_ALIVE_NANOS = 60_000_000_000L;
 
   private final Clock clock;
@@ -113,12 +114,14 @@ private static final long TICK_NANOS = 10_000_000L;
   }
 
   /** Hands over a heartbeat, and waits for it if it is large or many are queued. */
-public void report(ClusterCommand heartbeat, int serializedBytes) {
-queue.add(heartbeat);
-if (serializedBytes >= LARGE_REPORT_BYTES || queue.size() > 2 * BATCH) { call(() -> true).join(); }
-}
+  public void report(ClusterCommand heartbeat, int serializedBytes) {
+    queue.add(heartbeat);
+    if (serializedBytes >= LARGE_REPORT_BYTES || queue.size() > 2 * BATCH) {
+      call(() -> true).join();
+    }
+  }
 
-/** Runs {@code work} on the loop's thread. The stage fails when the loop ends before. */
+  /** Runs {@code work} on the loop's thread. The stage fails when the loop ends before. */
   public <T> CompletableFuture<T> call(Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     ClusterCommand.Call call =

@@ -43,8 +43,11 @@ final class RegionReports {
             seconds,
             report.getQueryStats(),
             known == null ? null : bucketsAfter(known, report.getRegion()));
+    // The region file holds the known metadata, so an equal copy would double it.
     return new RegionInfo(
-        report.getRegion(),
+        known != null && known.meta().equals(report.getRegion())
+            ? known.meta()
+            : report.getRegion(),
         report.getLeader().getId() == 0 ? null : report.getLeader(),
         report.getTerm(),
         report.getDownPeersList(),

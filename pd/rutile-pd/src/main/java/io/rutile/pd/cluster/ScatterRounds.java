@@ -1,5 +1,8 @@
 package io.rutile.pd.cluster;
 
+import io.rutile.base.memory.MemoryBudget.Share;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.pd.core.ClusterException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -12,6 +15,11 @@ import java.util.Set;
  * caller waits meanwhile; it is a virtual thread.
  */
 public final class ScatterRounds {
+  /** A region's ID and the reason for its failure, which retries hold for minutes. */
+  private static final long REGION_BYTES = 192;
+
+  private static final MemoryQuota IN_FLIGHT = new MemoryQuota(Share.REQUESTS.bytes() / 4);
+
   private final Cluster cluster;
 
   ScatterRounds(Cluster cluster) {
@@ -41,6 +49,19 @@ public final class ScatterRounds {
    * @param skipStoreLimit whether stores may gain peers beyond their limit
    */
   public Outcome scatter(
+      Collection<Long> regionIds, String group, long retries, boolean skipStoreLimit) {
+    long bytes = Math.min(REGION_BYTES * regionIds.size(), IN_FLIGHT.limitBytes() / 2);
+    if (!IN_FLIGHT.tryAcquire(bytes)) {
+      throw ClusterException.unknown("too many regions are being scattered; retry later");
+    }
+    try {
+      return run(regionIds, group, retries, skipStoreLimit);
+    } finally {
+      IN_FLIGHT.release(bytes);
+    }
+  }
+
+  private Outcome run(
       Collection<Long> regionIds, String group, long retries, boolean skipStoreLimit) {
     Set<Long> open = new LinkedHashSet<>(regionIds);
     int wanted = open.size();

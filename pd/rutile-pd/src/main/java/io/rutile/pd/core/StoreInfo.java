@@ -1,5 +1,6 @@
 package io.rutile.pd.core;
 
+import com.google.protobuf.UnknownFieldSet;
 import io.rutile.proto.metapb.NodeState;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreLabel;
@@ -34,6 +35,7 @@ public record StoreInfo(
   /** Score from which a store counts as slow. */
   public static final long SLOW_SCORE = 80;
 
+  private static final int STATS_BYTES_MAX = 16 << 10;
   private static final int FEW_REGIONS = 100;
   private static final long ROOM_TO_BEGIN = 8L << 30;
 
@@ -148,12 +150,30 @@ public record StoreInfo(
   public StoreInfo withHeartbeat(StoreStats reported, long wallNanos, long nowNanos) {
     return new StoreInfo(
         meta.toBuilder().setLastHeartbeat(wallNanos).build(),
-        reported.toBuilder().clearPeerStats().build(),
+        retained(reported),
         Set.copyOf(reported.getDamagedRegionsIdList()),
         freeSpace.with(reported.getAvailable()),
         nowNanos,
         persistedNanos,
         settings);
+  }
+
+  /**
+   * PD only passes on the per-thread and per-operation statistics, so it can drop oversized ones.
+   */
+  private static StoreStats retained(StoreStats reported) {
+    StoreStats stats = reported.toBuilder().clearPeerStats().build();
+    if (stats.getSerializedSize() <= STATS_BYTES_MAX) {
+      return stats;
+    }
+    return stats.toBuilder()
+        .clearCpuUsages()
+        .clearReadIoRates()
+        .clearWriteIoRates()
+        .clearOpLatencies()
+        .clearSnapshotStats()
+        .setUnknownFields(UnknownFieldSet.getDefaultInstance())
+        .build();
   }
 
   public StoreInfo withPersisted(long nanos) {

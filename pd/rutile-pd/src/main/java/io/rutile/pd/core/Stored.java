@@ -1,12 +1,18 @@
 package io.rutile.pd.core;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import com.google.protobuf.UnknownFieldSet;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.mvccpb.KeyValue;
+import java.util.List;
 
 /** Reading messages back from the store. */
 public final class Stored {
+  /** For a record that every request about it parses. */
+  public static final int RECORD_BYTES_MAX = 1 << 20;
+
   private Stored() {}
 
   /**
@@ -19,5 +25,14 @@ public final class Stored {
       throw new CorruptionException(
           "PD:proto:ErrProtoUnmarshal", "value of " + pair.getKey().toStringUtf8(), e);
     }
+  }
+
+  /**
+   * A repeated field of stored messages. It encodes like the parsed ones, but shares their bytes.
+   */
+  public static UnknownFieldSet repeated(int fieldNumber, List<ByteString> messages) {
+    UnknownFieldSet.Field.Builder field = UnknownFieldSet.Field.newBuilder();
+    messages.forEach(field::addLengthDelimited);
+    return UnknownFieldSet.newBuilder().addField(fieldNumber, field.build()).build();
   }
 }

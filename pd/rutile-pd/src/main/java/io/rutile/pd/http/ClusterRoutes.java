@@ -1,5 +1,6 @@
 package io.rutile.pd.http;
 
+import com.google.common.collect.Lists;
 import io.rutile.base.config.ReadableDuration;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.pd.cluster.Cluster;
@@ -7,7 +8,6 @@ import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.MinResolvedTs;
 import io.rutile.pd.config.GoDuration;
 import io.rutile.pd.core.ClusterImage;
-import com.google.common.collect.Lists;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.gc.GcBarrier;
 import io.rutile.pd.gc.GcScope;
@@ -169,7 +169,7 @@ public final class ClusterRoutes {
     json.put("service_gc_safe_points", services);
     json.put("min_service_gc_safe_point", lowest);
     json.put("gc_safe_point", session.gc().gcSafePoint(unified));
-    return HttpResponse.json(json);
+    return Json.streamed(json);
   }
 
   private static HttpResponse releaseSafePoint(LeaderSession session, HttpRequest request) {
@@ -216,7 +216,8 @@ public final class ClusterRoutes {
     List<KeyspaceMeta> page = session.keyspaces().list(start, limit + 1);
     Map<String, Object> json = new LinkedHashMap<>();
     json.put(
-        "keyspaces", Lists.transform(page.subList(0, Math.min(limit, page.size())), Json::keyspace));
+        "keyspaces",
+        Lists.transform(page.subList(0, Math.min(limit, page.size())), Json::keyspace));
     json.put("next_page_token", page.size() > limit ? String.valueOf(page.getLast().getId()) : "");
     return Json.streamed(json);
   }

@@ -64,7 +64,7 @@ public final class DashboardRoutes {
     router
         .get(API + "/about", this::about)
         .get(API + "/health", leading.handler(DashboardRoutes::health))
-        .get(API + "/heat", leading.handler(this::heat))
+        .get(API + "/heat", leading.scan(this::heat))
         .get(API + "/settings", leading.handler(DashboardRoutes::settings))
         // Not a method reference, which would load Logback in programs that bring another one.
         .get(API + "/logs", new LogPage(() -> Logging.file()))

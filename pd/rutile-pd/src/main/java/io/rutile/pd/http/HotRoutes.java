@@ -1,8 +1,8 @@
 package io.rutile.pd.http;
 
+import com.google.common.collect.Lists;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.pd.cluster.LeaderSession;
-import com.google.common.collect.Lists;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.hot.Dimension;
 import io.rutile.pd.schedule.hot.HotBucket;
@@ -13,7 +13,6 @@ import io.rutile.pd.schedule.hot.Load;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,19 +58,15 @@ public final class HotRoutes {
           both.put("as_leader", asLeader);
           return both;
         });
-    return HttpResponse.json(json);
+    return Json.streamed(json);
   }
 
   private static Map<String, Object> ofStore(
       HotPeers hot, HotKind kind, long storeId, boolean leadersOnly) {
     Load store = hot.reported(kind, storeId);
     Load total = hot.carried(kind, storeId, leadersOnly);
-    List<Object> peers = new ArrayList<>();
-    for (HotPeer peer : hot.onStore(kind, storeId)) {
-      if (!leadersOnly || peer.leader()) {
-        peers.add(peer(peer));
-      }
-    }
+    List<HotPeer> peers =
+        hot.onStore(kind, storeId).stream().filter(peer -> !leadersOnly || peer.leader()).toList();
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("store_bytes", Json.number(store.bytes()));
     json.put("store_keys", Json.number(store.keys()));
@@ -80,7 +75,7 @@ public final class HotRoutes {
     json.put("total_flow_keys", Json.number(total.keys()));
     json.put("total_flow_query", Json.number(total.queries()));
     json.put("regions_count", peers.size());
-    json.put("statistics", peers);
+    json.put("statistics", Lists.transform(peers, HotRoutes::peer));
     return json;
   }
 

@@ -1,11 +1,11 @@
 package io.rutile.pd.http;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.config.GoDuration;
 import io.rutile.pd.core.ClusterImage;
-import com.google.common.collect.Lists;
 import io.rutile.pd.core.RegionFlow;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -206,7 +206,10 @@ public final class Json {
     return json;
   }
 
-  /** For a value that grows with stored data. Its long lists should come from {@link Lists#transform}. */
+  /**
+   * For a value that grows with stored data. Its long lists should come from {@link
+   * Lists#transform}.
+   */
   static HttpResponse streamed(Object value) {
     return spooled(json -> json.writePOJO(value));
   }

@@ -1,6 +1,5 @@
 package io.rutile.pd.http;
 
-import java.util.concurrent.Semaphore;
 import io.rutile.base.text.Causes;
 import io.rutile.pd.member.MemberDirectory;
 import io.rutile.pd.monitor.Fetcher;
@@ -22,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -54,9 +54,9 @@ public final class LeaderRedirect implements AutoCloseable {
   private static final long FETCH_BYTES_MAX = 8 << 20;
 
   /** Each forwarded request has its own connection and buffers. */
-private final Semaphore inFlight = new Semaphore(512);
+  private final Semaphore inFlight = new Semaphore(512);
 
-private final MemberDirectory members;
+  private final MemberDirectory members;
   private final IdentityCheck check;
   private final Supplier<HttpClient> newClient;
   private @Nullable HttpClient client;
@@ -156,8 +156,14 @@ private final MemberDirectory members;
    */
   HttpResponse send(java.net.http.HttpRequest request) throws IOException, InterruptedException {
     java.net.http.HttpResponse<InputStream> answer;
-if (!inFlight.tryAcquire()) { throw new HttpException(503, "too many forwarded requests in flight; retry later"); }
-try { answer = client().send(request, BodyHandlers.ofInputStream()); } finally { inFlight.release(); }
+    if (!inFlight.tryAcquire()) {
+      throw new HttpException(503, "too many forwarded requests in flight; retry later");
+    }
+    try {
+      answer = client().send(request, BodyHandlers.ofInputStream());
+    } finally {
+      inFlight.release();
+    }
     Map<String, String> headers = new HashMap<>();
     headers.put("content-type", "application/octet-stream");
     for (String name : HANDED_BACK) {

@@ -1,5 +1,7 @@
 package io.rutile.pd.http;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import io.rutile.base.clock.Clock;
 import io.rutile.pd.cluster.Cluster;
 import io.rutile.pd.cluster.LeaderSession;
@@ -22,6 +24,8 @@ import java.util.function.Predicate;
 /** Pages of operators: those under way, those that ended lately, and new ones by hand. */
 public final class OperatorRoutes {
   private static final String OPERATORS = "/pd/api/v1/operators";
+
+  private static final int PAGE = 1024;
 
   private final Leading leading;
   private final Clock clock;
@@ -77,17 +81,26 @@ public final class OperatorRoutes {
                 || kinds.contains(operator.description());
     boolean objects = asObjects(request);
     Cluster cluster = session.cluster();
-    return HttpResponse.json(
-        cluster.schedule(coordinator ->
-            coordinator.operators().all().stream()
-                .filter(wanted)
-                .map(operator -> shape(operator, cluster.image().nowNanos(), objects))
-                .toList()));
+    List<Operator> all =
+        cluster.schedule(
+            coordinator -> coordinator.operators().all().stream().filter(wanted).toList());
+    // Only the loop may read an operator, so it describes a page at a time.
+    return Json.streamed(
+        Iterables.concat(
+                Lists.transform(
+                    Lists.partition(all, PAGE),
+                    page ->
+                        cluster.schedule(_ ->
+                            page.stream()
+                                .map(operator ->
+                                    shape(operator, cluster.image().nowNanos(), objects))
+                                .toList())))
+            .iterator());
   }
 
   private HttpResponse records(LeaderSession session, HttpRequest request) {
     Cluster cluster = session.cluster();
-    return HttpResponse.json(
+    return Json.streamed(
         cluster.schedule(coordinator -> {
           List<Object> records = new ArrayList<>();
           for (Operator operator : coordinator.operators().ended()) {

@@ -1,7 +1,7 @@
 package io.rutile.pd.http;
 
-import io.rutile.pd.cluster.LeaderSession;
 import com.google.common.collect.Lists;
+import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.placement.RegionLabelRule;
 import io.rutile.pd.schedule.placement.RegionLabeler;
@@ -12,6 +12,7 @@ import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,7 +36,7 @@ public final class RegionLabelRoutes {
         .get(LABEL + "/rule/{id...}", leading.handler(RegionLabelRoutes::one))
         .post(LABEL + "/rule", leading.handler(RegionLabelRoutes::put))
         .delete(LABEL + "/rule/{id...}", leading.handler(RegionLabelRoutes::delete))
-        .get(REGION + "/labels", leading.handler(RegionLabelRoutes::ofRegion))
+        .get(REGION + "/labels", leading.scan(RegionLabelRoutes::ofRegion))
         .get(REGION + "/label/{key}", leading.handler(RegionLabelRoutes::labelOfRegion));
   }
 
@@ -50,7 +51,7 @@ public final class RegionLabelRoutes {
 
   private static HttpResponse byIds(LeaderSession session, HttpRequest request) {
     List<RegionLabelRule> found = new ArrayList<>();
-    for (Object id : Body.list(request)) {
+    for (Object id : new LinkedHashSet<>(Body.list(request))) {
       RegionLabelRule rule = labeler(session).current().rule(String.valueOf(id));
       if (rule != null) {
         found.add(rule);
@@ -111,7 +112,7 @@ public final class RegionLabelRoutes {
           pair.put("value", value);
           pairs.add(pair);
         });
-    return HttpResponse.json(pairs);
+    return Json.streamed(pairs);
   }
 
   private static HttpResponse labelOfRegion(LeaderSession session, HttpRequest request) {

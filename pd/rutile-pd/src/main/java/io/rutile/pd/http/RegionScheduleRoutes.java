@@ -15,8 +15,10 @@ import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Pages by which others ask for regions to be moved, split or looked at, or how far that is. */
 public final class RegionScheduleRoutes {
@@ -122,7 +124,7 @@ public final class RegionScheduleRoutes {
 
   /** Regions of the ranges are checked before the patrol would come to them. */
   private static void checkSoon(LeaderSession session, List<Map<String, Object>> ranges) {
-    List<Long> found = new ArrayList<>();
+    Set<Long> found = new LinkedHashSet<>();
     for (Map<String, Object> range : ranges) {
       byte[] start = RegionRoutes.hexKey(Body.text(range, "start_key"));
       byte[] end = RegionRoutes.hexKey(Body.text(range, "end_key"));

@@ -1,7 +1,7 @@
 package io.rutile.pd.http;
 
-import io.rutile.pd.cluster.LeaderSession;
 import com.google.common.collect.Lists;
+import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.resource.ControllerSettings;
 import io.rutile.pd.resource.ResourceGroupException;
 import io.rutile.pd.resource.ResourceGroups;

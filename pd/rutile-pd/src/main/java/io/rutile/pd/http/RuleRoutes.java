@@ -1,9 +1,9 @@
 package io.rutile.pd.http;
 
+import com.google.common.collect.Lists;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterImage;
-import com.google.common.collect.Lists;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.placement.PlacementRule;
 import io.rutile.pd.schedule.placement.PlacementRules;
@@ -46,7 +46,7 @@ public final class RuleRoutes {
         .post(CONFIG + "/rules/batch", enabled(RuleRoutes::batch))
         .get(CONFIG + "/rules/group/{group}", scan(RuleRoutes::ofGroup))
         .get(CONFIG + "/rules/region/{region}", enabled(RuleRoutes::ofRegion))
-        .get(CONFIG + "/rules/region/{region}/detail", enabled(RuleRoutes::fitOfRegion))
+        .get(CONFIG + "/rules/region/{region}/detail", scan(RuleRoutes::fitOfRegion))
         .get(CONFIG + "/rules/key/{key}", enabled(RuleRoutes::atKey))
         .get(CONFIG + "/rule/{group}/{id}", enabled(RuleRoutes::one))
         .post(CONFIG + "/rule", enabled(RuleRoutes::put))

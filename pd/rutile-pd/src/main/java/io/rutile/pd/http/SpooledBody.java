@@ -70,12 +70,13 @@ final class SpooledBody extends OutputStream {
   static HttpResponse of(HttpResponse streamed, Disk disk) {
     SpooledBody body = new SpooledBody(disk);
     Compressor compressor = new Compressor(body);
-try {
-Objects.requireNonNull(streamed.writer()).writeTo(compressor);
-if (compressor.compressed == null) {
-return new HttpResponse(streamed.status(), streamed.headers(), compressor.plain.toByteArray());
-}
-compressor.compressed.finish();
+    try {
+      Objects.requireNonNull(streamed.writer()).writeTo(compressor);
+      if (compressor.compressed == null) {
+        return new HttpResponse(
+            streamed.status(), streamed.headers(), compressor.plain.toByteArray());
+      }
+      compressor.compressed.finish();
       if (body.file != null) {
         body.spill();
       }
@@ -85,7 +86,9 @@ compressor.compressed.finish();
     } catch (RuntimeException e) {
       body.release();
       throw Objects.requireNonNullElse(body.refusal, e);
-    } finally { compressor.release(); }
+    } finally {
+      compressor.release();
+    }
     return HttpResponse.streamed(streamed.status(), streamed.headers(), body::sendTo);
   }
 
@@ -161,28 +164,38 @@ compressor.compressed.finish();
     }
   }
 
-/** Starts to compress once the body is too long to be sent as it is. */
-private static final class Compressor extends OutputStream {
-private static final int PLAIN_BYTES_MAX = 16 << 10;
+  /** Starts to compress once the body is too long to be sent as it is. */
+  private static final class Compressor extends OutputStream {
+    private static final int PLAIN_BYTES_MAX = 16 << 10;
 
-private final OutputStream target;
-private final ByteArrayOutputStream plain = new ByteArrayOutputStream();
-private @Nullable Deflater deflater;
-private @Nullable DeflaterOutputStream compressed;
+    private final OutputStream target;
+    private final ByteArrayOutputStream plain = new ByteArrayOutputStream();
+    private @Nullable Deflater deflater;
+    private @Nullable DeflaterOutputStream compressed;
 
-Compressor(OutputStream target) { this.target = target; }
+    Compressor(OutputStream target) {
+      this.target = target;
+    }
 
-@Override public void write(int b) throws IOException { write(new byte[] {(byte) b}, 0, 1); }
+    @Override
+    public void write(int b) throws IOException {
+      write(new byte[] {(byte) b}, 0, 1);
+    }
 
-@Override public void write(byte[] bytes, int offset, int length) throws IOException {
-if (compressed == null && plain.size() + length > PLAIN_BYTES_MAX) {
-deflater = new Deflater(Deflater.BEST_SPEED);
-compressed = new DeflaterOutputStream(target, deflater);
-plain.writeTo(compressed);
-}
-(compressed == null ? plain : compressed).write(bytes, offset, length);
-}
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      if (compressed == null && plain.size() + length > PLAIN_BYTES_MAX) {
+        deflater = new Deflater(Deflater.BEST_SPEED);
+        compressed = new DeflaterOutputStream(target, deflater);
+        plain.writeTo(compressed);
+      }
+      (compressed == null ? plain : compressed).write(bytes, offset, length);
+    }
 
-void release() { if (deflater != null) { deflater.end(); } }
-}
+    void release() {
+      if (deflater != null) {
+        deflater.end();
+      }
+    }
+  }
 }

@@ -1,10 +1,10 @@
 package io.rutile.pd.http;
 
+import com.google.common.collect.Lists;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.StoreProgress;
 import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.core.ClusterImage;
-import com.google.common.collect.Lists;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreSettings;
 import io.rutile.pd.schedule.checker.MissingReplicas;

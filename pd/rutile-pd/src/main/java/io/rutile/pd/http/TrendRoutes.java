@@ -54,7 +54,7 @@ public final class TrendRoutes {
           both.put("history", history);
           return both;
         });
-    return HttpResponse.json(json);
+    return Json.streamed(json);
   }
 
   private static Map<String, Object> store(

@@ -1,14 +1,15 @@
 package io.rutile.pd.keyspace;
 
-import io.rutile.meta.KeyRanges;
-import io.rutile.proto.etcdserverpb.RangeRequest;
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
+import io.rutile.meta.KeyRanges;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.core.ClusterException;
-import com.google.common.collect.Lists;
 import io.rutile.pd.core.Stored;
 import io.rutile.pd.meta.MetaPaths;
+import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.keyspacepb.KeyspaceState;
@@ -88,6 +89,13 @@ public final class Keyspaces {
     }
   }
 
+  private static void checkSize(KeyspaceMeta keyspace, int previousBytes) {
+    if (keyspace.getSerializedSize() > Math.max(Stored.RECORD_BYTES_MAX, previousBytes)) {
+      throw new ClusterException(
+          ErrorType.INVALID_VALUE, "keyspace config exceeds " + Stored.RECORD_BYTES_MAX + " bytes");
+    }
+  }
+
   private String metaPath(int id) {
     return paths.keyspaceMetaPrefix() + Texts.format("%08d", id);
   }
@@ -113,6 +121,7 @@ public final class Keyspaces {
       }
       meta.exempt().put(paths.keyspaceAllocId(), MetaKv.number(id));
       KeyspaceMeta created = newMeta((int) id, name, config);
+      checkSize(created, 0);
       save(meta, created, true);
       return created;
     } finally {
@@ -190,14 +199,23 @@ public final class Keyspaces {
    * read from the list.
    */
   public List<KeyspaceMeta> list(int startId, int limit) {
-    return Lists.transform(records(startId, limit), pair -> Stored.parse(KeyspaceMeta.parser(), pair));
-}
+    return Lists.transform(
+        records(startId, limit), pair -> Stored.parse(KeyspaceMeta.parser(), pair));
+  }
 
-/** The stored form of {@link #list}. */
-public List<KeyValue> records(int startId, int limit) {
-RangeRequest range = RangeRequest.newBuilder().setKey(MetaKv.key(metaPath(Math.clamp(startId, 0, MAX_ID + 2))))
-.setRangeEnd(KeyRanges.prefixEnd(MetaKv.key(paths.keyspaceMetaPrefix()))).setLimit(limit).build();
-return meta.store().range(range).getKvsList();
+  /** Like {@link #list}, without parsing. */
+  public List<ByteString> encoded(int startId, int limit) {
+    return Lists.transform(records(startId, limit), KeyValue::getValue);
+  }
+
+  private List<KeyValue> records(int startId, int limit) {
+    RangeRequest range =
+        RangeRequest.newBuilder()
+            .setKey(MetaKv.key(metaPath(Math.clamp(startId, 0, MAX_ID + 2))))
+            .setRangeEnd(KeyRanges.prefixEnd(MetaKv.key(paths.keyspaceMetaPrefix())))
+            .setLimit(limit)
+            .build();
+    return meta.store().range(range).getKvsList();
   }
 
   /**
@@ -259,6 +277,7 @@ return meta.store().range(range).getKvsList();
           changed.putConfig(key, value);
         }
       });
+      checkSize(changed.build(), before.getSerializedSize());
       if (hasOwnGc(changed.build()) != hasOwnGc(before)) {
         beforeGcSwitch.accept(before);
       }

@@ -1,12 +1,13 @@
 package io.rutile.pd.resource;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.meta.MetaKv;
-import com.google.common.collect.Lists;
+import io.rutile.pd.core.Stored;
 import io.rutile.proto.mvccpb.KeyValue;
 import io.rutile.proto.resourcemanager.Consumption;
 import io.rutile.proto.resourcemanager.GrantedRUTokenBucket;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +61,10 @@ public final class ResourceGroups {
     }
   }
 
+  /** Of all groups together. Further clients of a group share one part of its tokens. */
+  private static final long CLIENTS_MAX = Share.PD_METADATA.bytes() >> 10;
+
+  private final AtomicLong clients = new AtomicLong();
   private final Clock clock;
   private final MetaKv meta;
   private final Map<String, Account> accounts = new ConcurrentHashMap<>();
@@ -88,13 +94,31 @@ public final class ResourceGroups {
 
   /** All groups, by name. Each is parsed when it is read from the list. */
   public List<ResourceGroup> list(long keyspaceId, boolean withStatistics) {
+    return Lists.transform(
+        encoded(keyspaceId, withStatistics), group -> parse(group.toByteArray()));
+  }
+
+  /** Like {@link #list}, without parsing. */
+  public List<ByteString> encoded(long keyspaceId, boolean withStatistics) {
     List<KeyValue> pairs = new ArrayList<>(meta.prefix(root(keyspaceId)));
     ByteString defaultKey = MetaKv.key(root(keyspaceId) + DEFAULT);
     if (pairs.stream().noneMatch(pair -> pair.getKey().equals(defaultKey))) {
-      pairs.add(KeyValue.newBuilder().setValue(defaultGroup().toByteString()).build());
+      pairs.add(
+          KeyValue.newBuilder().setKey(defaultKey).setValue(defaultGroup().toByteString()).build());
     }
-    return Lists.transform(
-        pairs, pair -> described(keyspaceId, parse(pair.getValue().toByteArray()), withStatistics));
+    return Lists.transform(pairs, pair -> withStatistics ? withStatistics(pair) : pair.getValue());
+  }
+
+  /** Concatenating two encoded messages merges them. */
+  private ByteString withStatistics(KeyValue pair) {
+    Account account = accounts.get(pair.getKey().toStringUtf8());
+    if (account == null) {
+      return pair.getValue();
+    }
+    synchronized (account) {
+      return pair.getValue()
+          .concat(ResourceGroup.newBuilder().setRUStats(account.consumed).build().toByteString());
+    }
   }
 
   /** The group, null when there is none of that name. */
@@ -139,7 +163,8 @@ public final class ResourceGroups {
         group.getName().isEmpty()
             || group.getName().length() > NAME_MAX
             || Integer.compareUnsigned(group.getPriority(), PRIORITY_MAX) > 0
-            || group.getMode() == GroupMode.UNRECOGNIZED;
+            || group.getMode() == GroupMode.UNRECOGNIZED
+            || group.getSerializedSize() > Stored.RECORD_BYTES_MAX;
     if (invalid) {
       throw ResourceGroupException.invalid();
     }
@@ -180,7 +205,12 @@ public final class ResourceGroups {
       throw ResourceGroupException.reserved();
     }
     meta.delete(root(keyspaceId) + name);
-    accounts.remove(root(keyspaceId) + name);
+    Account removed = accounts.remove(root(keyspaceId) + name);
+    if (removed != null) {
+      synchronized (removed) {
+        clients.addAndGet(-removed.bucket.clients());
+      }
+    }
   }
 
   /**
@@ -203,8 +233,11 @@ public final class ResourceGroups {
       account.consumed =
           Consumptions.sum(account.consumed, request.getConsumptionSinceLastRequest());
       for (RequestUnitItem item : request.getRuItems().getRequestRUList()) {
+        int before = account.bucket.clients();
+        long id = clients.get() < CLIENTS_MAX || account.bucket.knows(client) ? client : 0;
         TokenBucket.Grant grant =
-            account.bucket.take(client, item.getValue(), periodMillis, clock.monotonicNanos());
+            account.bucket.take(id, item.getValue(), periodMillis, clock.monotonicNanos());
+        clients.addAndGet(account.bucket.clients() - before);
         granted.add(granted(grant));
       }
     }

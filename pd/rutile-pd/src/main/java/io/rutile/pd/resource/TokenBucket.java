@@ -103,6 +103,14 @@ final class TokenBucket {
     return new Grant(granted, periodMillis, burst);
   }
 
+  int clients() {
+    return parts.size();
+  }
+
+  boolean knows(long client) {
+    return parts.containsKey(client);
+  }
+
   private void leave(long client) {
     Part part = parts.remove(client);
     if (part != null) {

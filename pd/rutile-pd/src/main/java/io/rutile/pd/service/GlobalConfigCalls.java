@@ -53,6 +53,9 @@ final class GlobalConfigCalls {
   static StoreGlobalConfigResponse store(Gate gate, StoreGlobalConfigRequest request) {
     LeaderSession session = gate.leader();
     String folder = path(request.getConfigPath());
+    RequestLimits.checkExpanded(
+        (long) request.getConfigPathBytes().size() * request.getChangesCount()
+            + request.getSerializedSize());
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (GlobalConfigItem item : request.getChangesList()) {
       String path = key(folder, item.getName());
@@ -74,21 +77,24 @@ final class GlobalConfigCalls {
     if (request.getNamesCount() == 0) {
       String prefix = asked.equals(ControllerSettings.KEY) ? asked : path(asked);
       for (KeyValue pair : session.meta().prefix(prefix)) {
-        response.addItems(item(pair.getValue(), pair.getKey().toStringUtf8()));
+        response.addItems(item(pair.getValue(), pair.getKey()));
       }
       return response.build();
     }
     RequestLimits.checkBatch("names", request.getNamesCount());
+    long bytes = 0;
     for (String name : request.getNamesList()) {
       KeyValue pair = session.meta().pair(key(path(asked), name));
-      response.addItems(pair == null ? missing(name) : item(pair.getValue(), name));
+      bytes += pair == null ? 0 : pair.getValue().size();
+      RequestLimits.checkExpanded(bytes);
+      response.addItems(pair == null ? missing(name) : item(pair.getValue(), MetaKv.key(name)));
     }
     return response.build();
   }
 
-  private static GlobalConfigItem item(ByteString value, String name) {
+  private static GlobalConfigItem item(ByteString value, ByteString name) {
     return GlobalConfigItem.newBuilder()
-        .setName(name)
+        .setNameBytes(name.isValidUtf8() ? name : MetaKv.key(name.toStringUtf8()))
         .setValueBytes(value.isValidUtf8() ? value : ByteString.EMPTY)
         .setPayload(value)
         .setKind(EventType.PUT)
@@ -122,11 +128,11 @@ final class GlobalConfigCalls {
       WatchGlobalConfigResponse.Builder response =
           WatchGlobalConfigResponse.newBuilder().setHeader(header()).setRevision(revision);
       for (Event event : events) {
-        String name = event.getKv().getKey().toStringUtf8();
+        GlobalConfigItem item = item(event.getKv().getValue(), event.getKv().getKey());
         response.addChanges(
             event.getType() == Event.EventType.PUT
-                ? item(event.getKv().getValue(), name)
-                : GlobalConfigItem.newBuilder().setName(name).setKind(EventType.DELETE).build());
+                ? item
+                : item.toBuilder().setKind(EventType.DELETE).build());
       }
       return response.build();
     }

@@ -6,6 +6,7 @@ import io.rutile.meta.MetaKv;
 import io.rutile.meta.WatchSpec;
 import io.rutile.meta.etcd.Scans;
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.Stored;
 import io.rutile.proto.keyspacepb.GetAllKeyspacesRequest;
 import io.rutile.proto.keyspacepb.GetAllKeyspacesResponse;
 import io.rutile.proto.keyspacepb.KeyspaceGrpc;
@@ -78,8 +79,10 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
               session.cluster();
               return GetAllKeyspacesResponse.newBuilder()
                   .setHeader(header(session))
-                  .addAllKeyspaces(
-                      session.keyspaces().list(request.getStartId(), request.getLimit()))
+                  .setUnknownFields(
+                      Stored.repeated(
+                          GetAllKeyspacesResponse.KEYSPACES_FIELD_NUMBER,
+                          session.keyspaces().encoded(request.getStartId(), request.getLimit())))
                   .build();
             },
             header -> GetAllKeyspacesResponse.newBuilder().setHeader(header).build()));
@@ -117,7 +120,10 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
       WatchKeyspacesResponse all =
           WatchKeyspacesResponse.newBuilder()
               .setHeader(header(session))
-              .addAllKeyspaces(session.keyspaces().list(0, 0))
+              .setUnknownFields(
+                  Stored.repeated(
+                      WatchKeyspacesResponse.KEYSPACES_FIELD_NUMBER,
+                      session.keyspaces().encoded(0, 0)))
               .build();
       WatchSpec spec =
           WatchSpec.prefix(MetaKv.key(session.paths().keyspaceMetaPrefix()), revision + 1);

@@ -411,10 +411,12 @@ public final class PdService extends PdGcService {
         out,
         request.getHeader(),
         session -> {
-          session
-              .cluster()
-              .minResolvedTs()
-              .report(request.getStoreId(), request.getMinResolvedTs());
+          if (session.cluster().image().store(request.getStoreId()) != null) {
+            session
+                .cluster()
+                .minResolvedTs()
+                .report(request.getStoreId(), request.getMinResolvedTs());
+          }
           return ReportMinResolvedTsResponse.newBuilder().setHeader(header(session)).build();
         },
         header -> ReportMinResolvedTsResponse.newBuilder().setHeader(header).build());

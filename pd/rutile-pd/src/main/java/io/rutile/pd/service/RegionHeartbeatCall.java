@@ -32,7 +32,8 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
     this.gate = gate;
     this.out = (ServerCallStreamObserver<RegionHeartbeatResponse>) observer;
     out.disableAutoRequest();
-    out.setOnCancelHandler(this::unbind); out.setOnCloseHandler(this::unbind);
+    out.setOnCancelHandler(this::unbind);
+    out.setOnCloseHandler(this::unbind);
     out.request(WINDOW);
   }
 
@@ -72,7 +73,11 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
     }
     bound = cluster.streams();
     cluster.streams().bind(storeId, this);
-    cluster.loop().report(new ClusterCommand.RegionReport(request, this, () -> out.request(1)), request.getSerializedSize());
+    cluster
+        .loop()
+        .report(
+            new ClusterCommand.RegionReport(request, this, () -> out.request(1)),
+            request.getSerializedSize());
   }
 
   private synchronized void finish(RegionHeartbeatResponse last) {

@@ -26,7 +26,8 @@ final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
   private final ConcurrentMap<Long, RegionSyncCall> byMember;
   private final ServerCallStreamObserver<SyncRegionResponse> out;
   private final Semaphore wakeUp = new Semaphore(0);
-  private boolean started; private volatile boolean closed;
+  private boolean started;
+  private volatile boolean closed;
 
   /**
    * @param byMember the newest stream of each member; shared by all calls
@@ -39,16 +40,16 @@ final class RegionSyncCall implements StreamObserver<SyncRegionRequest> {
     this.byMember = byMember;
     this.out = (ServerCallStreamObserver<SyncRegionResponse>) observer;
     out.setOnReadyHandler(wakeUp::release);
-    out.setOnCancelHandler(wakeUp::release); out.setOnCloseHandler(() -> closed = true);
+    out.setOnCancelHandler(wakeUp::release);
+    out.setOnCloseHandler(() -> closed = true);
   }
 
   @Override
   public void onNext(SyncRegionRequest request) {
     if (!started) {
-      started = true; long memberId = request.getMember().getMemberId();
-      Thread.ofVirtual()
-          .name("pd-region-feed")
-          .start(() -> serve(memberId));
+      started = true;
+      long memberId = request.getMember().getMemberId();
+      Thread.ofVirtual().name("pd-region-feed").start(() -> serve(memberId));
     }
   }
 

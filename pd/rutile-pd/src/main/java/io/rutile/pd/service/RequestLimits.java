@@ -15,9 +15,9 @@ public final class RequestLimits {
   private static final long BATCH_ITEMS = QUOTA_BYTES / 1024;
 
   /** One per 64 KB of heap. A container often allows a million open files. */
-public static final int CONNECTIONS = (int) (QUOTA_BYTES / (16 << 10));
+  public static final int CONNECTIONS = (int) (QUOTA_BYTES / (16 << 10));
 
-private RequestLimits() {}
+  private RequestLimits() {}
 
   /**
    * @throws ClusterException when the batch is too large
@@ -28,6 +28,16 @@ private RequestLimits() {}
           Texts.format(
               "too many %s in one request: %d, the limit is %d; send smaller batches or increase PD's heap",
               items, count, BATCH_ITEMS));
+    }
+  }
+
+  /** For a request that repeats one of its parts, or a stored value, many times. */
+  static void checkExpanded(long bytes) {
+    if (bytes > QUOTA_BYTES / 4) {
+      throw ClusterException.unknown(
+          Texts.format(
+              "the request expands to over %d bytes; send smaller batches or increase PD's heap",
+              QUOTA_BYTES / 4));
     }
   }
 }

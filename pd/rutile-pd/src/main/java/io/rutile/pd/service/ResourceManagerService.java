@@ -3,6 +3,7 @@ package io.rutile.pd.service;
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.etcd.Scans;
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.Stored;
 import io.rutile.pd.resource.ResourceGroupException;
 import io.rutile.pd.resource.ResourceGroups;
 import io.rutile.proto.resourcemanager.DeleteResourceGroupRequest;
@@ -52,8 +53,12 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
             out,
             () ->
                 ListResourceGroupsResponse.newBuilder()
-                    .addAllGroups(
-                        groups().list(keyspace(request.getKeyspaceId()), request.getWithRuStats()))
+                    .setUnknownFields(
+                        Stored.repeated(
+                            ListResourceGroupsResponse.GROUPS_FIELD_NUMBER,
+                            groups()
+                                .encoded(
+                                    keyspace(request.getKeyspaceId()), request.getWithRuStats())))
                     .build()));
   }
 

@@ -19,6 +19,7 @@ import io.rutile.proto.pdpb.ReportSplitResponse;
 import io.rutile.proto.pdpb.ResponseHeader;
 import io.rutile.proto.pdpb.SplitID;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /** Calls of a region's leader that wants to split. The map changes by heartbeats only. */
 public final class SplitCalls {
@@ -62,7 +63,7 @@ public final class SplitCalls {
 
   public static AskSplitResponse ask(LeaderSession session, AskSplitRequest request) {
     checkAllowed(session, request.getRegion());
-    SplitID ids = newRegion(session, request.getRegion());
+    SplitID ids = ids(allocate(session, request.getRegion(), 1), request.getRegion());
     return AskSplitResponse.newBuilder()
         .setHeader(header(session))
         .setNewRegionId(ids.getNewRegionId())
@@ -75,22 +76,33 @@ public final class SplitCalls {
     checkAllowed(session, request.getRegion());
     long splits = Integer.toUnsignedLong(request.getSplitCount());
     RequestLimits.checkBatch("splits", splits);
+    RequestLimits.checkExpanded(splits * request.getRegion().getPeersCount() * Long.BYTES);
     AskBatchSplitResponse.Builder response =
         AskBatchSplitResponse.newBuilder().setHeader(header(session));
-    for (int i = 0; i < request.getSplitCount(); i++) {
-      response.addIds(newRegion(session, request.getRegion()));
+    // One allocation, so that no partial response is held while IDs are reserved.
+    int each = request.getRegion().getPeersCount() + 1;
+    long first = splits == 0 ? 0 : allocate(session, request.getRegion(), splits);
+    for (long i = 0; i < splits; i++) {
+      response.addIds(ids(first + i * each, request.getRegion()));
     }
     return response.build();
   }
 
-  private static SplitID newRegion(LeaderSession session, Region region) {
+  /** Returns the first ID. Each new region's ID is followed by those of its peers. */
+  private static long allocate(LeaderSession session, Region region, long splits) {
     session.ids().observe(region);
-    int peers = region.getPeersCount();
-    long last = session.ids().allocate(peers + 1L);
-    session.cluster().noteSplit(region.getId(), last - peers);
-    SplitID.Builder ids = SplitID.newBuilder().setNewRegionId(last - peers);
-    for (int i = peers - 1; i >= 0; i--) {
-      ids.addNewPeerIds(last - i);
+    long each = region.getPeersCount() + 1L;
+    long first = session.ids().allocate(splits * each) - splits * each + 1;
+    session
+        .cluster()
+        .noteSplit(region.getId(), LongStream.range(0, splits).map(i -> first + i * each));
+    return first;
+  }
+
+  private static SplitID ids(long regionId, Region region) {
+    SplitID.Builder ids = SplitID.newBuilder().setNewRegionId(regionId);
+    for (int i = 1; i <= region.getPeersCount(); i++) {
+      ids.addNewPeerIds(regionId + i);
     }
     return ids.build();
   }

@@ -69,8 +69,10 @@ class SpooledBodyTest {
 
   private static byte[] read(HttpResponse response) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    if (response.writer() == null) { return response.body(); }
-response.writer().writeTo(out);
+    if (response.writer() == null) {
+      return response.body();
+    }
+    response.writer().writeTo(out);
     return out.toByteArray();
   }
 

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.checker;
 
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionFlow;
@@ -8,8 +9,8 @@ import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +25,11 @@ public final class MergeChecker {
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
+  /** About as many regions as the heap holds. Splits that fail use up IDs too. */
+  private static final long SPLITS_MAX = Share.PD_METADATA.bytes() >> 10;
+
   private final long startNanos;
-  private final Map<Long, Long> splitNanos = new HashMap<>();
+  private final SequencedMap<Long, Long> splitNanos = new LinkedHashMap<>();
 
   private long sweptNanos;
 
@@ -36,7 +40,10 @@ public final class MergeChecker {
 
   /** The region came out of a split. */
   public void noteSplit(long regionId, long nowNanos) {
-    splitNanos.put(regionId, nowNanos);
+    splitNanos.putLast(regionId, nowNanos);
+    if (splitNanos.size() > SPLITS_MAX) {
+      splitNanos.pollFirstEntry();
+    }
   }
 
   /** Forgets splits that are long past. */

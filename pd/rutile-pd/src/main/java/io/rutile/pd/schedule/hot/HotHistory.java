@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.hot;
 
+import com.google.common.collect.Lists;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -57,15 +58,13 @@ public final class HotHistory {
    * @param keptDays days before today that stay; 0 for none but today
    */
   public void append(List<HotRecord> records, long nowMillis, long keptDays) {
-    StringBuilder lines = new StringBuilder();
-    records.forEach(record -> lines.append(JSON.writeValueAsString(record.toJson())).append('\n'));
     lock.lock();
     try {
       Files.createDirectories(directory);
       if (!records.isEmpty()) {
-        Files.writeString(
+        Files.write(
             directory.resolve(day(nowMillis) + SUFFIX),
-            lines,
+            Lists.transform(records, record -> JSON.writeValueAsString(record.toJson())),
             StandardOpenOption.CREATE,
             StandardOpenOption.APPEND);
       }

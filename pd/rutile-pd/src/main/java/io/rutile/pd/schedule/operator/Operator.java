@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class Operator {
+  private static final long ARRAY_BYTES = 24;
+
   private static final long NANOS = 1_000_000_000L;
   private static final long FAST_STEP_SECONDS = 60;
   private static final double FAST_SECONDS_PER_MIB = 0.6;
@@ -25,7 +27,7 @@ public final class Operator {
   private final long regionId;
   private final RegionEpoch epoch;
   private final long sizeMib;
-  private final List<OperatorStep> steps;
+  private List<OperatorStep> steps;
   private final @Nullable Peer damagedPeer;
   private int current;
   private long startNanos;
@@ -180,5 +182,22 @@ public final class Operator {
         + ", "
         + status
         + "}";
+  }
+
+  /** The heap that the keys of a split take. */
+  long splitKeyBytes() {
+    return steps.getFirst() instanceof OperatorStep.SplitInto split
+        ? split.keys().stream().mapToLong(key -> ARRAY_BYTES + key.length).sum()
+        : 0;
+  }
+
+  /** The record of an ended split does not need its keys. */
+  void dropSplitKeys() {
+    if (steps.getFirst() instanceof OperatorStep.SplitInto split) {
+      steps =
+          List.of(
+              new OperatorStep.SplitInto(
+                  split.startKey(), split.endKey(), split.policy(), List.of()));
+    }
   }
 }

@@ -1,5 +1,7 @@
 package io.rutile.pd.schedule.operator;
 
+import io.rutile.base.memory.MemoryBudget.Share;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
@@ -30,6 +32,7 @@ public final class OperatorController {
   private static final long RESEND_FAST_NANOS = 2_000_000_000L;
   private static final long RESEND_SLOW_NANOS = 5_000_000_000L;
 
+  private final MemoryQuota splitKeys = new MemoryQuota(Share.REQUESTS.bytes() / 8);
   private final OrderSender sender;
   private final OperatorJournal journal;
   private final StoreLimits limits = new StoreLimits();
@@ -170,6 +173,9 @@ public final class OperatorController {
     if (!operator.kind().isUrgent() && !isWithinStoreLimits(image, operator)) {
       return "store limit exceeded";
     }
+    if (splitKeys.isUsedUp() && operator.splitKeyBytes() > 0) {
+      return "too many split keys are pending";
+    }
     return hazard(image, region, operator);
   }
 
@@ -193,6 +199,7 @@ public final class OperatorController {
     running.put(operator.regionId(), operator);
     operator.start(now);
     journal.started(operator);
+    splitKeys.charge(operator.splitKeyBytes());
     for (OperatorStep step : operator.steps()) {
       step.receivingStores().forEach(store -> take(image, store, true, operator));
       step.givingStores().forEach(store -> take(image, store, false, operator));
@@ -273,6 +280,8 @@ public final class OperatorController {
 
   private void record(Operator operator) {
     journal.ended(operator);
+    splitKeys.release(operator.splitKeyBytes());
+    operator.dropSplitKeys();
     records.remove(operator.regionId());
     records.put(operator.regionId(), operator);
     OperatorStep.MergeRegion merge = mergeOf(operator);

@@ -3,6 +3,7 @@ package io.rutile.pd.schedule.placement;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.text.Texts;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.config.ConfigException;
@@ -11,6 +12,7 @@ import io.rutile.pd.config.ReplicationConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.meta.MetaPaths;
+import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.mvccpb.KeyValue;
 import java.util.ArrayList;
@@ -99,6 +101,7 @@ public final class PlacementRules {
     private final Map<PlacementRule.Key, PlacementRule> rules = new LinkedHashMap<>();
     private final Map<String, RuleGroup> groups;
     private final TxnRequest.Builder writes = TxnRequest.newBuilder();
+    private long putBytes;
 
     private Draft() {
       current.rules().forEach(rule -> rules.put(rule.key(), rule));
@@ -109,8 +112,12 @@ public final class PlacementRules {
       checkKeys(rule);
       checkStores(rule);
       rules.put(rule.key(), rule);
-      writes.addSuccess(
-          MetaKv.putOp(pathOf(rule.key()), JSON.writeValueAsBytes(RuleJson.rule(rule))));
+      RequestOp put = MetaKv.putOp(pathOf(rule.key()), JSON.writeValueAsBytes(RuleJson.rule(rule)));
+      putBytes += put.getSerializedSize();
+      if (putBytes > Share.REQUESTS.bytes() / 4) { // a bundle repeats its group ID in every rule
+        throw PlacementException.content("the rules are too large for one request");
+      }
+      writes.addSuccess(put);
     }
 
     public void delete(String groupId, String id) {

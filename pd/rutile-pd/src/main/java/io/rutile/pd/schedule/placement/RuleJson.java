@@ -1,9 +1,9 @@
 package io.rutile.pd.schedule.placement;
 
+import com.google.common.collect.Lists;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ReadableDuration;
-import com.google.common.collect.Lists;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;

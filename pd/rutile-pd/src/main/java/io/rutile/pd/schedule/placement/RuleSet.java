@@ -1,9 +1,9 @@
 package io.rutile.pd.schedule.placement;
 
+import com.google.common.collect.Lists;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.config.ReplicationConfig;
-import com.google.common.collect.Lists;
 import io.rutile.pd.core.RegionInfo;
 import java.util.ArrayList;
 import java.util.Collection;

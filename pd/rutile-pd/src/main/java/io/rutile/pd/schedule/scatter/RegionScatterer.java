@@ -1,5 +1,7 @@
 package io.rutile.pd.schedule.scatter;
 
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -13,7 +15,9 @@ import io.rutile.pd.schedule.plan.StoreFilters;
 import io.rutile.proto.metapb.Peer;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RegionScatterer {
   private static final long GROUP_NANOS = 180_000_000_000L;
+  private static final int GROUPS_MAX = 4096;
   private static final String DESCRIPTION = "scatter-region";
 
   private static final class Group {
@@ -42,7 +47,8 @@ public final class RegionScatterer {
     }
   }
 
-  private final Map<String, Group> groups = new HashMap<>();
+  /** By the hash of the name, which may be long; the least recently used comes first. */
+  private final SequencedMap<HashCode, Group> groups = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
    * Plans the scattering of one region; an empty proposal without a reason means that it is fine
@@ -61,7 +67,12 @@ public final class RegionScatterer {
     }
     long now = planning.image().nowNanos();
     groups.values().removeIf(group -> now - group.usedNanos > GROUP_NANOS);
-    Group group = groups.computeIfAbsent(groupName, name -> new Group());
+    Group group =
+        groups.computeIfAbsent(
+            Hashing.murmur3_128().hashUnencodedChars(groupName), _ -> new Group());
+    if (groups.size() > GROUPS_MAX) {
+      groups.pollFirstEntry();
+    }
     group.usedNanos = now;
     OperatorBuilder builder =
         planning
