@@ -1,5 +1,8 @@
 package io.rutile.pd.service;
 
+import java.util.Objects;
+import io.rutile.rpc.server.GrpcServerConfig;
+import java.util.Set;
 import com.google.protobuf.Message;
 import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -32,23 +35,32 @@ public final class CallQuota implements ServerInterceptor {
   /** gRPC's threshold for readiness, so sending this much is always followed by onReady. */
   private static final int LARGE_RESPONSE_BYTES = 32 << 10;
 
-  private static final Status TOO_MANY =
+  /** Streams that stop reading requests while their responses are unread. */
+private static final Set<String> PACED = Set.of("Tso", "QueryRegion", "LeaseKeepAlive", "AcquireTokenBuckets");
+
+/** Their responses are tiny, and each takes many times its size in the transport. */
+private static final int PACED_UNSENT_BYTES = 4 << 10;
+
+/** The requests that the transport buffers for a paused stream. */
+private static final long WINDOW_BYTES = GrpcServerConfig.defaults().streamWindowBytes();
+
+private static final Status TOO_MANY =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "too many open calls; look for a leak, or increase PD's heap");
   private static final Status NO_ROOM =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "the message does not fit PD's memory quota; retry later or send smaller batches");
   private static final Status UNREAD =
-      Status.UNAVAILABLE.withDescription("too many large responses are unread; retry later");
+      Status.UNAVAILABLE.withDescription("too many responses are unread; retry later");
 
   private final MemoryQuota messages;
-  private final ConnectionQuota calls;
+  private final ConnectionQuota calls; private final ConnectionQuota windows;
 
   /**
    * @param messages the server's request quota
    */
   public CallQuota(MemoryQuota messages) {
-    this.messages = messages;
+    this.messages = messages; this.windows = new ConnectionQuota(messages.limitBytes());
     this.calls = new ConnectionQuota(messages.limitBytes() / 2);
   }
 
@@ -105,12 +117,13 @@ public final class CallQuota implements ServerInterceptor {
   private final class ChargedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final UnsentResponses unsent = UnsentResponses.ofCurrentCall(messages);
     private final boolean chargesResponses;
-    private long unsentBytes;
+    private final boolean paced; private long unsentBytes; private boolean paused;
     private volatile boolean closed;
 
     ChargedCall(ServerCall<Q, R> call, boolean chargesResponses) {
       super(call);
-      this.chargesResponses = chargesResponses;
+      this.chargesResponses = chargesResponses; this.paced = PACED.contains(Objects.requireNonNull(call.getMethodDescriptor().getBareMethodName()));
+if (paced) { call.setOnReadyThreshold(PACED_UNSENT_BYTES); }
     }
 
     @Override
@@ -131,16 +144,27 @@ public final class CallQuota implements ServerInterceptor {
         unsent.charge(bytes);
         if (unsent.isOverShare()) {
           unsent.release(bytes);
-          close(UNREAD, new Metadata());
+          refuse(UNREAD);
           return;
         }
         unsentBytes += bytes;
       }
       super.sendMessage(response);
-    }
+if (paced && !paused && !isReady()) {
+paused = windows.tryAcquire(ConnectionQuota.connectionOf(this), WINDOW_BYTES);
+if (!paused) { refuse(UNREAD); }
+}
+}
+
+/** The status waits behind unread responses, so further requests are read and discarded. */
+void refuse(Status status) { close(status, new Metadata()); request(Integer.MAX_VALUE); }
+
+synchronized void onEnded() { closed = true; releaseWindow(); }
+
+private void releaseWindow() { if (paused) { paused = false; windows.release(ConnectionQuota.connectionOf(this), WINDOW_BYTES); } }
 
     synchronized void releaseIfSent() {
-      if (unsentBytes > 0 && isReady()) {
+      if ((unsentBytes > 0 || paused) && isReady()) { releaseWindow();
         unsent.release(unsentBytes);
         unsentBytes = 0;
       }
@@ -175,7 +199,7 @@ public final class CallQuota implements ServerInterceptor {
         return;
       }
       if (StreamedRequests.isRefused(request)) {
-        call.close(NO_ROOM, new Metadata());
+        call.refuse(NO_ROOM);
       } else if (call.getMethodDescriptor().getType().clientSendsOneMessage()
           || request.getSerializedSize() < StreamedRequests.LARGE_BYTES) {
         super.onMessage(message);
@@ -209,13 +233,13 @@ public final class CallQuota implements ServerInterceptor {
 
     @Override
     public void onCancel() {
-      release.run();
+      call.onEnded(); release.run();
       super.onCancel();
     }
 
     @Override
     public void onComplete() {
-      release.run();
+      call.onEnded(); release.run();
       super.onComplete();
     }
   }
