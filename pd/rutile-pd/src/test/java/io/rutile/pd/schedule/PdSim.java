@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule;
 
+import java.util.HashMap;
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.ManualClock;
 import io.rutile.base.metric.MetricRegistry;
@@ -99,6 +100,9 @@ final class PdSim {
 
   /** By store, the regions whose corrupt replicas it holds because it missed their removal. */
   final Map<Long, List<Long>> staleDamaged = new TreeMap<>();
+
+/** How many regions a store says it has. */
+final Map<Long, Integer> regionCounts = new HashMap<>();
 
   int orders;
 
@@ -267,7 +271,8 @@ final class PdSim {
     if (rebuilding.contains(id)) {
       stats.clear().setStoreId(id).setIsBusy(true);
     }
-    stats.addAllDamagedRegionsId(staleDamaged.getOrDefault(id, List.of()));
+    stats.setRegionCount(regionCounts.getOrDefault(id, 0));
+stats.addAllDamagedRegionsId(staleDamaged.getOrDefault(id, List.of()));
     damaged.forEach((peerId, regionId) -> {
       if (regions.get(regionId).getPeersList().stream()
           .anyMatch(peer -> peer.getId() == peerId && peer.getStoreId() == id)) {
