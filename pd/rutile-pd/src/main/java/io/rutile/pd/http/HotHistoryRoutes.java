@@ -1,8 +1,6 @@
 package io.rutile.pd.http;
 
 import com.google.common.hash.Hashing;
-import java.util.Arrays;
-import java.util.function.Function;
 import io.rutile.base.clock.Clock;
 import io.rutile.pd.schedule.hot.HotHistory;
 import io.rutile.pd.schedule.hot.HotRecord;
@@ -10,8 +8,10 @@ import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -19,7 +19,6 @@ import java.util.function.Predicate;
  * of it asks every member, as TiDB does.
  */
 public final class HotHistoryRoutes {
-  
 
   private final HotHistory history;
   private final Clock clock;
@@ -34,7 +33,7 @@ public final class HotHistoryRoutes {
   }
 
   private HttpResponse find(HttpRequest request) {
-    
+
     Map<String, Object> body = request.bodyText().isBlank() ? Map.of() : Body.object(request);
     long from = body.containsKey("start_time") ? Body.number(body, "start_time") : 0;
     long to = body.containsKey("end_time") ? Body.number(body, "end_time") : clock.wallMillis();
@@ -42,7 +41,12 @@ public final class HotHistoryRoutes {
       throw new HttpException(400, "start_time is after end_time");
     }
     Predicate<HotRecord> wanted =
-        filter(body, "region_ids", HotRecord::regionId).and(filter(body, "store_ids", HotRecord::storeId)).and(filter(body, "peer_ids", HotRecord::peerId)).and(filter(body, "is_leaders", HotRecord::leader)).and(filter(body, "is_learners", HotRecord::learner)).and(filter(body, "hot_region_type", HotRecord::kind));
+        filter(body, "region_ids", HotRecord::regionId)
+            .and(filter(body, "store_ids", HotRecord::storeId))
+            .and(filter(body, "peer_ids", HotRecord::peerId))
+            .and(filter(body, "is_leaders", HotRecord::leader))
+            .and(filter(body, "is_learners", HotRecord::learner))
+            .and(filter(body, "hot_region_type", HotRecord::kind));
     return HttpResponse.streamedJson(json -> {
       json.writeStartObject().writeArrayPropertyStart("history_hot_region");
       history.find(from, to, wanted).forEachOrdered(record -> json.writePOJO(record.toJson()));
@@ -50,12 +54,20 @@ public final class HotHistoryRoutes {
     });
   }
 
-  /** A missing or empty list matches all. Only hashes are kept, because the filter stays on the heap for as long as the client reads. */
-private static Predicate<HotRecord> filter(Map<String, Object> body, String list, Function<HotRecord, Object> field) {
-if (!(body.get(list) instanceof List<?> values) || values.isEmpty()) { return _ -> true; }
-long[] hashes = values.stream().mapToLong(HotHistoryRoutes::hash).sorted().distinct().toArray();
-return record -> Arrays.binarySearch(hashes, hash(field.apply(record))) >= 0;
-}
+  /**
+   * A missing or empty list matches all. Only hashes are kept, because the filter stays on the heap
+   * for as long as the client reads.
+   */
+  private static Predicate<HotRecord> filter(
+      Map<String, Object> body, String list, Function<HotRecord, Object> field) {
+    if (!(body.get(list) instanceof List<?> values) || values.isEmpty()) {
+      return _ -> true;
+    }
+    long[] hashes = values.stream().mapToLong(HotHistoryRoutes::hash).sorted().distinct().toArray();
+    return record -> Arrays.binarySearch(hashes, hash(field.apply(record))) >= 0;
+  }
 
-private static long hash(Object value) { return Hashing.murmur3_128().hashUnencodedChars(String.valueOf(value)).asLong(); }
+  private static long hash(Object value) {
+    return Hashing.murmur3_128().hashUnencodedChars(String.valueOf(value)).asLong();
+  }
 }

@@ -1,8 +1,5 @@
 package io.rutile.pd.service;
 
-import java.util.Objects;
-import io.rutile.rpc.server.GrpcServerConfig;
-import java.util.Set;
 import com.google.protobuf.Message;
 import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -18,9 +15,12 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.meta.etcd.ConnectionQuota;
+import io.rutile.rpc.server.GrpcServerConfig;
 import io.rutile.rpc.server.RequestReservation;
 import io.rutile.rpc.server.ServiceMethods;
 import io.rutile.rpc.server.UnsentResponses;
+import java.util.Objects;
+import java.util.Set;
 
 /**
  * Accounts for what the server leaves to its services: open calls, the large messages of streams,
@@ -36,15 +36,16 @@ public final class CallQuota implements ServerInterceptor {
   private static final int LARGE_RESPONSE_BYTES = 32 << 10;
 
   /** Streams that stop reading requests while their responses are unread. */
-private static final Set<String> PACED = Set.of("Tso", "QueryRegion", "LeaseKeepAlive", "AcquireTokenBuckets");
+  private static final Set<String> PACED =
+      Set.of("Tso", "QueryRegion", "LeaseKeepAlive", "AcquireTokenBuckets");
 
-/** Their responses are tiny, and each takes many times its size in the transport. */
-private static final int PACED_UNSENT_BYTES = 4 << 10;
+  /** Their responses are tiny, and each takes many times its size in the transport. */
+  private static final int PACED_UNSENT_BYTES = 4 << 10;
 
-/** The requests that the transport buffers for a paused stream. */
-private static final long WINDOW_BYTES = GrpcServerConfig.defaults().streamWindowBytes();
+  /** The requests that the transport buffers for a paused stream. */
+  private static final long WINDOW_BYTES = GrpcServerConfig.defaults().streamWindowBytes();
 
-private static final Status TOO_MANY =
+  private static final Status TOO_MANY =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "too many open calls; look for a leak, or increase PD's heap");
   private static final Status NO_ROOM =
@@ -54,13 +55,15 @@ private static final Status TOO_MANY =
       Status.UNAVAILABLE.withDescription("too many responses are unread; retry later");
 
   private final MemoryQuota messages;
-  private final ConnectionQuota calls; private final ConnectionQuota windows;
+  private final ConnectionQuota calls;
+  private final ConnectionQuota windows;
 
   /**
    * @param messages the server's request quota
    */
   public CallQuota(MemoryQuota messages) {
-    this.messages = messages; this.windows = new ConnectionQuota(messages.limitBytes());
+    this.messages = messages;
+    this.windows = new ConnectionQuota(messages.limitBytes());
     this.calls = new ConnectionQuota(messages.limitBytes() / 2);
   }
 
@@ -117,13 +120,19 @@ private static final Status TOO_MANY =
   private final class ChargedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final UnsentResponses unsent = UnsentResponses.ofCurrentCall(messages);
     private final boolean chargesResponses;
-    private final boolean paced; private long unsentBytes; private boolean paused;
+    private final boolean paced;
+    private long unsentBytes;
+    private boolean paused;
     private volatile boolean closed;
 
     ChargedCall(ServerCall<Q, R> call, boolean chargesResponses) {
       super(call);
-      this.chargesResponses = chargesResponses; this.paced = PACED.contains(Objects.requireNonNull(call.getMethodDescriptor().getBareMethodName()));
-if (paced) { call.setOnReadyThreshold(PACED_UNSENT_BYTES); }
+      this.chargesResponses = chargesResponses;
+      this.paced =
+          PACED.contains(Objects.requireNonNull(call.getMethodDescriptor().getBareMethodName()));
+      if (paced) {
+        call.setOnReadyThreshold(PACED_UNSENT_BYTES);
+      }
     }
 
     @Override
@@ -150,21 +159,35 @@ if (paced) { call.setOnReadyThreshold(PACED_UNSENT_BYTES); }
         unsentBytes += bytes;
       }
       super.sendMessage(response);
-if (paced && !paused && !isReady()) {
-paused = windows.tryAcquire(ConnectionQuota.connectionOf(this), WINDOW_BYTES);
-if (!paused) { refuse(UNREAD); }
-}
-}
+      if (paced && !paused && !isReady()) {
+        paused = windows.tryAcquire(ConnectionQuota.connectionOf(this), WINDOW_BYTES);
+        if (!paused) {
+          refuse(UNREAD);
+        }
+      }
+    }
 
-/** The status waits behind unread responses, so further requests are read and discarded. */
-void refuse(Status status) { close(status, new Metadata()); request(Integer.MAX_VALUE); }
+    /** The status waits behind unread responses, so further requests are read and discarded. */
+    void refuse(Status status) {
+      close(status, new Metadata());
+      request(Integer.MAX_VALUE);
+    }
 
-synchronized void onEnded() { closed = true; releaseWindow(); }
+    synchronized void onEnded() {
+      closed = true;
+      releaseWindow();
+    }
 
-private void releaseWindow() { if (paused) { paused = false; windows.release(ConnectionQuota.connectionOf(this), WINDOW_BYTES); } }
+    private void releaseWindow() {
+      if (paused) {
+        paused = false;
+        windows.release(ConnectionQuota.connectionOf(this), WINDOW_BYTES);
+      }
+    }
 
     synchronized void releaseIfSent() {
-      if ((unsentBytes > 0 || paused) && isReady()) { releaseWindow();
+      if ((unsentBytes > 0 || paused) && isReady()) {
+        releaseWindow();
         unsent.release(unsentBytes);
         unsentBytes = 0;
       }
@@ -233,13 +256,15 @@ private void releaseWindow() { if (paused) { paused = false; windows.release(Con
 
     @Override
     public void onCancel() {
-      call.onEnded(); release.run();
+      call.onEnded();
+      release.run();
       super.onCancel();
     }
 
     @Override
     public void onComplete() {
-      call.onEnded(); release.run();
+      call.onEnded();
+      release.run();
       super.onComplete();
     }
   }

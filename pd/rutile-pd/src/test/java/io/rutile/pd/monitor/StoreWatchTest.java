@@ -92,15 +92,19 @@ class StoreWatchTest {
     assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.NONE);
   }
 
-  @Test void aStalledDiskDoesNotHideCorruption() {
-port = () -> vitals(ID, Disk.STALLED);
-run(4);
-watch.corruption().tick(1, List.of("bad block in 7.sst"));
-var image = new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), RegionImage.EMPTY, 1);
-assertThat(StoreFindings.of(watch, StoreCondition.DISK_STALLED, image)).extracting(Finding::kind).hasSize(2).contains(Finding.Kind.DATA_CORRUPT);
-}
+  @Test
+  void aStalledDiskDoesNotHideCorruption() {
+    port = () -> vitals(ID, Disk.STALLED);
+    run(4);
+    watch.corruption().tick(1, List.of("bad block in 7.sst"));
+    var image = new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), RegionImage.EMPTY, 1);
+    assertThat(StoreFindings.of(watch, StoreCondition.DISK_STALLED, image))
+        .extracting(Finding::kind)
+        .hasSize(2)
+        .contains(Finding.Kind.DATA_CORRUPT);
+  }
 
-@Test
+  @Test
   void aLongRepairIsNotStuckWhileReplicasLeave() {
     for (int tick = 0; tick < 20 * MINUTE; tick++) {
       watch.corruption().tick(100 - tick / MINUTE, List.of());

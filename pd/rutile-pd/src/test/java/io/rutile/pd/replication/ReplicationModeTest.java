@@ -248,16 +248,17 @@ class ReplicationModeTest {
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
   }
 
-  @Test void aVoterThatIsDownIsNotItsSitesIntactCopy() {
-toSync();
-pass(61, 1, 3);
-assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
-stats[1].addDamagedRegionsId(7);
-pass(1, 1, 3);
-assertThat(state()).isEqualTo(DRAutoSyncState.SYNC_RECOVER);
-}
+  @Test
+  void aVoterThatIsDownIsNotItsSitesIntactCopy() {
+    toSync();
+    pass(61, 1, 3);
+    assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
+    stats[1].addDamagedRegionsId(7);
+    pass(1, 1, 3);
+    assertThat(state()).isEqualTo(DRAutoSyncState.SYNC_RECOVER);
+  }
 
-@Test
+  @Test
   void aLossWhileRecoveringGoesBack() {
     toAsync();
     pass(310, 1, 2, 3);

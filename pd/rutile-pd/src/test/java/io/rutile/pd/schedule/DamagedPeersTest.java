@@ -141,17 +141,20 @@ class DamagedPeersTest {
     assertKept();
   }
 
-  @Test void removedPeersThatTheirStoreStillCountsDoNotDelayScheduling() {
-sim = new PdSim(PdConfig.DEFAULT, FirstSeed.get());
-for (long id = 1; id <= 4; id++) { sim.addStore(id, "zone", "a"); }
-sim.addRegions(3, 1, 1, 3);
-sim.regionCounts.put(2L, 3);
-sim.staleDamaged.put(2L, List.of(1L, 2L, 3L));
-sim.runSeconds(60);
-assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() >= 3);
-}
+  @Test
+  void removedPeersThatTheirStoreStillCountsDoNotDelayScheduling() {
+    sim = new PdSim(PdConfig.DEFAULT, FirstSeed.get());
+    for (long id = 1; id <= 4; id++) {
+      sim.addStore(id, "zone", "a");
+    }
+    sim.addRegions(3, 1, 1, 3);
+    sim.regionCounts.put(2L, 3);
+    sim.staleDamaged.put(2L, List.of(1L, 2L, 3L));
+    sim.runSeconds(60);
+    assertThat(sim.regions.values()).allMatch(region -> region.getPeersCount() >= 3);
+  }
 
-@Test
+  @Test
   void aRepairReplacesAManualMerge() {
     start(3, true);
     sim.mergesStall = true;

@@ -1,6 +1,5 @@
 package io.rutile.pd.schedule;
 
-import java.util.HashMap;
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.ManualClock;
 import io.rutile.base.metric.MetricRegistry;
@@ -33,6 +32,7 @@ import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.proto.pdpb.TimeInterval;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -101,8 +101,8 @@ final class PdSim {
   /** By store, the regions whose corrupt replicas it holds because it missed their removal. */
   final Map<Long, List<Long>> staleDamaged = new TreeMap<>();
 
-/** How many regions a store says it has. */
-final Map<Long, Integer> regionCounts = new HashMap<>();
+  /** How many regions a store says it has. */
+  final Map<Long, Integer> regionCounts = new HashMap<>();
 
   int orders;
 
@@ -272,7 +272,7 @@ final Map<Long, Integer> regionCounts = new HashMap<>();
       stats.clear().setStoreId(id).setIsBusy(true);
     }
     stats.setRegionCount(regionCounts.getOrDefault(id, 0));
-stats.addAllDamagedRegionsId(staleDamaged.getOrDefault(id, List.of()));
+    stats.addAllDamagedRegionsId(staleDamaged.getOrDefault(id, List.of()));
     damaged.forEach((peerId, regionId) -> {
       if (regions.get(regionId).getPeersList().stream()
           .anyMatch(peer -> peer.getId() == peerId && peer.getStoreId() == id)) {

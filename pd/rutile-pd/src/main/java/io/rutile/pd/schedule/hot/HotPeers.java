@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HotPeers {
   /** For each kind of traffic. A hot region takes more heap here than in the region map. */
-static final long REGIONS_MAX = Share.PD_METADATA.bytes() / (16 << 10);
+  static final long REGIONS_MAX = Share.PD_METADATA.bytes() / (16 << 10);
 
-private static final int TOP = 60;
+  private static final int TOP = 60;
   private static final double TOP_SHARE = 0.8;
   private static final int MAX_DEGREE = 1000;
 
@@ -140,7 +140,8 @@ private static final int TOP = 60;
     Entry entry = onStore == null ? null : onStore.get(region.id());
     boolean hotNow = counted.times(1.0 / seconds).reachesAny(threshold);
     if (entry == null) {
-      if (!hotNow || !hasRoom(table, region, peer, counted.times(0.5 / seconds).reachesAny(threshold))) {
+      if (!hotNow
+          || !hasRoom(table, region, peer, counted.times(0.5 / seconds).reachesAny(threshold))) {
         return;
       }
       entry = enter(table, region, peer);
@@ -165,14 +166,16 @@ private static final int TOP = 60;
             nowNanos);
   }
 
-  /** Under an even load every region is hot, so half of the table is kept for those that stand out. */
-private static boolean hasRoom(Table table, RegionInfo region, Peer peer, boolean twiceAsHot) {
-return table.storesOf.size() < (twiceAsHot ? REGIONS_MAX : REGIONS_MAX / 2)
-|| table.storesOf.containsKey(region.id())
-|| table.byStore.getOrDefault(peer.getStoreId(), Map.of()).size() < TOP;
-}
+  /**
+   * Under an even load every region is hot, so half of the table is kept for those that stand out.
+   */
+  private static boolean hasRoom(Table table, RegionInfo region, Peer peer, boolean twiceAsHot) {
+    return table.storesOf.size() < (twiceAsHot ? REGIONS_MAX : REGIONS_MAX / 2)
+        || table.storesOf.containsKey(region.id())
+        || table.byStore.getOrDefault(peer.getStoreId(), Map.of()).size() < TOP;
+  }
 
-private static Entry enter(Table table, RegionInfo region, Peer peer) {
+  private static Entry enter(Table table, RegionInfo region, Peer peer) {
     Entry entry =
         new Entry(new HotPeer(region.id(), peer.getStoreId(), false, false, 0, Load.NONE, 0, 0));
     table.byStore.computeIfAbsent(peer.getStoreId(), id -> new HashMap<>()).put(region.id(), entry);
@@ -256,16 +259,20 @@ private static Entry enter(Table table, RegionInfo region, Peer peer) {
         silent.forEach(peer -> forget(table, peer.regionId(), store.getKey()));
         table.thresholds.put(store.getKey(), threshold(kind, store.getValue()));
       }
-if (table.storesOf.size() >= REGIONS_MAX) { table.byStore.keySet().forEach(store -> forgetCoolerHalf(kind, store)); }
+      if (table.storesOf.size() >= REGIONS_MAX) {
+        table.byStore.keySet().forEach(store -> forgetCoolerHalf(kind, store));
+      }
     }
   }
 
   private void forgetCoolerHalf(HotKind kind, long storeId) {
-List<HotPeer> peers = onStore(kind, storeId);
-peers.stream().skip(Math.max(TOP, peers.size() / 2)).forEach(peer -> forget(table(kind), peer.regionId(), storeId));
-}
+    List<HotPeer> peers = onStore(kind, storeId);
+    peers.stream()
+        .skip(Math.max(TOP, peers.size() / 2))
+        .forEach(peer -> forget(table(kind), peer.regionId(), storeId));
+  }
 
-private static Load threshold(HotKind kind, Map<Long, Entry> onStore) {
+  private static Load threshold(HotKind kind, Map<Long, Entry> onStore) {
     if (onStore.size() < TOP) {
       return kind.threshold();
     }

@@ -1,27 +1,33 @@
 package io.rutile.pd.schedule.hot;
 
-import io.rutile.pd.core.RegionInfo;
-import io.rutile.pd.core.RegionFlow;
-import io.rutile.pd.PdHarness;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.pd.PdHarness;
+import io.rutile.pd.core.RegionFlow;
+import io.rutile.pd.core.RegionInfo;
+import org.junit.jupiter.api.Test;
+
 class HotPeersTest {
-private final HotPeers hot = new HotPeers();
+  private final HotPeers hot = new HotPeers();
 
-@Test void anEvenLoadFillsNeitherTheHeapNorThePlaceOfAHotspot() {
-long regions = HotPeers.REGIONS_MAX + 100;
-for (int round = 0; round < 2; round++) {
-for (long id = 1; id <= regions; id++) { report(id, 1 << 20); }
-assertThat((long) hot.onStore(HotKind.WRITE, 1).size()).isLessThanOrEqualTo(HotPeers.REGIONS_MAX);
-hot.tick(0);
-}
-report(regions, 2 << 20);
-assertThat(hot.isHot(regions, 1)).isTrue();
-}
+  @Test
+  void anEvenLoadFillsNeitherTheHeapNorThePlaceOfAHotspot() {
+    long regions = HotPeers.REGIONS_MAX + 100;
+    for (int round = 0; round < 2; round++) {
+      for (long id = 1; id <= regions; id++) {
+        report(id, 1 << 20);
+      }
+      assertThat((long) hot.onStore(HotKind.WRITE, 1).size())
+          .isLessThanOrEqualTo(HotPeers.REGIONS_MAX);
+      hot.tick(0);
+    }
+    report(regions, 2 << 20);
+    assertThat(hot.isHot(regions, 1)).isTrue();
+  }
 
-private void report(long id, long bytes) {
-var meta = PdHarness.region(id, "", "", 1, 1);
-var flow = new RegionFlow(bytes, 0, 0, 0, 1, 0, 0, 0, 0, 1, RegionFlow.NONE.queries(), null);
-hot.report(RegionInfo.ofMeta(meta, meta.getPeers(0)).withFlow(flow), 0);
-}
+  private void report(long id, long bytes) {
+    var meta = PdHarness.region(id, "", "", 1, 1);
+    var flow = new RegionFlow(bytes, 0, 0, 0, 1, 0, 0, 0, 0, 1, RegionFlow.NONE.queries(), null);
+    hot.report(RegionInfo.ofMeta(meta, meta.getPeers(0)).withFlow(flow), 0);
+  }
 }
