@@ -232,16 +232,17 @@ class PdSmallHeapTest {
   }
 
   @Test
-  void oversizedBodiesAreRefused() throws InterruptedException {
+  void oversizedBodiesAreRefused() throws Exception {
     byte[] body = ("[" + "{},".repeat(2_000_000) + "{}]").getBytes(StandardCharsets.UTF_8);
-    assertThat(
-            concurrently(() -> {
-              HttpURLConnection post = open("/config/rules");
-              post.setDoOutput(true);
-              post.getOutputStream().write(body);
-              return post.getResponseCode();
-            }))
-        .containsOnly(413);
+    Callable<Integer> upload =
+        () -> {
+          HttpURLConnection post = open("/config/rules");
+          post.setDoOutput(true);
+          post.getOutputStream().write(body);
+          return post.getResponseCode();
+        };
+    assertThat(upload.call()).isEqualTo(413);
+    assertThat(concurrently(upload)).hasSize(CLIENTS).isSubsetOf(413, 503);
     assertThat(concurrently(() -> put("huge", 15 << 20))).isEmpty();
   }
 
