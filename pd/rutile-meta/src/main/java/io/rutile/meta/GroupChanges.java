@@ -33,6 +33,8 @@ final class GroupChanges {
   /** For how long a successor is looked for: a member that is there answers within two ticks. */
   private static final int SUCCESSOR_TICKS = 10;
 
+  private static final int MEMBERS_MAX = 64;
+
   private final long selfId;
   private final RaftNode node;
   private final MetaMachine machine;
@@ -89,6 +91,9 @@ final class GroupChanges {
   }
 
   private @Nullable MetaStoreException addition(MemberRecord record) {
+    if (machine.members().size() >= MEMBERS_MAX) {
+      return refused("etcdserver: too many members; remove those that never started");
+    }
     for (MemberRecord member : machine.members()) {
       if (member.getId() == record.getId()) {
         return refused("etcdserver: member ID already exist");

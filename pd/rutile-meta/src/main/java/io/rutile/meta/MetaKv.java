@@ -13,6 +13,7 @@ import io.rutile.proto.mvccpb.KeyValue;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -214,6 +215,16 @@ public final class MetaKv {
         .setValue(UnsafeByteOperations.unsafeWrap(value))
         .setResult(Compare.CompareResult.EQUAL)
         .build();
+  }
+
+  /** Waits for a {@linkplain MetaStore#readBarrier read barrier}, and withdraws it on a timeout. */
+  public static void awaitBarrier(MetaStore store) {
+    CompletableFuture<Void> barrier = store.readBarrier().toCompletableFuture();
+    try {
+      await(barrier);
+    } finally {
+      barrier.cancel(false);
+    }
   }
 
   /** Waits for a stage of the store. Failures come out as {@link MetaStoreException}. */

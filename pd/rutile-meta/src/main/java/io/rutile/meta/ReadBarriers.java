@@ -63,7 +63,10 @@ final class ReadBarriers {
     return UnsafeByteOperations.unsafeWrap(MetaKv.number(id));
   }
 
+  /** Also drops the reads that have timed out, which would pile up while there is no leader. */
   void tick() {
+    questions.values().forEach(question -> question.waiting.removeIf(CompletableFuture::isDone));
+    questions.values().removeIf(question -> question.waiting.isEmpty());
     for (Map.Entry<Long, Question> entry : questions.entrySet()) {
       Question question = entry.getValue();
       question.ageTicks++;

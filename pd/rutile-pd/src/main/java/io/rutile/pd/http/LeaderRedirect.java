@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,9 @@ public final class LeaderRedirect implements AutoCloseable {
 
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(5);
   private static final long FETCH_BYTES_MAX = 8 << 20;
+
+  /** Each forwarded request has its own connection and buffers. */
+  private final Semaphore inFlight = new Semaphore(512);
 
   private final MemberDirectory members;
   private final IdentityCheck check;
@@ -151,7 +155,15 @@ public final class LeaderRedirect implements AutoCloseable {
    * @throws IOException when it does not answer
    */
   HttpResponse send(java.net.http.HttpRequest request) throws IOException, InterruptedException {
-    var answer = client().send(request, BodyHandlers.ofInputStream());
+    java.net.http.HttpResponse<InputStream> answer;
+    if (!inFlight.tryAcquire()) {
+      throw new HttpException(503, "too many forwarded requests in flight; retry later");
+    }
+    try {
+      answer = client().send(request, BodyHandlers.ofInputStream());
+    } finally {
+      inFlight.release();
+    }
     Map<String, String> headers = new HashMap<>();
     headers.put("content-type", "application/octet-stream");
     for (String name : HANDED_BACK) {

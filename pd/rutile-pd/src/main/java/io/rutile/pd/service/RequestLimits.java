@@ -14,6 +14,9 @@ public final class RequestLimits {
   /** Keys, ids or ranges of one batch, each of which costs a few hundred bytes to handle. */
   private static final long BATCH_ITEMS = QUOTA_BYTES / 1024;
 
+  /** One per 64 KB of heap. A container often allows a million open files. */
+  public static final int CONNECTIONS = (int) (QUOTA_BYTES / (16 << 10));
+
   private RequestLimits() {}
 
   /**
@@ -25,6 +28,16 @@ public final class RequestLimits {
           Texts.format(
               "too many %s in one request: %d, the limit is %d; send smaller batches or increase PD's heap",
               items, count, BATCH_ITEMS));
+    }
+  }
+
+  /** For a request that repeats one of its parts, or a stored value, many times. */
+  static void checkExpanded(long bytes) {
+    if (bytes > QUOTA_BYTES / 4) {
+      throw ClusterException.unknown(
+          Texts.format(
+              "the request expands to over %d bytes; send smaller batches or increase PD's heap",
+              QUOTA_BYTES / 4));
     }
   }
 }

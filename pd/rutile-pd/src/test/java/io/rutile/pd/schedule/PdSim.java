@@ -32,6 +32,7 @@ import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.proto.pdpb.TimeInterval;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -99,6 +100,9 @@ final class PdSim {
 
   /** By store, the regions whose corrupt replicas it holds because it missed their removal. */
   final Map<Long, List<Long>> staleDamaged = new TreeMap<>();
+
+  /** How many regions a store says it has. */
+  final Map<Long, Integer> regionCounts = new HashMap<>();
 
   int orders;
 
@@ -267,6 +271,7 @@ final class PdSim {
     if (rebuilding.contains(id)) {
       stats.clear().setStoreId(id).setIsBusy(true);
     }
+    stats.setRegionCount(regionCounts.getOrDefault(id, 0));
     stats.addAllDamagedRegionsId(staleDamaged.getOrDefault(id, List.of()));
     damaged.forEach((peerId, regionId) -> {
       if (regions.get(regionId).getPeersList().stream()
