@@ -18,8 +18,8 @@ record HttpBuffers(MemoryQuota requests, MemoryQuota responses) {
       HttpResponse.text(
           503, "the request was executed, but too many large responses are in flight; retry later");
 
-  static HttpBuffers forHeap() {
-    long bytes = Math.max(Share.REQUESTS.bytes() / 4, 2L * HttpServer.MAX_BODY_BYTES);
+  static HttpBuffers forHeap(int maxBodyBytes) {
+    long bytes = Math.max(Share.REQUESTS.bytes() / 4, 2L * maxBodyBytes);
     return new HttpBuffers(new MemoryQuota(bytes), new MemoryQuota(bytes));
   }
 

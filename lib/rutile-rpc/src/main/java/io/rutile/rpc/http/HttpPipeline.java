@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpPipeline {
   private static final int IDLE_SECONDS = 300;
 
-  private final HttpBuffers buffers = HttpBuffers.forHeap();
+  private final HttpBuffers buffers;
   private final Router router;
   private final Executor executor;
   private final int maxBodyBytes;
@@ -37,6 +37,7 @@ public final class HttpPipeline {
     this.router = router;
     this.executor = executor;
     this.maxBodyBytes = maxBodyBytes;
+    this.buffers = HttpBuffers.forHeap(maxBodyBytes);
     this.tls = tls;
     this.access = access;
   }
