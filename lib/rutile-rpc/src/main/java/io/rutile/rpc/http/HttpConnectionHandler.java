@@ -47,7 +47,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   private final Executor executor;
   private final ArrayDeque<Exchange> waiting = new ArrayDeque<>();
   private boolean busy;
-  private boolean awaitsClient;
+  
 
   /** Null between requests, and while the body of a refused one is discarded. */
   private @Nullable Exchange arriving;
@@ -154,17 +154,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     ctx.close();
   }
 
-  @Override
-  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    if (awaitsClient) {
-      next(ctx);
-    }
-    ctx.fireChannelWritabilityChanged();
-  }
+  
 
   private void next(ChannelHandlerContext ctx) {
-    awaitsClient = !busy && !ctx.channel().isWritable();
-    if (busy || awaitsClient) {
+    if (busy) {
       return;
     }
     Exchange exchange = waiting.poll();
