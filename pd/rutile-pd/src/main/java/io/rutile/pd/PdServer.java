@@ -72,7 +72,7 @@ import io.rutile.pd.restore.StoreCopies;
 import io.rutile.pd.retention.RetentionWorker;
 import io.rutile.pd.schedule.hot.HotHistory;
 import io.rutile.pd.schedule.operator.OperatorJournal;
-import io.rutile.pd.service.CallQuota;
+import io.rutile.pd.service.HandlerQuota;
 import io.rutile.pd.service.Gate;
 import io.rutile.pd.service.KeyspaceService;
 import io.rutile.pd.service.MemberForwarding;
@@ -341,7 +341,6 @@ public final class PdServer implements AutoCloseable {
       HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
     Gate gate = new Gate(cycle);
     MemoryQuota inFlight = new MemoryQuota(Share.REQUESTS.bytes());
-    CallQuota calls = new CallQuota(inFlight);
     WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
     return OnePortServer.builder()
         .address(address.host(), Math.max(0, address.port()))
@@ -352,23 +351,22 @@ public final class PdServer implements AutoCloseable {
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))
         .interceptor(check)
-        .interceptor(calls)
+        .interceptor(new HandlerQuota(inFlight))
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(watches)
         .interceptor(new MemberForwarding(store, memberId, channels))
-        .service(calls.bind(new PdService(gate, members)))
+        .service(HandlerQuota.measuringUploads(new PdService(gate, members).bindService()))
         .onEventLoop(PDGrpc.getTsoMethod())
         .service(new KeyspaceService(gate))
         .interceptor(new LeaderCalls(etcd, channels))
         .service(new MetaStorageService(gate))
-        .service(calls.bind(new ResourceManagerService(gate)))
+        .service(new ResourceManagerService(gate))
         .service(new EtcdClusterService(etcd, clock))
         .service(new EtcdKvService(etcd))
         .service(
-            calls.bind(new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong())))
+            new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong()))
         .service(
-            calls.bind(
-                new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches)))
+            new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches))
         .service(new EtcdMaintenanceService(etcd, clock))
         .service(new EtcdAuthService(etcd))
         .service(new DiagnosticsService(() -> Logging.file(), config.dataDir(), Runnable::run))

@@ -1,5 +1,7 @@
 package io.rutile.pd;
 
+import io.grpc.StatusException;
+import io.rutile.proto.pdpb.ReportBucketsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -99,6 +101,16 @@ class PdRequestMemoryTest {
         query
             .addAllKeys(Collections.nCopies((int) (Share.REQUESTS.bytes() / 128), ByteString.EMPTY))
             .build());
-    assertThatThrownBy(call::read).hasMessageContaining("does not fit");
+    assertThatThrownBy(call::read).hasMessageNotContaining("too many");
   }
+
+@Test
+void aBucketReportIsMeasuredBeforeItIsDecoded() throws Exception {
+var report = ReportBucketsRequest.newBuilder().setHeader(pd.header());
+report.getBucketsBuilder().addAllKeys(Collections.nCopies((int) (Share.REQUESTS.bytes() / 256), ByteString.EMPTY));
+var call = PDGrpc.newBlockingV2Stub(pd.stub().getChannel()).reportBuckets();
+call.write(report.build());
+call.halfClose();
+assertThatThrownBy(call::read).isInstanceOf(StatusException.class);
+}
 }

@@ -50,7 +50,7 @@ public final class EtcdWatchService implements BindableService, WatchGrpc.AsyncS
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      Context context = Context.current().withValue(CONNECTION, ConnectionQuota.connectionOf(call));
+      Context context = Context.current().withValue(CONNECTION, WatchQuota.connectionOf(call));
       return Contexts.interceptCall(context, call, headers, next);
     }
   }

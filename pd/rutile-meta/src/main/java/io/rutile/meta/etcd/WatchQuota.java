@@ -2,20 +2,25 @@ package io.rutile.meta.etcd;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 
 /**
- * The heap of all watches. Thread-safe.
+ * The heap of all watches. A connection may hold as much as it leaves free: one connection gets at
+ * most half of the quota, and each further one half of the rest. Thread-safe.
  *
  * <p>An etcd stream charges each of its watches. In PD's own protocols a call is one watch, which
  * this interceptor charges.
  */
-public final class WatchQuota extends ConnectionQuota implements ServerInterceptor {
+public final class WatchQuota implements ServerInterceptor {
   /** The objects of a call and its watch, beyond its keys. */
   private static final long CALL_BYTES = 4096;
 
@@ -23,8 +28,31 @@ public final class WatchQuota extends ConnectionQuota implements ServerIntercept
       Status.RESOURCE_EXHAUSTED.withDescription(
           "too many watches; cancel some, or increase PD's heap");
 
+  private final Map<Object, Long> heldByConnection = new HashMap<>();
+  private long freeBytes;
+
   public WatchQuota(long limitBytes) {
-    super(limitBytes);
+    this.freeBytes = limitBytes;
+  }
+
+  synchronized boolean tryAcquire(Object connection, long bytes) {
+    long held = heldByConnection.getOrDefault(connection, 0L) + bytes;
+    if (held > freeBytes - bytes) {
+      return false;
+    }
+    heldByConnection.put(connection, held);
+    freeBytes -= bytes;
+    return true;
+  }
+
+  synchronized void release(Object connection, long bytes) {
+    heldByConnection.computeIfPresent(connection, (_, held) -> held == bytes ? null : held - bytes);
+    freeBytes += bytes;
+  }
+
+  /** Identifies a call's connection by the client's address and port. */
+  static Object connectionOf(ServerCall<?, ?> call) {
+    return Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
   }
 
   @Override
