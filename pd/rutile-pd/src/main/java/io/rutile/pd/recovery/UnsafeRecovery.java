@@ -1,5 +1,11 @@
 package io.rutile.pd.recovery;
 
+import com.google.common.collect.Interners;
+import com.google.common.collect.Interner;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.proto.pdpb.PeerReport;
+import io.rutile.pd.core.RegionImage;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.core.ClusterImage;
@@ -73,6 +79,7 @@ public final class UnsafeRecovery {
   private final Map<Long, StoreReport> reports = new TreeMap<>();
 
   private final Set<Long> silent = new TreeSet<>();
+private final Interner<RegionLocalState> regionStates = Interners.newWeakInterner();
   private Map<Long, RecoveryPlan> plans = Map.of();
   private final Map<Long, Long> planExpiryNanos = new HashMap<>();
   private final List<RecoveryOutput> outputs = new ArrayList<>();
@@ -217,9 +224,24 @@ public final class UnsafeRecovery {
           .log("unsafe recovery: ignoring a store report from another step");
       return false;
     }
-    reports.put(storeId, report);
-    return silent.remove(storeId);
-  }
+    reports.put(storeId, withSharedRegions(report));
+return silent.remove(storeId);
+}
+
+/** Replicas mostly agree with each other and the map, and their copies would take twice its heap. */
+StoreReport withSharedRegions(StoreReport report) {
+RegionImage map = cluster.image().regions();
+StoreReport.Builder shared = report.toBuilder().clearPeerReports();
+for (PeerReport peer : report.getPeerReportsList()) {
+RegionLocalState state = peer.getRegionState();
+RegionInfo known = map.region(state.getRegion().getId());
+if (known != null && known.meta().equals(state.getRegion())) {
+state = state.toBuilder().setRegion(known.meta()).build();
+}
+shared.addPeerReports(peer.toBuilder().setRegionState(regionStates.intern(state)));
+}
+return shared.build();
+}
 
   /** All stores have reported: the next stage with something to do begins. */
   private void advance() {
@@ -338,6 +360,7 @@ public final class UnsafeRecovery {
       details.addAll(progress().details());
     }
     stage = how;
+reports.clear();
     plans = Map.of();
     planExpiryNanos.clear();
     say(new RecoveryOutput(info, now(), Map.of(), details));

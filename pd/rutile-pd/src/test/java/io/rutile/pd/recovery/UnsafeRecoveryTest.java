@@ -1,5 +1,6 @@
 package io.rutile.pd.recovery;
 
+import io.rutile.proto.pdpb.StoreReport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -288,4 +289,15 @@ class UnsafeRecoveryTest {
     assertThatThrownBy(() -> cluster.recovery.begin(Set.of(3L), 600, false))
         .hasMessage("unsafe recovery is running");
   }
+
+@Test
+void onlyReplicasThatAgreeShareTheirRegion() {
+StoreReport.Builder sent = StoreReport.newBuilder().setStep(1);
+for (String end : List.of("m", "m", "z")) {
+sent.addPeerReportsBuilder().getRegionStateBuilder().setRegion(SimRecoveryCluster.voters(10, "", end, 3, 1, 2, 3));
+}
+StoreReport kept = cluster.recovery.withSharedRegions(sent.build());
+assertThat(kept).isEqualTo(sent.build());
+assertThat(kept.getPeerReports(0).getRegionState()).isSameAs(kept.getPeerReports(1).getRegionState());
+}
 }
