@@ -7,12 +7,24 @@ import java.util.Comparator;
 
 /** Key ranges in etcd's notation: empty end = one key, a single zero byte = to the last key. */
 public final class KeyRanges {
-  public static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
+  public static final Comparator<ByteString> ORDER = KeyRanges::compare;
 
   /** The end that means "no upper bound". */
   public static final ByteString TO_LAST = ByteString.copyFrom(new byte[] {0});
 
   private KeyRanges() {}
+
+/** Unsigned and lexicographic. Protobuf's comparator creates two iterators for each call. */
+private static int compare(ByteString a, ByteString b) {
+int common = Math.min(a.size(), b.size());
+for (int i = 0; i < common; i++) {
+int order = Byte.compareUnsigned(a.byteAt(i), b.byteAt(i));
+if (order != 0) {
+return order;
+}
+}
+return Integer.compare(a.size(), b.size());
+}
 
   /** End of the range of all keys that start with {@code prefix}. */
   public static ByteString prefixEnd(ByteString prefix) {

@@ -1,5 +1,6 @@
 package io.rutile.meta;
 
+import java.util.Collection;
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
@@ -111,7 +112,7 @@ final class MvccState {
     }
     TxnRun run = new TxnRun(this, revision + 1);
     for (ByteString key : leases.keys(leaseId)) {
-      run.delete(key);
+      run.delete(key, ByteString.EMPTY);
     }
     leases.remove(leaseId);
     publish(run, changed);
@@ -181,14 +182,7 @@ final class MvccState {
 
   /** Calls back the pairs of the range as of {@code at}, in key order. */
   void forEach(ByteString key, ByteString rangeEnd, long at, Consumer<KeyValue> consumer) {
-    if (KeyRanges.isSingleKey(rangeEnd)) {
-      KeyValue pair = get(key, at);
-      if (pair != null) {
-        consumer.accept(pair);
-      }
-      return;
-    }
-    for (KeyHistory history : slice(key, rangeEnd).values()) {
+    for (KeyHistory history : historiesIn(key, rangeEnd)) {
       KeyValue pair = history.at(at);
       if (pair != null) {
         consumer.accept(pair);
@@ -196,7 +190,15 @@ final class MvccState {
     }
   }
 
-  private ConcurrentNavigableMap<ByteString, KeyHistory> slice(ByteString key, ByteString end) {
+  Collection<KeyHistory> historiesIn(ByteString key, ByteString rangeEnd) {
+if (KeyRanges.isSingleKey(rangeEnd)) {
+KeyHistory history = histories.get(key);
+return history == null ? List.of() : List.of(history);
+}
+return slice(key, rangeEnd).values();
+}
+
+private ConcurrentNavigableMap<ByteString, KeyHistory> slice(ByteString key, ByteString end) {
     if (KeyRanges.isUnbounded(end)) {
       return histories.tailMap(key, true);
     }
@@ -216,7 +218,10 @@ final class MvccState {
 
   /** Records a version made by the running command; not visible before its revision is. */
   void append(KeyValue version) {
-    KeyHistory before = histories.get(version.getKey());
+    append(histories.get(version.getKey()), version);
+}
+
+void append(@Nullable KeyHistory before, KeyValue version) {
     KeyHistory after = before == null ? KeyHistory.of(version) : before.append(version);
     histories.put(version.getKey(), after);
     Footprint replaced = before == null ? Footprint.NONE : before.footprint();
@@ -233,12 +238,8 @@ final class MvccState {
     if (from < compactRevision) {
       return false;
     }
-    ConcurrentNavigableMap<ByteString, KeyHistory> range =
-        KeyRanges.isSingleKey(spec.rangeEnd())
-            ? histories.subMap(spec.key(), true, spec.key(), true)
-            : slice(spec.key(), spec.rangeEnd());
     List<KeyValue> versions = new ArrayList<>();
-    range.values().forEach(history -> versions.addAll(history.since(from)));
+    historiesIn(spec.key(), spec.rangeEnd()).forEach(history -> versions.addAll(history.since(from)));
     if (from < compactRevision) {
       return false;
     }

@@ -215,11 +215,7 @@ final class TxnRun {
   }
 
   private DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
-    List<KeyValue> doomed = new ArrayList<>();
-    state.forEach(request.getKey(), request.getRangeEnd(), revision, doomed::add);
-    for (KeyValue pair : doomed) {
-      delete(pair.getKey());
-    }
+    List<KeyValue> doomed = delete(request.getKey(), request.getRangeEnd());
     DeleteRangeResponse.Builder response =
         DeleteRangeResponse.newBuilder()
             .setHeader(MvccState.header(revision))
@@ -230,11 +226,19 @@ final class TxnRun {
     return response.build();
   }
 
-  void delete(ByteString key) {
-    @Nullable KeyValue old = state.get(key, revision);
-    KeyValue deletion = KeyValue.newBuilder().setKey(key).setModRevision(revision).build();
-    state.append(deletion);
-    state.leases().detach(key);
-    events.add(MvccState.event(deletion, old));
-  }
+  /** Returns the deleted pairs. */
+List<KeyValue> delete(ByteString key, ByteString rangeEnd) {
+List<KeyValue> deleted = new ArrayList<>();
+for (KeyHistory history : state.historiesIn(key, rangeEnd)) {
+KeyValue old = history.at(revision);
+if (old != null) {
+KeyValue deletion = KeyValue.newBuilder().setKey(old.getKey()).setModRevision(revision).build();
+state.append(history, deletion);
+state.leases().detach(old.getKey());
+events.add(MvccState.event(deletion, old));
+deleted.add(old);
+}
+}
+return deleted;
+}
 }
