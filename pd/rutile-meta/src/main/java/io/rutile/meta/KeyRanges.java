@@ -14,17 +14,17 @@ public final class KeyRanges {
 
   private KeyRanges() {}
 
-/** Unsigned and lexicographic. Protobuf's comparator creates two iterators for each call. */
-private static int compare(ByteString a, ByteString b) {
-int common = Math.min(a.size(), b.size());
-for (int i = 0; i < common; i++) {
-int order = Byte.compareUnsigned(a.byteAt(i), b.byteAt(i));
-if (order != 0) {
-return order;
-}
-}
-return Integer.compare(a.size(), b.size());
-}
+  /** Unsigned and lexicographic. Protobuf's comparator creates two iterators for each call. */
+  private static int compare(ByteString a, ByteString b) {
+    int common = Math.min(a.size(), b.size());
+    for (int i = 0; i < common; i++) {
+      int order = Byte.compareUnsigned(a.byteAt(i), b.byteAt(i));
+      if (order != 0) {
+        return order;
+      }
+    }
+    return Integer.compare(a.size(), b.size());
+  }
 
   /** End of the range of all keys that start with {@code prefix}. */
   public static ByteString prefixEnd(ByteString prefix) {

@@ -1,6 +1,5 @@
 package io.rutile.meta;
 
-import java.util.Collection;
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.proto.etcdserverpb.LeaseGrantRequest;
@@ -16,6 +15,7 @@ import io.rutile.proto.pdmetapb.HistoryRecord;
 import io.rutile.proto.pdmetapb.LeaseRecord;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -191,14 +191,14 @@ final class MvccState {
   }
 
   Collection<KeyHistory> historiesIn(ByteString key, ByteString rangeEnd) {
-if (KeyRanges.isSingleKey(rangeEnd)) {
-KeyHistory history = histories.get(key);
-return history == null ? List.of() : List.of(history);
-}
-return slice(key, rangeEnd).values();
-}
+    if (KeyRanges.isSingleKey(rangeEnd)) {
+      KeyHistory history = histories.get(key);
+      return history == null ? List.of() : List.of(history);
+    }
+    return slice(key, rangeEnd).values();
+  }
 
-private ConcurrentNavigableMap<ByteString, KeyHistory> slice(ByteString key, ByteString end) {
+  private ConcurrentNavigableMap<ByteString, KeyHistory> slice(ByteString key, ByteString end) {
     if (KeyRanges.isUnbounded(end)) {
       return histories.tailMap(key, true);
     }
@@ -219,9 +219,9 @@ private ConcurrentNavigableMap<ByteString, KeyHistory> slice(ByteString key, Byt
   /** Records a version made by the running command; not visible before its revision is. */
   void append(KeyValue version) {
     append(histories.get(version.getKey()), version);
-}
+  }
 
-void append(@Nullable KeyHistory before, KeyValue version) {
+  void append(@Nullable KeyHistory before, KeyValue version) {
     KeyHistory after = before == null ? KeyHistory.of(version) : before.append(version);
     histories.put(version.getKey(), after);
     Footprint replaced = before == null ? Footprint.NONE : before.footprint();
@@ -239,7 +239,8 @@ void append(@Nullable KeyHistory before, KeyValue version) {
       return false;
     }
     List<KeyValue> versions = new ArrayList<>();
-    historiesIn(spec.key(), spec.rangeEnd()).forEach(history -> versions.addAll(history.since(from)));
+    historiesIn(spec.key(), spec.rangeEnd())
+        .forEach(history -> versions.addAll(history.since(from)));
     if (from < compactRevision) {
       return false;
     }

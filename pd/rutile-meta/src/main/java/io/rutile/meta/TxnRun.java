@@ -227,18 +227,19 @@ final class TxnRun {
   }
 
   /** Returns the deleted pairs. */
-List<KeyValue> delete(ByteString key, ByteString rangeEnd) {
-List<KeyValue> deleted = new ArrayList<>();
-for (KeyHistory history : state.historiesIn(key, rangeEnd)) {
-KeyValue old = history.at(revision);
-if (old != null) {
-KeyValue deletion = KeyValue.newBuilder().setKey(old.getKey()).setModRevision(revision).build();
-state.append(history, deletion);
-state.leases().detach(old.getKey());
-events.add(MvccState.event(deletion, old));
-deleted.add(old);
-}
-}
-return deleted;
-}
+  List<KeyValue> delete(ByteString key, ByteString rangeEnd) {
+    List<KeyValue> deleted = new ArrayList<>();
+    for (KeyHistory history : state.historiesIn(key, rangeEnd)) {
+      KeyValue old = history.at(revision);
+      if (old != null) {
+        KeyValue deletion =
+            KeyValue.newBuilder().setKey(old.getKey()).setModRevision(revision).build();
+        state.append(history, deletion);
+        state.leases().detach(old.getKey());
+        events.add(MvccState.event(deletion, old));
+        deleted.add(old);
+      }
+    }
+    return deleted;
+  }
 }

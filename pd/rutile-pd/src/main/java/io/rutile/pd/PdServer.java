@@ -72,8 +72,8 @@ import io.rutile.pd.restore.StoreCopies;
 import io.rutile.pd.retention.RetentionWorker;
 import io.rutile.pd.schedule.hot.HotHistory;
 import io.rutile.pd.schedule.operator.OperatorJournal;
-import io.rutile.pd.service.HandlerQuota;
 import io.rutile.pd.service.Gate;
+import io.rutile.pd.service.HandlerQuota;
 import io.rutile.pd.service.KeyspaceService;
 import io.rutile.pd.service.MemberForwarding;
 import io.rutile.pd.service.MetaStorageService;
@@ -363,10 +363,8 @@ public final class PdServer implements AutoCloseable {
         .service(new ResourceManagerService(gate))
         .service(new EtcdClusterService(etcd, clock))
         .service(new EtcdKvService(etcd))
-        .service(
-            new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong()))
-        .service(
-            new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches))
+        .service(new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong()))
+        .service(new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches))
         .service(new EtcdMaintenanceService(etcd, clock))
         .service(new EtcdAuthService(etcd))
         .service(new DiagnosticsService(() -> Logging.file(), config.dataDir(), Runnable::run))

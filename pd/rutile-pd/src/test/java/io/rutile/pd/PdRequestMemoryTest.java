@@ -1,11 +1,10 @@
 package io.rutile.pd;
 
-import io.grpc.StatusException;
-import io.rutile.proto.pdpb.ReportBucketsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.StatusException;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.proto.keyspacepb.GetAllKeyspacesRequest;
 import io.rutile.proto.keyspacepb.KeyspaceGrpc;
@@ -14,6 +13,7 @@ import io.rutile.proto.pdpb.GlobalConfigItem;
 import io.rutile.proto.pdpb.LoadGlobalConfigRequest;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.QueryRegionRequest;
+import io.rutile.proto.pdpb.ReportBucketsRequest;
 import io.rutile.proto.pdpb.StoreGlobalConfigRequest;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -104,13 +104,15 @@ class PdRequestMemoryTest {
     assertThatThrownBy(call::read).hasMessageNotContaining("too many");
   }
 
-@Test
-void aBucketReportIsMeasuredBeforeItIsDecoded() throws Exception {
-var report = ReportBucketsRequest.newBuilder().setHeader(pd.header());
-report.getBucketsBuilder().addAllKeys(Collections.nCopies((int) (Share.REQUESTS.bytes() / 256), ByteString.EMPTY));
-var call = PDGrpc.newBlockingV2Stub(pd.stub().getChannel()).reportBuckets();
-call.write(report.build());
-call.halfClose();
-assertThatThrownBy(call::read).isInstanceOf(StatusException.class);
-}
+  @Test
+  void aBucketReportIsMeasuredBeforeItIsDecoded() throws Exception {
+    var report = ReportBucketsRequest.newBuilder().setHeader(pd.header());
+    report
+        .getBucketsBuilder()
+        .addAllKeys(Collections.nCopies((int) (Share.REQUESTS.bytes() / 256), ByteString.EMPTY));
+    var call = PDGrpc.newBlockingV2Stub(pd.stub().getChannel()).reportBuckets();
+    call.write(report.build());
+    call.halfClose();
+    assertThatThrownBy(call::read).isInstanceOf(StatusException.class);
+  }
 }

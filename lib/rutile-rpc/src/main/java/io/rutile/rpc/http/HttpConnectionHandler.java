@@ -47,7 +47,6 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   private final Executor executor;
   private final ArrayDeque<Exchange> waiting = new ArrayDeque<>();
   private boolean busy;
-  
 
   /** Null between requests, and while the body of a refused one is discarded. */
   private @Nullable Exchange arriving;
@@ -153,8 +152,6 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     ctx.close();
   }
-
-  
 
   private void next(ChannelHandlerContext ctx) {
     if (busy) {

@@ -1,18 +1,18 @@
 package io.rutile.pd.recovery;
 
-import com.google.common.collect.Interners;
 import com.google.common.collect.Interner;
-import io.rutile.pd.core.RegionInfo;
-import io.rutile.proto.raftserverpb.RegionLocalState;
-import io.rutile.proto.pdpb.PeerReport;
-import io.rutile.pd.core.RegionImage;
+import com.google.common.collect.Interners;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.RegionImage;
+import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreReport;
+import io.rutile.proto.raftserverpb.RegionLocalState;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -79,7 +79,7 @@ public final class UnsafeRecovery {
   private final Map<Long, StoreReport> reports = new TreeMap<>();
 
   private final Set<Long> silent = new TreeSet<>();
-private final Interner<RegionLocalState> regionStates = Interners.newWeakInterner();
+  private final Interner<RegionLocalState> regionStates = Interners.newWeakInterner();
   private Map<Long, RecoveryPlan> plans = Map.of();
   private final Map<Long, Long> planExpiryNanos = new HashMap<>();
   private final List<RecoveryOutput> outputs = new ArrayList<>();
@@ -225,23 +225,25 @@ private final Interner<RegionLocalState> regionStates = Interners.newWeakInterne
       return false;
     }
     reports.put(storeId, withSharedRegions(report));
-return silent.remove(storeId);
-}
+    return silent.remove(storeId);
+  }
 
-/** Replicas mostly agree with each other and the map, and their copies would take twice its heap. */
-StoreReport withSharedRegions(StoreReport report) {
-RegionImage map = cluster.image().regions();
-StoreReport.Builder shared = report.toBuilder().clearPeerReports();
-for (PeerReport peer : report.getPeerReportsList()) {
-RegionLocalState state = peer.getRegionState();
-RegionInfo known = map.region(state.getRegion().getId());
-if (known != null && known.meta().equals(state.getRegion())) {
-state = state.toBuilder().setRegion(known.meta()).build();
-}
-shared.addPeerReports(peer.toBuilder().setRegionState(regionStates.intern(state)));
-}
-return shared.build();
-}
+  /**
+   * Replicas mostly agree with each other and the map, and their copies would take twice its heap.
+   */
+  StoreReport withSharedRegions(StoreReport report) {
+    RegionImage map = cluster.image().regions();
+    StoreReport.Builder shared = report.toBuilder().clearPeerReports();
+    for (PeerReport peer : report.getPeerReportsList()) {
+      RegionLocalState state = peer.getRegionState();
+      RegionInfo known = map.region(state.getRegion().getId());
+      if (known != null && known.meta().equals(state.getRegion())) {
+        state = state.toBuilder().setRegion(known.meta()).build();
+      }
+      shared.addPeerReports(peer.toBuilder().setRegionState(regionStates.intern(state)));
+    }
+    return shared.build();
+  }
 
   /** All stores have reported: the next stage with something to do begins. */
   private void advance() {
@@ -360,7 +362,7 @@ return shared.build();
       details.addAll(progress().details());
     }
     stage = how;
-reports.clear();
+    reports.clear();
     plans = Map.of();
     planExpiryNanos.clear();
     say(new RecoveryOutput(info, now(), Map.of(), details));

@@ -1,22 +1,23 @@
 package io.rutile.pd.service;
 
-import io.rutile.rpc.server.DecodedSize;
 import com.google.protobuf.Message;
-import io.rutile.rpc.server.RequestReservation;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import io.grpc.ServerCallHandler;
 import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.MethodDescriptor.MethodType;
-import io.rutile.rpc.server.ServiceMethods;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.rutile.base.memory.MemoryQuota;
 import io.grpc.Status;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.server.DecodedSize;
+import io.rutile.rpc.server.RequestReservation;
+import io.rutile.rpc.server.ServiceMethods;
 import java.util.Objects;
 import java.util.Set;
-import io.grpc.ServerInterceptor;
+
 /**
  * Charges the request quota while a handler runs, since PD's handlers may wait for a commit or the
  * cluster loop. The server itself charges neither a stream's messages nor a cancelled call.
@@ -61,7 +62,8 @@ public final class HandlerQuota implements ServerInterceptor {
             .toArray(ServerMethodDefinition<?, ?>[]::new));
   }
 
-  private static <Q, R> ServerMethodDefinition<Q, R> bidirectional(ServerMethodDefinition<Q, R> method) {
+  private static <Q, R> ServerMethodDefinition<Q, R> bidirectional(
+      ServerMethodDefinition<Q, R> method) {
     return ServerMethodDefinition.create(
         method.getMethodDescriptor().toBuilder().setType(MethodType.BIDI_STREAMING).build(),
         method.getServerCallHandler());

@@ -1,12 +1,12 @@
 package io.rutile.pd.recovery;
 
-import io.rutile.proto.pdpb.StoreReport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RecoveryPlan;
+import io.rutile.proto.pdpb.StoreReport;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -290,14 +290,17 @@ class UnsafeRecoveryTest {
         .hasMessage("unsafe recovery is running");
   }
 
-@Test
-void onlyReplicasThatAgreeShareTheirRegion() {
-StoreReport.Builder sent = StoreReport.newBuilder().setStep(1);
-for (String end : List.of("m", "m", "z")) {
-sent.addPeerReportsBuilder().getRegionStateBuilder().setRegion(SimRecoveryCluster.voters(10, "", end, 3, 1, 2, 3));
-}
-StoreReport kept = cluster.recovery.withSharedRegions(sent.build());
-assertThat(kept).isEqualTo(sent.build());
-assertThat(kept.getPeerReports(0).getRegionState()).isSameAs(kept.getPeerReports(1).getRegionState());
-}
+  @Test
+  void onlyReplicasThatAgreeShareTheirRegion() {
+    StoreReport.Builder sent = StoreReport.newBuilder().setStep(1);
+    for (String end : List.of("m", "m", "z")) {
+      sent.addPeerReportsBuilder()
+          .getRegionStateBuilder()
+          .setRegion(SimRecoveryCluster.voters(10, "", end, 3, 1, 2, 3));
+    }
+    StoreReport kept = cluster.recovery.withSharedRegions(sent.build());
+    assertThat(kept).isEqualTo(sent.build());
+    assertThat(kept.getPeerReports(0).getRegionState())
+        .isSameAs(kept.getPeerReports(1).getRegionState());
+  }
 }
