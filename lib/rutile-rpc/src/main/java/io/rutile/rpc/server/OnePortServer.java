@@ -301,9 +301,10 @@ public final class OnePortServer implements AutoCloseable {
     private List<ChannelHandler> beforeGrpc(
         GrpcHttp2ConnectionHandler grpc, MemoryQuota limit, ReceiveQuota receiving) {
       Duration stallTimeout = config.keepAlive().plus(config.keepAliveTimeout());
-      TransportQuota.Account buffers = transport.newBufferAccount();
-      PartialMessages.install(grpc, receiving, buffers, transport.newCallAccount(), stallTimeout);
-      ChannelHandler stalls = new StalledStreams(grpc, limit, buffers, stallTimeout);
+      PartialMessages.install(
+          grpc, receiving, transport.newBufferAccount(), transport.newCallAccount(), stallTimeout);
+      ChannelHandler stalls =
+          new StalledStreams(grpc, limit, transport.newBufferAccount(), stallTimeout);
       return direct.isEmpty()
           ? List.of(stalls)
           : List.of(stalls, new DirectStreams(grpc.connection(), config.streamWindowBytes()));

@@ -68,7 +68,7 @@ final class StalledStreams extends ChannelDuplexHandler {
       if (ended) {
         return false;
       }
-      if (!buffers.tryAdd(bufferedBytes, bytes)) {
+      if (!buffers.tryAddBeyondShare(bytes)) {
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
         ctx.executor().execute(() -> refuse(ctx, stream));
         return false;

@@ -41,7 +41,7 @@ final class TransportQuota {
     return buffers.usedBytes();
   }
 
-  /** One connection's part of a pool. The pool's monitor guards it. */
+  /** One connection's part of a pool, in one direction. The pool's monitor guards it. */
   static final class Account {
     private final MemoryQuota pool;
     private long held;
@@ -63,6 +63,16 @@ final class TransportQuota {
           add(amount);
         }
         return fits;
+      }
+    }
+
+    /**
+     * For responses. {@link UnsentResponses} applies their share before the work is done, when a
+     * request can still be refused without ending its stream.
+     */
+    boolean tryAddBeyondShare(long amount) {
+      synchronized (pool) {
+        return tryAdd(held, amount);
       }
     }
 

@@ -65,11 +65,11 @@ class TransportQuotaTest {
   }
 
   @Test
-  void refusesAResponseBeyondTheConnectionsShare() throws Exception {
+  void refusesAResponseBeyondTheLimit() throws Exception {
     ManagedChannel greedy = connect();
     Call unread = new Call(greedy, 4);
     await(() -> quota.bufferedBytes() == 4 * MB);
-    assertThat(new Call(greedy, 4).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    assertThat(new Call(greedy, 9).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     cancelled.acquire();
 
     Call other = new Call(connect(), 4);
@@ -78,6 +78,18 @@ class TransportQuotaTest {
     other.grpc.cancel("done", null);
     await(() -> quota.bufferedBytes() == 0);
     assertThat(unread.status).isNotDone();
+  }
+
+  @Test
+  void aLargeResponseDoesNotEndOtherCallsOfItsConnection() {
+    ManagedChannel shared = connect();
+    new Call(shared, 7);
+    await(() -> quota.bufferedBytes() == 7 * MB);
+    Call other = new Call(shared, 1);
+    await(() -> other.status.isDone() || quota.bufferedBytes() == 8 * MB);
+    other.grpc.sendMessage(new byte[MB]);
+    await(() -> other.status.isDone() || quota.bufferedBytes() >= 9 * MB);
+    assertThat(other.status).isNotDone();
   }
 
   @Test
