@@ -17,7 +17,6 @@ import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.txn.concurrency.ConcurrencyView;
-import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.groups.BackgroundQuota;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,7 +34,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Backs up the regions that this store leads. Others are skipped silently: the client asks every
@@ -58,7 +56,6 @@ public final class BackupEndpoint {
    * @param folder for files that are being built; emptied now
    * @param executor runs the export of one region, which blocks in the engine
    * @param memory large values are reserved from it
-   * @param safePoints at least those up to which this store has collected
    */
   public record Parts(
       Store store,
@@ -70,8 +67,7 @@ public final class BackupEndpoint {
       Clock clock,
       Executor executor,
       StorageOpener storages,
-      MemoryQuota memory,
-      Supplier<SafePoints> safePoints) {}
+      MemoryQuota memory) {}
 
   public BackupEndpoint(Parts parts, BackupSettings settings) {
     this.parts = parts;

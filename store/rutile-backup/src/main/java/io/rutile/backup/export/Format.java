@@ -6,6 +6,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -89,12 +90,7 @@ final class Format {
           snapshot, range, request.getStartVersion(), request.getEndVersion(), memory);
     }
     ReadOptions noCache = ReadOptions.DEFAULT.withFillCache(false);
-    return new RawRows(
-        () -> snapshot.inPlace(family(), range.start(), range.end(), noCache),
-        family(),
-        entries,
-        convert,
-        nowSeconds,
-        memory);
+    InPlaceCursor cursor = snapshot.inPlace(family(), range.start(), range.end(), noCache);
+    return new RawRows(cursor, family(), entries, convert, nowSeconds, memory);
   }
 }

@@ -9,7 +9,6 @@ import io.rutile.txn.raw.RawEntries;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,25 +26,22 @@ final class RawRows implements Rows {
   private final boolean convert;
   private final long nowSeconds;
   private final Cf cf;
-  private final Supplier<InPlaceCursor> cursors;
+  private final InPlaceCursor pairs;
   private final MemoryReservation memory;
   private byte @Nullable [] previous;
-  private @Nullable InPlaceCursor cursor;
-
-  /** The key at which the next batch starts; null before the first. */
-  private byte @Nullable [] position;
-
-  private boolean valid = true;
+  private boolean started;
+  private boolean valid;
+  private boolean closed;
 
   /** The length of the value under the cursor, if it needs a reservation; else 0. */
   private int largeValue;
 
   /**
-   * @param cursors opens a cursor over the range
+   * @param pairs closed with these rows
    * @param convert whether the backup is for API V2 and the store is not
    */
   RawRows(
-      Supplier<InPlaceCursor> cursors,
+      InPlaceCursor pairs,
       Cf cf,
       RawEntries entries,
       boolean convert,
@@ -55,7 +51,7 @@ final class RawRows implements Rows {
     this.convert = convert;
     this.nowSeconds = nowSeconds;
     this.cf = cf;
-    this.cursors = cursors;
+    this.pairs = pairs;
     this.memory = memory;
   }
 
@@ -83,16 +79,11 @@ final class RawRows implements Rows {
     boolean reserved = largeValue > 0;
     largeValue = 0;
     List<Row> rows = new ArrayList<>(BATCH_ROWS);
-    if (!valid) {
-      return rows;
-    }
-    boolean opens = cursor == null;
-    InPlaceCursor pairs = cursor == null ? cursors.get() : cursor;
-    cursor = pairs;
     pairs.hold();
     try {
-      if (opens) {
-        valid = position == null ? pairs.seekToFirst() : pairs.seek(position);
+      if (!started) {
+        started = true;
+        valid = pairs.seekToFirst();
       }
       int bytes = 0;
       for (; valid && rows.size() < BATCH_ROWS && bytes < BATCH_BYTES; valid = pairs.next()) {
@@ -113,7 +104,6 @@ final class RawRows implements Rows {
           }
         }
       }
-      position = valid ? pairs.key() : null;
     } finally {
       pairs.release();
     }
@@ -136,15 +126,10 @@ final class RawRows implements Rows {
   }
 
   @Override
-  public void releaseCursors() {
-    if (cursor != null) {
-      cursor.close();
-      cursor = null;
-    }
-  }
-
-  @Override
   public void close() {
-    releaseCursors();
+    if (!closed) {
+      closed = true;
+      pairs.close();
+    }
   }
 }

@@ -17,12 +17,9 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
-import io.rutile.store.RegionStatus;
 import io.rutile.txn.command.ReadPreparation;
 import io.rutile.txn.error.KeyErrors;
-import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
@@ -85,30 +82,7 @@ final class RegionExport {
       checkLocks(snapshot);
     }
     Rows rows = format.rows(snapshot, part.range(), nowSeconds, memory);
-    return new PacedRows(rows, task.parts().quota(), task.parts().clock(), this::checkIntact);
-  }
-
-  /**
-   * Unlike a cursor, a snapshot keeps neither the versions that GC drops in a compaction, nor the
-   * files that a repair deletes once their replicas are removed.
-   */
-  private void checkIntact() {
-    long regionId = part.region().getId();
-    RegionStatus now = task.parts().store().region(regionId).orElse(null);
-    if (now == null
-        || now.context().getPeer().getId() != part.status().context().getPeer().getId()) {
-      throw RegionErrors.regionNotFound(regionId);
-    }
-    if (now.region().getRegionEpoch().getVersion() != part.region().getRegionEpoch().getVersion()) {
-      throw RegionErrors.epochNotMatch(
-          "the region changed during its backup", List.of(now.region()));
-    }
-    long backupTs = task.request().getEndVersion();
-    long safePoint =
-        task.parts().safePoints().get().within(part.range().start(), part.range().end());
-    if (!task.request().getIsRawKv() && Long.compareUnsigned(backupTs, safePoint) < 0) {
-      throw new TxnError.BelowSafePoint(backupTs, safePoint).exception();
-    }
+    return new PacedRows(rows, task.parts().quota(), task.parts().clock());
   }
 
   private static File checksum(Rows rows) {
@@ -182,7 +156,11 @@ final class RegionExport {
           batch.forEach(files::add);
           batch = rows.next();
         }
-        rows.releaseCursors(); // The upload may be slow.
+        if (batch.isEmpty()) {
+          // Cursors pin memtables, and the upload may be slow. Before the last row they stay open,
+          // since nothing else in the store protects the remaining versions from GC.
+          rows.close();
+        }
         byte[] end = batch.isEmpty() ? part.range().end() : format.boundary(batch.getFirst());
         answers.accept(response(start, end, files.save(name(start, storeId, nowMillis))));
         start = end;

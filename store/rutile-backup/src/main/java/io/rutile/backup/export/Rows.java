@@ -13,9 +13,6 @@ interface Rows extends AutoCloseable {
   /** The next batch; empty at the end. The caller is done with the previous one. */
   List<Row> next();
 
-  /** Closes the cursors, which pin memtables. The next batch opens new ones. */
-  void releaseCursors();
-
   /** Closes the cursors and may be called more than once. */
   @Override
   void close();

@@ -85,11 +85,6 @@ final class TxnRows implements Rows {
   }
 
   @Override
-  public void releaseCursors() {
-    scanner.releaseCursors();
-  }
-
-  @Override
   public void close() {
     scanner.close();
   }

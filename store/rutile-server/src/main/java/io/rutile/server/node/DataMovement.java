@@ -173,8 +173,7 @@ final class DataMovement implements AutoCloseable {
                 with.clock(),
                 workers,
                 backend -> Storages.open(backend, live.current().backup().partBytes()),
-                with.memory(),
-                with.storage()::safePoints),
+                with.memory()),
             config.backup());
     live.onChange(changed -> opened.setSettings(changed.backup()));
     backups = opened;

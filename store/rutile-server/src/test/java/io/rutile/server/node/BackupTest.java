@@ -28,6 +28,7 @@ import io.rutile.proto.importsstpb.RewriteRule;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.KeyRange;
+import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionResponse;
@@ -45,6 +46,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -391,6 +393,41 @@ class BackupTest {
     assertThatThrownBy(() -> askAll(request.toBuilder().setCf("no").build()))
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessageContaining("UNKNOWN");
+  }
+
+  @Test
+  @Tag("night")
+  void rowsThatGcKeepsAreReadBelowTheSafePoint(@TempDir Path own) throws Exception {
+    Map<String, String> settings =
+        Map.of(
+            "backup.sst-max-size",
+            "1KB",
+            "gc.enable-compaction-filter",
+            "false",
+            "gc.auto-compaction.redundant-rows-threshold",
+            "1");
+    try (StoreGroup single = new StoreGroup(own, 1, settings)) {
+      for (String key : List.of("a", "a", "b", "c")) {
+        single.commit(bytes(key), single.prewrite(bytes(key), "v".repeat(70_000)));
+      }
+      BackupRequest request = request("a", "d", single.pd.timestamp(), "collected").build();
+      single.pd.safePoint = single.pd.timestamp() + 1;
+      long store = single.leaderStore(bytes("a"));
+      MvccGetByKeyRequest versions =
+          MvccGetByKeyRequest.newBuilder()
+              .setContext(single.leader(bytes("a")))
+              .setKey(string("a"))
+              .build();
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> single.tikv(store).mvccGetByKey(versions).getInfo().getWritesCount() == 1);
+
+      List<BackupResponse> responses = new ArrayList<>();
+      BackupGrpc.newBlockingStub(single.channel(store))
+          .backup(request)
+          .forEachRemaining(responses::add);
+      assertThat(files(responses).stream().mapToLong(File::getTotalKvs).sum()).isEqualTo(3);
+    }
   }
 
   @Test

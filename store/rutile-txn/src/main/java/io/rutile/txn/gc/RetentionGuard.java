@@ -140,9 +140,4 @@ public final class RetentionGuard {
       Async.whenComplete(pd.newest(), (safePoints, failure) -> refreshing.set(false));
     }
   }
-
-  /** At least the safe points that GC on this store has used since it started. */
-  public SafePoints safePoints() {
-    return known.safePoints();
-  }
 }

@@ -330,11 +330,6 @@ public final class TxnStorage implements AutoCloseable {
     return options.memory();
   }
 
-  /** See {@link RetentionGuard#safePoints}. */
-  public SafePoints safePoints() {
-    return retention.safePoints();
-  }
-
   /** Regions of this store that such a read needs beside its own. */
   public FurtherRegions furtherRegions() {
     return new FurtherRegions(options.gate(), concurrency);

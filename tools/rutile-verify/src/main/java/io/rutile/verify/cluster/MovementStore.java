@@ -146,8 +146,7 @@ final class MovementStore implements SimUpper.Extension {
             with.fibers(),
             with.fibers(),
             cluster.bucket.opener(index),
-            memory,
-            with.storage()::safePoints),
+            memory),
         settings.backup());
   }
 
