@@ -150,8 +150,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (stream == null || call == null) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
-    if ((advance(call, data) && !last && !reserve(ctx, stream, call))
-        || !recount(ctx, stream, call)) {
+    if ((advance(call, data) && !last && !reserve(stream, call)) || !recount(ctx, stream, call)) {
       refuse(ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
       return 0; // closing the stream has returned its bytes to the connection's window
     }
@@ -235,7 +234,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     return started;
   }
 
-  private boolean reserve(ChannelHandlerContext ctx, Http2Stream stream, Call call) {
+  private boolean reserve(Http2Stream stream, Call call) {
     long bytes = Integer.toUnsignedLong(call.length);
     if (!quota.appliesTo(call.path, bytes)) {
       return true;

@@ -156,7 +156,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
           writer::isOverShare,
           context.inline() ? writer.eventLoop() : null,
           () -> serve(work, count));
-    } else if (writer.isOverShare()
+    } else if (!call.isReady()
+        && writer.isOverShare()
         && context.memory().usedBytes() / 3 > context.memory().limitBytes() / 2) {
       // Refusals take memory too, and this client is not reading its responses.
       refused = true;
