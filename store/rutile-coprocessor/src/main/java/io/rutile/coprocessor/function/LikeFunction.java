@@ -8,9 +8,11 @@ import io.rutile.coprocessor.expr.CallSite;
 import io.rutile.coprocessor.expr.Function;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.expr.Signature;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** {@code text LIKE pattern ESCAPE character}. */
@@ -34,7 +36,9 @@ public final class LikeFunction {
     return Signature.strict((context, arguments, row, result) -> {
       Column text = arguments[0];
       LikePattern pattern =
-          constant == null ? pattern(collation, arguments[1], arguments[2], row) : constant;
+          constant == null
+              ? pattern(collation, arguments[1], arguments[2], row, QueryMemory::reserveScratch)
+              : constant;
       result.appendBoolean(pattern.matches(text.bytes(), text.startAt(row), text.endAt(row)));
     });
   }
@@ -44,10 +48,13 @@ public final class LikeFunction {
     Column escape = site.constants().get(2);
     return pattern == null || escape == null || pattern.isNull(0) || escape.isNull(0)
         ? null
-        : pattern(collation, pattern, escape, 0);
+        : pattern(collation, pattern, escape, 0, QueryMemory.current().fixed()::reserve);
   }
 
-  private static LikePattern pattern(Collation collation, Column pattern, Column escape, int row) {
+  private static LikePattern pattern(
+      Collation collation, Column pattern, Column escape, int row, LongConsumer reserve) {
+    reserve.accept(
+        LikePattern.sizeBytes(pattern.bytes(), pattern.startAt(row), pattern.endAt(row)));
     return new LikePattern(
         collation,
         pattern.bytes(),

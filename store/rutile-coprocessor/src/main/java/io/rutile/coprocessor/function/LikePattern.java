@@ -2,6 +2,7 @@ package io.rutile.coprocessor.function;
 
 import io.rutile.coprocessor.collation.Collation;
 import io.rutile.coprocessor.collation.Collation.Characters;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.type.Utf8;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -24,6 +25,9 @@ final class LikePattern {
   private static final int ANY = Integer.MIN_VALUE;
 
   private static final int REPLACEMENT = 0xFFFD;
+
+  private static final int CHARACTER_BYTES = 16;
+  private static final int PART_BYTES = 80;
 
   private final Collation collation;
   private final boolean bytewise;
@@ -75,6 +79,15 @@ final class LikePattern {
       least += parts[i].length;
     }
     leastCharacters = least;
+  }
+
+  /** Roughly the memory that it takes to compile a pattern. */
+  static long sizeBytes(byte[] pattern, int from, int to) {
+    long bytes = 0;
+    for (int at = from; at < to; at++) {
+      bytes += pattern[at] == '%' ? PART_BYTES : CHARACTER_BYTES;
+    }
+    return bytes;
   }
 
   /** Collects the parts of a pattern. */
@@ -225,7 +238,7 @@ final class LikePattern {
   /** Fills {@link #characters} and gives their number. */
   private int read(byte[] text, int from, int to) {
     if (characters.length < to - from) {
-      characters = new int[Math.max(to - from, characters.length * 2)];
+      characters = QueryMemory.scratchInts(to - from);
     }
     int length = 0;
     int at = from;

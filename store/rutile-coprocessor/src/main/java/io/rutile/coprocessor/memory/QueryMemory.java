@@ -45,6 +45,8 @@ public final class QueryMemory {
   private final int maxRows;
   private int batchRows;
   private long scratchBytes;
+  private int[] scratchInts = {};
+  private long cacheBytes;
 
   private QueryMemory(MemoryAccount account, long batchBytes, long pageBytes, int maxRows) {
     this.account = account;
@@ -138,6 +140,28 @@ public final class QueryMemory {
     ByteWriter buffer = current().scratchBuffer;
     buffer.clear();
     return buffer;
+  }
+
+  /** An array of at least this length that all functions of the request share, and may keep. */
+  public static int[] scratchInts(int length) {
+    QueryMemory memory = current();
+    if (memory.scratchInts.length < length) {
+      int capacity = Math.max(length, Integer.highestOneBit(length - 1) << 1);
+      memory.fixed.reserve((long) Integer.BYTES * capacity);
+      memory.scratchInts = new int[capacity];
+    }
+    return memory.scratchInts;
+  }
+
+  /** Reserves memory that only saves time; false once the request has a page's worth of it. */
+  public static boolean tryReserveCache(long bytes) {
+    QueryMemory memory = current();
+    if (bytes > memory.pageBytes - memory.cacheBytes) {
+      return false;
+    }
+    memory.fixed.reserve(bytes);
+    memory.cacheBytes += bytes;
+    return true;
   }
 
   /** One kind of memory. */

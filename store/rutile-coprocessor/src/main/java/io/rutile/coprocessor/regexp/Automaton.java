@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.regexp;
 
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.regexp.Node.Place;
 import io.rutile.coprocessor.type.Utf8;
 import java.nio.IntBuffer;
@@ -33,6 +34,9 @@ final class Automaton {
   private static final long MOST_BITS = 1L << 24;
 
   private static final int MOST_KINDS = 1 << 10;
+
+  /** The objects of a state, without its bits and its row of the table. */
+  private static final int STATE_BYTES = 128;
 
   private final Program program;
 
@@ -118,6 +122,9 @@ final class Automaton {
       BitSet first = new BitSet();
       first.set(0);
       state = number(first, true);
+      if (state == FULL) {
+        return null;
+      }
       if (state == MATCHED) {
         return true;
       }
@@ -174,7 +181,8 @@ final class Automaton {
       return known;
     }
     int number = states.size() + START;
-    if ((long) number * program.length() > MOST_BITS) {
+    long bytes = STATE_BYTES + steps.size() / Byte.SIZE + 2L * Integer.BYTES * kinds;
+    if ((long) number * program.length() > MOST_BITS || !QueryMemory.tryReserveCache(bytes)) {
       return FULL;
     }
     if ((number + 1) * kinds > table.length) {

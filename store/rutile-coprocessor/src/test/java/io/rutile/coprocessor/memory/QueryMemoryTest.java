@@ -12,6 +12,8 @@ import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.corpus.MemoryRows;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.exec.Query;
+import io.rutile.coprocessor.regexp.Regexp;
+import io.rutile.coprocessor.regexp.RegexpException;
 import io.rutile.coprocessor.statistics.Analyze;
 import io.rutile.proto.tipb.Aggregation;
 import io.rutile.proto.tipb.AnalyzeColumnsReq;
@@ -36,6 +38,7 @@ import io.rutile.txn.request.RequestMemory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -165,6 +168,60 @@ class QueryMemoryTest {
         analyze(
             AnalyzeType.TypeColumn,
             columns().setCmsketchDepth(Integer.MAX_VALUE).setCmsketchWidth(Integer.MAX_VALUE)));
+  }
+
+  @Test
+  void likePredicatesShareOneReservedBuffer() {
+    Executor[] likes = new Executor[20];
+    Arrays.fill(likes, like(text("%_")));
+    assertThat(ids(plan(likes), table(1, 300 << 10), LARGE_PAGE)).containsExactly(0L);
+    assertTooLarge(() -> ids(plan(likes), table(1, 2100 << 10), LARGE_PAGE));
+  }
+
+  @Test
+  void likePatternsAreReserved() {
+    for (Expr pattern : List.of(text("%".repeat(300_000)), repeat(text("%"), 300_000))) {
+      assertTooLarge(() -> ids(plan(like(pattern)), table(1, 4), LARGE_PAGE));
+    }
+  }
+
+  @Test
+  void regexpsShareALimitOnTheirAutomata() throws RegexpException {
+    MemoryQuota quota = new MemoryQuota(QUOTA_BYTES);
+    List<Regexp> regexps = List.of(Regexp.compile("a.{20}c", 0), Regexp.compile("b.{20}c", 0));
+    Random random = new Random(1);
+    byte[] text = new byte[1000];
+    Supplier<Long> search =
+        () -> {
+          for (Regexp regexp : regexps) {
+            for (int row = 0; row < 60; row++) {
+              for (int i = 0; i < text.length; i++) {
+                text[i] = (byte) ('a' + random.nextInt(2));
+              }
+              assertThat(regexp.isIn(text, 0, text.length)).isFalse();
+            }
+          }
+          return quota.usedBytes();
+        };
+    assertThat(QueryMemory.run(new RequestMemory(quota), QUOTA_BYTES, search))
+        .isBetween(1L << 20, 2L << 20);
+  }
+
+  private static Executor like(Expr pattern) {
+    Expr.Builder like =
+        call(ScalarFuncSig.LikeSig, BLOB, pattern, integer('!')).toBuilder()
+            .setFieldType(type(MysqlType.LONG_LONG));
+    Executor.Builder selection = Executor.newBuilder().setTp(ExecType.TypeSelection);
+    selection.getSelectionBuilder().addConditions(like);
+    return selection.build();
+  }
+
+  private static Expr text(String value) {
+    return Expr.newBuilder()
+        .setTp(ExprType.Bytes)
+        .setFieldType(type(MysqlType.BLOB))
+        .setVal(ByteString.copyFromUtf8(value))
+        .build();
   }
 
   private static void assertTooLarge(ThrowingCallable request) {
