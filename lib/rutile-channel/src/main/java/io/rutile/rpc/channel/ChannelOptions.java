@@ -36,6 +36,12 @@ public record ChannelOptions(
         keepAliveMillis, keepAliveTimeoutMillis, windowBytes, maxMessageBytes, context, gzip);
   }
 
+  /** The same with another flow-control window. */
+  public ChannelOptions withWindow(int bytes) {
+    return new ChannelOptions(
+        keepAliveMillis, keepAliveTimeoutMillis, bytes, maxMessageBytes, ssl, gzip);
+  }
+
   /** The same with compressed requests. */
   public ChannelOptions withGzip(Gzip requests) {
     return new ChannelOptions(

@@ -4,6 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -44,7 +45,7 @@ final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     if (refused) {
       return;
     }
-    int bytes = sizeOf(message);
+    int bytes = sizeOf(message, getMethodDescriptor().getResponseMarshaller());
     if (bytes <= TransportQuota.SMALL_BYTES) {
       super.sendMessage(message);
       return;
@@ -63,11 +64,11 @@ final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     }
   }
 
-  private int sizeOf(R message) {
+  static <M> int sizeOf(M message, Marshaller<M> marshaller) {
     if (message instanceof MessageLite proto) {
       return proto.getSerializedSize();
     }
-    try (InputStream unread = getMethodDescriptor().streamResponse(message)) {
+    try (InputStream unread = marshaller.stream(message)) {
       return unread.available();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

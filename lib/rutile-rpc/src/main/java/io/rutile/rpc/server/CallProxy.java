@@ -3,19 +3,27 @@ package io.rutile.rpc.server;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.rutile.rpc.access.CallerChain;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Hands a call that came in to another server, whatever its kind, and its answers back.
  *
  * <p>A message is asked for on one side when the other side can take it, so a proxied stream is as
- * slow as its slower end and buffers one message.
+ * slow as its slower end and buffers one message. What the onward call holds in network buffers
+ * counts against the {@link TransportQuota}, and a call that does not fit is reset.
  */
 public final class CallProxy {
+  /** The flow-control window that a paused onward call is taken to fill. */
+  public static final int WINDOW_BYTES = 1 << 20;
+
   private CallProxy() {}
 
   /**
@@ -25,12 +33,21 @@ public final class CallProxy {
    */
   public static <Q, R> ServerCall.Listener<Q> start(
       ServerCall<Q, R> call, Metadata headers, Channel target) {
-    ClientCall<Q, R> onward = target.newCall(call.getMethodDescriptor(), CallOptions.DEFAULT);
-    Answers<Q, R> answers = new Answers<>(call, onward);
+    Buffers partial = new Buffers();
+    ClientCall<Q, R> onward =
+        target.newCall(
+            call.getMethodDescriptor(),
+            CallOptions.DEFAULT.withStreamTracerFactory(new Receiving(partial)));
+    Answers<Q, R> answers = new Answers<>(call, onward, partial);
     CallerChain.append(headers, call);
     onward.start(answers, headers);
     onward.request(1);
-    call.request(1);
+    if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+      call.request(1);
+    } else {
+      // Until it has a connection, the onward call would keep a decoded message on the heap.
+      answers.requests.sent();
+    }
     return new Requests<>(onward, answers);
   }
 
@@ -38,6 +55,7 @@ public final class CallProxy {
   private static final class Requests<Q, R> extends ServerCall.Listener<Q> {
     private final ClientCall<Q, R> onward;
     private final Answers<Q, R> answers;
+    private boolean refused;
 
     Requests(ClientCall<Q, R> onward, Answers<Q, R> answers) {
       this.onward = onward;
@@ -46,13 +64,21 @@ public final class CallProxy {
 
     @Override
     public void onMessage(Q message) {
-      onward.sendMessage(message);
-      answers.requests.sent();
+      MethodDescriptor<Q, R> method = answers.call.getMethodDescriptor();
+      if (answers.requests.buffers.reserve(
+          BufferedCall.sizeOf(message, method.getRequestMarshaller()))) {
+        onward.sendMessage(message);
+        answers.requests.sent();
+      } else {
+        refused = true;
+      }
     }
 
     @Override
     public void onHalfClose() {
-      onward.halfClose();
+      if (!refused) {
+        onward.halfClose();
+      }
     }
 
     @Override
@@ -69,11 +95,13 @@ public final class CallProxy {
   /** From the target to the caller. */
   private static final class Answers<Q, R> extends ClientCall.Listener<R> {
     private final ServerCall<Q, R> call;
+    private final Buffers partial;
     final Pace requests;
     final Pace responses;
 
-    Answers(ServerCall<Q, R> call, ClientCall<Q, R> onward) {
+    Answers(ServerCall<Q, R> call, ClientCall<Q, R> onward, Buffers partial) {
       this.call = call;
+      this.partial = partial;
       this.requests = new Pace(onward::isReady, () -> call.request(1));
       this.responses = new Pace(call::isReady, () -> onward.request(1));
     }
@@ -85,8 +113,13 @@ public final class CallProxy {
 
     @Override
     public void onMessage(R message) {
+      partial.release();
       call.sendMessage(message);
-      responses.sent();
+      if (call.getMethodDescriptor().getType().serverSendsOneMessage()
+          || call.isReady()
+          || responses.buffers.reserve(WINDOW_BYTES)) {
+        responses.sent();
+      }
     }
 
     @Override
@@ -104,6 +137,9 @@ public final class CallProxy {
 
   /** Asks for the next message of one direction when its receiving end can take one. */
   private static final class Pace {
+    /** Held until the receiving end is ready. */
+    final Buffers buffers = new Buffers();
+
     private final BooleanSupplier receiverReady;
     private final Runnable askNext;
     private boolean owed;
@@ -124,8 +160,50 @@ public final class CallProxy {
     synchronized void ready() {
       if (owed) {
         owed = false;
+        buffers.release();
         askNext.run();
       }
+    }
+  }
+
+  /** A reservation for the call that is current when it is made. Thread-safe. */
+  private static final class Buffers {
+    private final StalledStreams.@Nullable Call stream = MemoryQuotaTracer.currentStream();
+    private final AtomicLong reserved = new AtomicLong();
+
+    /** If this fails the call is reset, which cancels the onward call. */
+    boolean reserve(long bytes) {
+      if (stream != null && !stream.reserveProxiedOrReset(bytes)) {
+        return false;
+      }
+      reserved.addAndGet(bytes);
+      return true;
+    }
+
+    void release() {
+      if (stream != null) {
+        stream.releaseProxied(reserved.getAndSet(0));
+      }
+    }
+  }
+
+  /** Counts a response as it arrives: gRPC buffers all of it, whatever the window. */
+  private static final class Receiving extends ClientStreamTracer.Factory {
+    private final Buffers partial;
+
+    Receiving(Buffers partial) {
+      this.partial = partial;
+    }
+
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      return new ClientStreamTracer() {
+        @Override
+        public void inboundWireSize(long bytes) {
+          var _ = partial.reserve(bytes);
+        }
+      };
     }
   }
 }

@@ -53,8 +53,10 @@ final class StalledStreams extends ChannelDuplexHandler {
 
     // Guarded by the monitor.
     private long bufferedBytes;
+    private long proxiedBytes;
     private boolean serializing;
     private boolean holdsRequestMemory;
+    private boolean refused;
     private boolean ended;
 
     private Call(Http2Stream stream) {
@@ -65,18 +67,41 @@ final class StalledStreams extends ChannelDuplexHandler {
      * @param oneRequest whether a handler holds request memory while it waits for the client
      */
     synchronized boolean reserveOrReset(int bytes, boolean oneRequest) {
-      if (ended) {
-        return false;
-      }
-      if (!buffers.tryAdd(bufferedBytes, bytes)) {
-        ChannelHandlerContext ctx = Objects.requireNonNull(context);
-        ctx.executor().execute(() -> refuse(ctx, stream));
+      if (!addOrReset(bytes)) {
         return false;
       }
       bufferedBytes += bytes;
       serializing = true;
       holdsRequestMemory = oneRequest;
       return true;
+    }
+
+    /** Reserves buffers that a {@link CallProxy} holds on its connection to the other server. */
+    synchronized boolean reserveProxiedOrReset(long bytes) {
+      if (!addOrReset(bytes)) {
+        return false;
+      }
+      proxiedBytes += bytes;
+      return true;
+    }
+
+    synchronized void releaseProxied(long bytes) {
+      if (!ended && bytes > 0) {
+        proxiedBytes -= bytes;
+        buffers.add(-bytes);
+      }
+    }
+
+    private boolean addOrReset(long bytes) {
+      if (ended || refused) {
+        return false;
+      }
+      refused = !buffers.tryAdd(bufferedBytes + proxiedBytes, bytes);
+      if (refused) {
+        ChannelHandlerContext ctx = Objects.requireNonNull(context);
+        ctx.executor().execute(() -> refuse(ctx, stream));
+      }
+      return !refused;
     }
 
     synchronized void onSerialized() {
@@ -90,6 +115,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     }
 
     synchronized void onEnded() {
+      releaseProxied(proxiedBytes);
       ended = true;
       if (bufferedBytes > 0) {
         release();
@@ -104,7 +130,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     private synchronized boolean holdsScarceMemory() {
       boolean requests = unsent.bytes() > 0 || (bufferedBytes > 0 && holdsRequestMemory);
       return (requests && quota.usedBytes() > quota.limitBytes() / 4)
-          || (bufferedBytes > 0 && buffers.isPoolHalfFull());
+          || (bufferedBytes + proxiedBytes > 0 && buffers.isPoolHalfFull());
     }
   }
 

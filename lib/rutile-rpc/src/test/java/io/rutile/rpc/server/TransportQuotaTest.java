@@ -109,9 +109,40 @@ class TransportQuotaTest {
     new Call(greedy, 0).accepted.get();
   }
 
+  @Test
+  void aProxyCountsWhatItsOnwardCallsHold() throws Exception {
+    TransportQuota proxied = new TransportQuota(16 * MB, MB);
+    ManagedChannel target = connect();
+    try (OnePortServer proxy =
+        OnePortServer.builder()
+            .transportQuota(proxied)
+            .onEventLoop()
+            .service(
+                ServerServiceDefinition.builder("rutile.test.Echo")
+                    .addMethod(STREAM, (call, headers) -> CallProxy.start(call, headers, target))
+                    .build())
+            .start()) {
+      Call unread = new Call(connect(proxy), 2);
+      await(() -> proxied.bufferedBytes() == 2 * MB + CallProxy.WINDOW_BYTES);
+      unread.grpc.request(1);
+      await(() -> proxied.bufferedBytes() == 0);
+
+      unread.grpc.sendMessage(new byte[7 * MB]); // the target reads no more
+      await(() -> quota.bufferedBytes() > MB && proxied.bufferedBytes() == 7 * MB);
+      assertThat(new Call(connect(proxy), 6).status.get())
+          .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+      unread.grpc.cancel("done", null);
+      await(() -> proxied.bufferedBytes() == 0);
+    }
+  }
+
   private ManagedChannel connect() {
+    return connect(server);
+  }
+
+  private ManagedChannel connect(OnePortServer to) {
     channels.add(
-        NettyChannelBuilder.forAddress("127.0.0.1", server.port())
+        NettyChannelBuilder.forAddress("127.0.0.1", to.port())
             .usePlaintext()
             .flowControlWindow(64 << 10)
             .build());

@@ -111,7 +111,7 @@ final class StorePorts {
             StoreServices.forwarding(
                 endpoint.advertisedAt(endpoint.port()),
                 knownStores,
-                wire.channels(),
+                wire.forwardingChannels(context),
                 FORWARD_CONNECTIONS))
         .start();
   }

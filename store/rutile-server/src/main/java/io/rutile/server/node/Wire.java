@@ -6,6 +6,7 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.DirectFrames;
 import io.rutile.rpc.channel.Gzip;
 import io.rutile.rpc.netty.EventLoops;
+import io.rutile.rpc.server.CallProxy;
 import io.rutile.rpc.tls.TlsIdentity;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.store.transport.GrpcRaftTransport;
@@ -45,6 +46,11 @@ record Wire(
       LOG.warn("direct frames are off, since they do not support these versions of gRPC and Netty");
     }
     return new Wire(loops, timers, tls, channels, directFrames);
+  }
+
+  ChannelPool forwardingChannels(NodeContext context) {
+    return context.opened(
+        new ChannelPool(ChannelOptions.of(tls).withWindow(CallProxy.WINDOW_BYTES), loops));
   }
 
   GrpcRaftTransport raftTransport(
