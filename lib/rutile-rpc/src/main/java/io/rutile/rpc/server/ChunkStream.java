@@ -36,10 +36,16 @@ import java.util.function.Supplier;
 public final class ChunkStream<Q extends Message, R> implements StreamObserver<byte[]> {
   private static final int WINDOW_CHUNKS = 4;
   private static final int WINDOW_BYTES = 1 << 20;
+  private static final int FREE_RETAINED_BYTES = 512 << 10;
 
   /** Takes the chunks. */
   public interface Taker<Q, R> extends AutoCloseable {
     void take(Q chunk);
+
+    /** The size to which this chunk grows native buffers that are kept until the stream ends. */
+    default long retainedBytes(Q chunk) {
+      return 0;
+    }
 
     /** Whether a stream of one small chunk is so cheap that it needs no admission. */
     default boolean allowsProbes() {
@@ -65,6 +71,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private final AtomicBoolean admitted = new AtomicBoolean();
   private CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
   private boolean receivedChunk;
+  private volatile long retainedBytes;
 
   // Guarded by the monitor.
   private int queued;
@@ -196,7 +203,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     } else {
       onQueueChanged(1, length);
       work =
-          work.thenRunAsync(() -> taker.take(decode(encoded)), executor)
+          work.thenRunAsync(() -> take(decode(encoded)), executor)
               .whenComplete((done, failure) -> memory.release(bytes))
               .thenRun(() -> onQueueChanged(-1, -length));
     }
@@ -207,6 +214,21 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
             fail(failure);
           }
         });
+  }
+
+  private void take(Q chunk) {
+    long bytes = taker.retainedBytes(chunk);
+    if (bytes > Math.max(retainedBytes, FREE_RETAINED_BYTES)) {
+      if (!streams.tryRetain(retainedBytes, bytes - retainedBytes)) {
+        throw Status.RESOURCE_EXHAUSTED
+            .withDescription(
+                "too many import streams with large values (memory-usage-limit);"
+                    + " retry later or lower the import concurrency")
+            .asRuntimeException();
+      }
+      retainedBytes = bytes;
+    }
+    taker.take(chunk);
   }
 
   /** Fails the stream after the chunks before this one. */
@@ -273,7 +295,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   private void releaseAdmission() {
     if (admitted.getAndSet(false)) {
-      streams.release(holder);
+      streams.release(holder, retainedBytes);
     }
   }
 

@@ -3,11 +3,13 @@ package io.rutile.rpc.server;
 import io.grpc.Status;
 import io.netty.util.internal.PlatformDependent;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.memory.MemoryQuota;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 
 /**
  * Limits how many {@link ChunkStream}s are open. A paused stream still buffers its flow-control
@@ -32,6 +34,7 @@ public final class StreamLimit {
   private final Clock clock;
   private final int streamsMax;
   private final Semaphore free;
+  private final MemoryQuota retained;
 
   StreamLimit(long directBytes, int windowBytes, Clock clock) {
     this.clock = clock;
@@ -39,6 +42,7 @@ public final class StreamLimit {
     long streamBytes = Math.max(windowBytes, WINDOW_BYTES_MIN) / 4 * 5;
     this.streamsMax = Math.clamp(directBytes / 8 * 3 / streamBytes, 1, Integer.MAX_VALUE);
     this.free = new Semaphore(streamsMax);
+    this.retained = new MemoryQuota(directBytes / 8 * 3);
   }
 
   /** As many streams as fit in 3/8 of the process's network buffers. */
@@ -51,19 +55,32 @@ public final class StreamLimit {
   }
 
   boolean tryAcquire(Holder stream) {
-    Iterator<Holder> others = holders.iterator();
-    while (!free.tryAcquire()) {
-      if (!others.hasNext()) {
-        return false;
-      }
-      others.next().evictIfIdle(IDLE_TIMEOUT.toNanos());
+    if (!evictUntil(free::tryAcquire)) {
+      return false;
     }
     holders.add(stream);
     return true;
   }
 
-  void release(Holder stream) {
+  /** Reserves more native memory for a stream's consumer. A single stream is never refused. */
+  boolean tryRetain(long heldBytes, long moreBytes) {
+    return evictUntil(() -> retained.tryGrow(heldBytes, moreBytes));
+  }
+
+  private boolean evictUntil(BooleanSupplier acquired) {
+    Iterator<Holder> others = holders.iterator();
+    while (!acquired.getAsBoolean()) {
+      if (!others.hasNext()) {
+        return false;
+      }
+      others.next().evictIfIdle(IDLE_TIMEOUT.toNanos());
+    }
+    return true;
+  }
+
+  void release(Holder stream, long retainedBytes) {
     holders.remove(stream);
+    retained.release(retainedBytes);
     free.release();
   }
 

@@ -114,6 +114,15 @@ class ChunkStreamTest {
     awaitIdle();
   }
 
+  @Test
+  void streamsWithLargeValuesShareALimit() throws Exception {
+    assertThat(new Client().send(600_000).send(700_000).finish()).isEqualTo(Code.OK);
+    assertThat(oneStream.tryRetain(0, MB)).isTrue();
+    assertThat(new Client().send(600_000).finish()).isEqualTo(Code.RESOURCE_EXHAUSTED);
+    assertThat(new Client().send(1000).finish()).isEqualTo(Code.OK);
+    awaitIdle();
+  }
+
   private Client admitted() {
     Client client = new Client().send(1).send(1);
     await().until(() -> oneStream.available() == 0);
@@ -132,6 +141,11 @@ class ChunkStreamTest {
     @Override
     public boolean allowsProbes() {
       return probes;
+    }
+
+    @Override
+    public long retainedBytes(UploadRequest chunk) {
+      return chunk.getData().size();
     }
 
     @Override

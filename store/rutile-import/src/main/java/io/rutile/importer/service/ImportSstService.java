@@ -32,6 +32,7 @@ import io.rutile.proto.importsstpb.IngestRequest;
 import io.rutile.proto.importsstpb.IngestResponse;
 import io.rutile.proto.importsstpb.KvPair;
 import io.rutile.proto.importsstpb.MultiIngestRequest;
+import io.rutile.proto.importsstpb.Pair;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.RawWriteBatch;
 import io.rutile.proto.importsstpb.RawWriteRequest;
@@ -162,7 +163,21 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     }
   }
 
+  /** An SST writer keeps room for its largest block: twice as it grew, and once compressed. */
+  private static long writerBytes(List<Pair> pairs) {
+    long largest = 0;
+    for (Pair pair : pairs) {
+      largest = Math.max(largest, (long) pair.getKey().size() + pair.getValue().size());
+    }
+    return 3 * largest;
+  }
+
   private final class TxnPairs extends Pairs<WriteRequest, WriteBatch, WriteResponse> {
+    @Override
+    public long retainedBytes(WriteRequest chunk) {
+      return writerBytes(chunk.getBatch().getPairsList());
+    }
+
     @Override
     @Nullable PairWriter<WriteBatch> begin(WriteRequest first) {
       return first.hasMeta() ? importer.write(first.getMeta(), first.getContext()) : null;
@@ -180,6 +195,11 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   }
 
   private final class RawPairs extends Pairs<RawWriteRequest, RawWriteBatch, RawWriteResponse> {
+    @Override
+    public long retainedBytes(RawWriteRequest chunk) {
+      return writerBytes(chunk.getBatch().getPairsList());
+    }
+
     @Override
     @Nullable PairWriter<RawWriteBatch> begin(RawWriteRequest first) {
       return first.hasMeta() ? importer.rawWrite(first.getMeta()) : null;
