@@ -24,6 +24,12 @@ public final class CallProxy {
   /** The flow-control window that a paused onward call is taken to fill. */
   public static final int WINDOW_BYTES = 1 << 20;
 
+  /** gRPC serializes into buffers of up to this size, which the allocator rounds up. */
+  private static final int ROUNDING_BYTES = 1 << 20;
+
+  /** The window's frames pin read buffers of up to twice their size. */
+  static final int PAUSED_BYTES = 2 * WINDOW_BYTES + ROUNDING_BYTES;
+
   private CallProxy() {}
 
   /**
@@ -65,8 +71,8 @@ public final class CallProxy {
     @Override
     public void onMessage(Q message) {
       MethodDescriptor<Q, R> method = answers.call.getMethodDescriptor();
-      if (answers.requests.buffers.reserve(
-          BufferedCall.sizeOf(message, method.getRequestMarshaller()))) {
+      long bytes = BufferedCall.sizeOf(message, method.getRequestMarshaller());
+      if (answers.requests.buffers.reserve(bytes + Math.min(bytes, ROUNDING_BYTES))) {
         onward.sendMessage(message);
         answers.requests.sent();
       } else {
@@ -117,7 +123,7 @@ public final class CallProxy {
       call.sendMessage(message);
       if (call.getMethodDescriptor().getType().serverSendsOneMessage()
           || call.isReady()
-          || responses.buffers.reserve(WINDOW_BYTES)) {
+          || responses.buffers.reserve(PAUSED_BYTES)) {
         responses.sent();
       }
     }

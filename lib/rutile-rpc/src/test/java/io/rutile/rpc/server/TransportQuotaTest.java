@@ -123,12 +123,12 @@ class TransportQuotaTest {
                     .build())
             .start()) {
       Call unread = new Call(connect(proxy), 2);
-      await(() -> proxied.bufferedBytes() == 2 * MB + CallProxy.WINDOW_BYTES);
+      await(() -> proxied.bufferedBytes() == 2 * MB + CallProxy.PAUSED_BYTES);
       unread.grpc.request(1);
       await(() -> proxied.bufferedBytes() == 0);
 
       unread.grpc.sendMessage(new byte[7 * MB]); // the target reads no more
-      await(() -> quota.bufferedBytes() > MB && proxied.bufferedBytes() == 7 * MB);
+      await(() -> quota.bufferedBytes() > MB && proxied.bufferedBytes() == 8 * MB);
       assertThat(new Call(connect(proxy), 6).status.get())
           .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
       unread.grpc.cancel("done", null);
