@@ -347,6 +347,7 @@ public final class PdServer implements AutoCloseable {
         .tls(tls)
         .access(access.clientPort())
         .maxConnections(Math.min(ConnectionLimit.shareOfOpenFiles(2), RequestLimits.CONNECTIONS))
+        .config(RequestLimits.grpc())
         .memoryQuota(inFlight)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))

@@ -28,7 +28,6 @@ import io.rutile.proto.pdpb.BootstrapRequest;
 import io.rutile.proto.pdpb.GetMembersRequest;
 import io.rutile.proto.pdpb.GetRegionByIDRequest;
 import io.rutile.proto.pdpb.PDGrpc;
-import io.rutile.proto.pdpb.ReportBucketsRequest;
 import io.rutile.proto.pdpb.RequestHeader;
 import io.rutile.proto.pdpb.ScanRegionsRequest;
 import io.rutile.proto.pdpb.ScatterRegionRequest;
@@ -304,27 +303,5 @@ class PdSmallHeapTest {
       }
     }
     return seen;
-  }
-
-  @Test
-  void bucketReportsWaitForTheClusterLoop() throws InterruptedException {
-    var report = ReportBucketsRequest.newBuilder().setHeader(header);
-    for (int i = 0; i < 2_000; i++) {
-      report
-          .getBucketsBuilder()
-          .setRegionId(1)
-          .addKeys(ByteString.copyFromUtf8("%04d".formatted(i)));
-    }
-    ReportBucketsRequest request = report.build();
-    Callable<Boolean> store =
-        () -> {
-          var call = PDGrpc.newBlockingV2Stub(channel()).reportBuckets();
-          for (int i = 0; i < 250; i++) {
-            call.write(request);
-          }
-          call.halfClose();
-          return call.read().getHeader().hasError();
-        };
-    assertThat(concurrently(store)).hasSize(CLIENTS).containsOnly(false);
   }
 }

@@ -430,7 +430,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Waits for the loop, so that a stream cannot queue reports faster than they are handled. */
   public void reportBuckets(Buckets buckets) {
-    loop.report(new ClusterCommand.BucketsReport(buckets), buckets.getSerializedSize());
+    loop.offer(new ClusterCommand.BucketsReport(buckets));
     onLoop(coordinator -> {});
   }
 

@@ -15,13 +15,17 @@ import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.server.DecodedSize;
 import io.rutile.rpc.server.RequestReservation;
 import io.rutile.rpc.server.ServiceMethods;
+import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.SequencedSet;
 
 /**
  * Charges the request quota while a handler runs, since PD's handlers may wait for a commit or the
  * cluster loop. The server itself charges neither a stream's messages nor a cancelled call.
- * Thread-safe.
+ *
+ * <p>It also limits the streams that are paused for unread responses. Their tiny messages take
+ * heap, which the transport does not count. Thread-safe.
  */
 public final class HandlerQuota implements ServerInterceptor {
   /** The objects of a call and its waiting thread. */
@@ -29,18 +33,32 @@ public final class HandlerQuota implements ServerInterceptor {
 
   private static final int LARGE_MESSAGE_BYTES = 4 << 10;
 
-  /** Streams that stop reading requests while their responses are unread. */
-  private static final Set<String> PACED =
-      Set.of("Tso", "QueryRegion", "LeaseKeepAlive", "AcquireTokenBuckets");
+  /** The unsent bytes at which a stream pauses: a few dozen of its smallest responses. */
+  private static final Map<String, Integer> PAUSE_BYTES =
+      Map.of(
+          "Tso",
+          1 << 10,
+          "LeaseKeepAlive",
+          1 << 10,
+          "QueryRegion",
+          4 << 10,
+          "AcquireTokenBuckets",
+          4 << 10);
 
-  /** Their responses are tiny, and each takes many times its size in the transport. */
-  private static final int PACED_UNSENT_BYTES = 4 << 10;
+  /** A window of requests, and a margin for the read buffers that they pin. */
+  private static final long PAUSED_STREAM_BYTES = 8L * RequestLimits.WINDOW_BYTES;
+
+  private static final Status UNREAD =
+      Status.UNAVAILABLE.withDescription("too many responses are unread; retry later");
 
   private static final Status NO_ROOM =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "the message does not fit PD's memory quota; retry later or send smaller batches");
 
   private final MemoryQuota quota;
+
+  /** Oldest first. Guarded by itself. */
+  private final SequencedSet<RefusableCall<?, ?>> paused = new LinkedHashSet<>();
 
   /**
    * @param quota the server's request quota
@@ -75,11 +93,28 @@ public final class HandlerQuota implements ServerInterceptor {
     if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
       return new SingleRequest<>(next.startCall(call, headers));
     }
-    if (PACED.contains(Objects.requireNonNull(call.getMethodDescriptor().getBareMethodName()))) {
-      call.setOnReadyThreshold(PACED_UNSENT_BYTES);
+    Integer pauseBytes =
+        PAUSE_BYTES.get(Objects.requireNonNull(call.getMethodDescriptor().getBareMethodName()));
+    if (pauseBytes != null) {
+      call.setOnReadyThreshold(pauseBytes);
     }
-    RefusableCall<Q, R> stream = new RefusableCall<>(call);
+    RefusableCall<Q, R> stream = new RefusableCall<>(call, pauseBytes != null);
     return new StreamedRequests<>(next.startCall(stream, headers), stream);
+  }
+
+  /** Beyond the limit the oldest stream ends, since a healthy one pauses only for a moment. */
+  private void recount(RefusableCall<?, ?> call) {
+    RefusableCall<?, ?> oldest = null;
+    synchronized (paused) {
+      if (!call.paced || call.closed || call.isReady()) {
+        paused.remove(call);
+      } else if (paused.add(call) && paused.size() * PAUSED_STREAM_BYTES > quota.limitBytes()) {
+        oldest = paused.removeFirst();
+      }
+    }
+    if (oldest != null) {
+      oldest.refuse(UNREAD);
+    }
   }
 
   private final class SingleRequest<Q> extends SimpleForwardingServerCallListener<Q> {
@@ -122,7 +157,7 @@ public final class HandlerQuota implements ServerInterceptor {
       }
       long bytes = DecodedSize.of(request.getDescriptorForType(), request.toByteArray(), 0, length);
       if (!quota.tryAcquire(bytes)) {
-        call.close(NO_ROOM, new Metadata());
+        call.refuse(NO_ROOM);
         return;
       }
       try {
@@ -131,14 +166,41 @@ public final class HandlerQuota implements ServerInterceptor {
         quota.release(bytes);
       }
     }
+
+    @Override
+    public void onReady() {
+      recount(call);
+      super.onReady();
+    }
+
+    @Override
+    public void onCancel() {
+      call.closed = true;
+      recount(call);
+      super.onCancel();
+    }
+
+    @Override
+    public void onComplete() {
+      recount(call);
+      super.onComplete();
+    }
   }
 
   /** Ignores what its service sends after a refusal. Guarded by {@code this}. */
-  private static final class RefusableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+  private final class RefusableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final boolean paced;
     private volatile boolean closed;
 
-    RefusableCall(ServerCall<Q, R> call) {
+    RefusableCall(ServerCall<Q, R> call, boolean paced) {
       super(call);
+      this.paced = paced;
+    }
+
+    /** The status waits behind unread responses, so further requests are read and discarded. */
+    void refuse(Status status) {
+      close(status, new Metadata());
+      request(Integer.MAX_VALUE);
     }
 
     @Override
@@ -149,9 +211,14 @@ public final class HandlerQuota implements ServerInterceptor {
     }
 
     @Override
-    public synchronized void sendMessage(R response) {
-      if (!closed) {
-        super.sendMessage(response);
+    public void sendMessage(R response) {
+      synchronized (this) {
+        if (!closed) {
+          super.sendMessage(response);
+        }
+      }
+      if (paced && !isReady()) {
+        recount(this);
       }
     }
 

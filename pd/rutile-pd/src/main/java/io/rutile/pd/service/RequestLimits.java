@@ -1,8 +1,11 @@
 package io.rutile.pd.service;
 
+import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.core.ClusterException;
+import io.rutile.rpc.server.GrpcServerConfig;
+import java.util.Map;
 
 /** How large a request to PD may be. The limits grow with the heap. */
 public final class RequestLimits {
@@ -17,7 +20,16 @@ public final class RequestLimits {
   /** One per 64 KB of heap. A container often allows a million open files. */
   public static final int CONNECTIONS = (int) (QUOTA_BYTES / (16 << 10));
 
+  /** The flow-control window, which a paused stream fills with requests. */
+  static final int WINDOW_BYTES = 256 << 10;
+
   private RequestLimits() {}
+
+  public static GrpcServerConfig grpc() {
+    return ConfigRecords.with(
+        GrpcServerConfig.defaults(),
+        Map.of("server.grpc-stream-initial-window-size", WINDOW_BYTES));
+  }
 
   /**
    * @throws ClusterException when the batch is too large

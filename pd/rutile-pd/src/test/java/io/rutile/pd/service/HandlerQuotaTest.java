@@ -1,0 +1,90 @@
+package io.rutile.pd.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.pdpb.QueryRegionRequest;
+import io.rutile.proto.pdpb.QueryRegionResponse;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class HandlerQuotaTest {
+  private final MemoryQuota quota = new MemoryQuota(4 << 20);
+  private final HandlerQuota handlers = new HandlerQuota(quota);
+
+  @Test
+  void theLongestPausedStreamMakesRoom() {
+    List<UnreadCall> calls = List.of(send(1), send(1), send(1));
+    calls.getLast().listener.onCancel();
+    assertThat(send(1).status).isEqualTo(Status.Code.OK);
+    assertThat(calls)
+        .extracting(call -> call.status)
+        .containsExactly(Status.Code.UNAVAILABLE, Status.Code.OK, Status.Code.OK);
+  }
+
+  @Test
+  void onlyALargeMessageNeedsRoom() {
+    assertThat(send(10_000).status).isEqualTo(Status.Code.OK);
+    assertThat(quota.usedBytes()).isZero();
+    quota.charge(quota.limitBytes());
+    assertThat(send(10_000).status).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    assertThat(send(1).status).isEqualTo(Status.Code.OK);
+  }
+
+  private UnreadCall send(int ids) {
+    UnreadCall call = new UnreadCall();
+    call.listener.onMessage(
+        QueryRegionRequest.newBuilder().addAllIds(Collections.nCopies(ids, 1L)).build());
+    return call;
+  }
+
+  private final class UnreadCall extends ServerCall<QueryRegionRequest, QueryRegionResponse> {
+    Status.Code status = Status.Code.OK;
+    final Listener<QueryRegionRequest> listener =
+        handlers.interceptCall(
+            this,
+            new Metadata(),
+            (call, _) ->
+                new Listener<QueryRegionRequest>() {
+                  @Override
+                  public void onMessage(QueryRegionRequest request) {
+                    call.sendMessage(QueryRegionResponse.getDefaultInstance());
+                  }
+                });
+
+    @Override
+    public void request(int messages) {}
+
+    @Override
+    public void sendHeaders(Metadata headers) {}
+
+    @Override
+    public void sendMessage(QueryRegionResponse response) {}
+
+    @Override
+    public void close(Status closed, Metadata trailers) {
+      status = closed.getCode();
+    }
+
+    @Override
+    public boolean isReady() {
+      return false;
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return false;
+    }
+
+    @Override
+    public MethodDescriptor<QueryRegionRequest, QueryRegionResponse> getMethodDescriptor() {
+      return PDGrpc.getQueryRegionMethod();
+    }
+  }
+}
