@@ -326,14 +326,7 @@ public final class PdServer implements AutoCloseable {
 
   /** A forwarded stream whose client stops reading buffers a whole window, so that is small. */
   private MemberChannels forwarding(MemberStore member) {
-    ChannelOptions options =
-        new ChannelOptions(
-            channelOptions.keepAliveMillis(),
-            channelOptions.keepAliveTimeoutMillis(),
-            FORWARDING_WINDOW_BYTES,
-            channelOptions.maxMessageBytes(),
-            channelOptions.ssl(),
-            channelOptions.gzip());
+    ChannelOptions options = channelOptions.withWindow(FORWARDING_WINDOW_BYTES);
     return new MemberChannels(opened(new ChannelPool(options)), member.identity());
   }
 
