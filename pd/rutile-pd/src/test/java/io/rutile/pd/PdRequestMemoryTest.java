@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusException;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.proto.keyspacepb.GetAllKeyspacesRequest;
 import io.rutile.proto.keyspacepb.KeyspaceGrpc;
@@ -101,7 +100,8 @@ class PdRequestMemoryTest {
         query
             .addAllKeys(Collections.nCopies((int) (Share.REQUESTS.bytes() / 128), ByteString.EMPTY))
             .build());
-    assertThatThrownBy(call::read).hasMessageNotContaining("too many");
+    assertThatThrownBy(call::read)
+        .hasMessageContainingAll("INVALID_ARGUMENT", "request is too large");
   }
 
   @Test
@@ -113,6 +113,7 @@ class PdRequestMemoryTest {
     var call = PDGrpc.newBlockingV2Stub(pd.stub().getChannel()).reportBuckets();
     call.write(report.build());
     call.halfClose();
-    assertThatThrownBy(call::read).isInstanceOf(StatusException.class);
+    assertThatThrownBy(call::read)
+        .hasMessageContainingAll("INVALID_ARGUMENT", "request is too large");
   }
 }

@@ -23,10 +23,7 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
       call.close(Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal()), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    ServerCall.Listener<Q> handler = start(call, headers, next);
-    return call.getMethodDescriptor().getType().clientSendsOneMessage()
-        ? new UnaryListener<>(call, handler)
-        : handler;
+    return new RefusingListener<>(call, start(call, headers, next));
   }
 
   private static <Q, R> ServerCall.Listener<Q> start(
@@ -39,11 +36,12 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
     return buffered.releasing(next.startCall(buffered, headers));
   }
 
-  private static final class UnaryListener<Q, R> extends SimpleForwardingServerCallListener<Q> {
+  /** Hides a refused message from the service, and all that follows it. */
+  private static final class RefusingListener<Q, R> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, R> call;
     private boolean refused;
 
-    UnaryListener(ServerCall<Q, R> call, ServerCall.Listener<Q> handler) {
+    RefusingListener(ServerCall<Q, R> call, ServerCall.Listener<Q> handler) {
       super(handler);
       this.call = call;
     }
@@ -51,12 +49,17 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
     @Override
     public void onMessage(Q message) {
       Status refusal = MemoryQuotaTracer.currentRefusal();
-      if (refusal != null) {
+      if (refusal == null) {
+        super.onMessage(message);
+      } else if (!refused) {
         refused = true;
-        call.close(refusal, new Metadata());
-        return;
+        StalledStreams.Call stream = MemoryQuotaTracer.currentStream();
+        if (stream == null || call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+          call.close(refusal, new Metadata());
+        } else {
+          stream.end(refusal);
+        }
       }
-      super.onMessage(message);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.rutile.rpc.server;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
@@ -70,11 +69,13 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   }
 
   /** A stream's messages are handled one at a time, so each is only held to the size limit. */
-  static void checkStreamed(long decodedBytes) throws InvalidProtocolBufferException {
+  static boolean admitStreamed(long decodedBytes) {
     MemoryQuotaTracer tracer = KEY.get();
     if (tracer != null && decodedBytes > tracer.quota.messageLimitBytes()) {
-      throw new InvalidProtocolBufferException(tracer.quota.tooLarge(decodedBytes));
+      tracer.refusePermanently(decodedBytes);
+      return false;
     }
+    return true;
   }
 
   private void reserve(long bytes) {

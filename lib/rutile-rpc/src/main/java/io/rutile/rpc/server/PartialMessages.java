@@ -6,11 +6,9 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
-import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -133,7 +131,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       if (connection.numActiveStreams() > TransportQuota.FREE_CALLS) {
         call.counted = calls.tryAdd(0, 1);
         if (!call.counted && !quota.isExempt(call.path)) {
-          refuse(ctx, stream, Status.Code.RESOURCE_EXHAUSTED, TOO_MANY_CALLS);
+          CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, TOO_MANY_CALLS);
           return;
         }
       }
@@ -151,7 +149,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
     if ((advance(call, data) && !last && !reserve(stream, call)) || !recount(ctx, stream, call)) {
-      refuse(ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
+      CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
       return 0; // closing the stream has returned its bytes to the connection's window
     }
     if (call.reservedBytes > 0) {
@@ -284,32 +282,11 @@ final class PartialMessages extends Http2FrameListenerDecorator {
         return true;
       });
       for (Http2Stream stream : stalled) {
-        refuse(ctx, stream, Status.Code.UNAVAILABLE, STALLED);
+        CallRefusal.send(grpc, ctx, stream, Status.Code.UNAVAILABLE, STALLED);
       }
     } catch (Http2Exception | RuntimeException e) {
       grpc.onError(ctx, false, e);
     }
     scheduleCheck(ctx);
-  }
-
-  /** Ends a call below gRPC, which has no way to refuse a message before it is complete. */
-  private void refuse(ChannelHandlerContext ctx, Http2Stream stream, Status.Code code, String why)
-      throws Http2Exception {
-    listener.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code()); // tells the service
-    // Trailers cannot overtake queued responses. Clients read this reset as RESOURCE_EXHAUSTED.
-    Http2Error reset = Http2Error.ENHANCE_YOUR_CALM;
-    if (!connection.remote().flowController().hasFlowControlled(stream)
-        && stream.state().localSideOpen()) {
-      Http2Headers trailers = new DefaultHttp2Headers();
-      if (!stream.isHeadersSent()) {
-        trailers.status("200").set("content-type", "application/grpc");
-      }
-      trailers.setInt("grpc-status", code.value()).set("grpc-message", why);
-      var _ = grpc.encoder().writeHeaders(ctx, stream.id(), trailers, 0, true, ctx.newPromise());
-      reset = Http2Error.NO_ERROR;
-    }
-    var _ = grpc.resetStream(ctx, stream.id(), reset.code(), ctx.newPromise());
-    stream.close();
-    grpc.flush(ctx);
   }
 }

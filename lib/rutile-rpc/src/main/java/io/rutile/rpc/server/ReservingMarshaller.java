@@ -17,8 +17,7 @@ import java.util.Objects;
  * Reserves the {@link DecodedSize} of a request before decoding it. If that fails the request is
  * left empty, and {@link MemoryQuotaInterceptor} ends the call.
  *
- * @param streamed whether the call has many requests, which are not reserved. One that is too large
- *     to decode counts as malformed.
+ * @param streamed whether the call has many requests, which are limited in size but not reserved
  */
 record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
     implements PrototypeMarshaller<Q> {
@@ -76,9 +75,11 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
   private Q parse(byte[] encoded) throws InvalidProtocolBufferException {
     Message prototype = (Message) getMessagePrototype();
     long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
-    if (streamed) {
-      MemoryQuotaTracer.checkStreamed(size);
-    } else if (!MemoryQuotaTracer.reserveForCurrentCall(size)) {
+    boolean admitted =
+        streamed
+            ? MemoryQuotaTracer.admitStreamed(size)
+            : MemoryQuotaTracer.reserveForCurrentCall(size);
+    if (!admitted) {
       return getMessagePrototype();
     }
     return getMessageClass().cast(prototype.getParserForType().parseFrom(encoded));

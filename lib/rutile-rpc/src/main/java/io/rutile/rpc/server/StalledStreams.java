@@ -1,6 +1,7 @@
 package io.rutile.rpc.server;
 
 import io.grpc.ServerCall;
+import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
@@ -102,6 +103,26 @@ final class StalledStreams extends ChannelDuplexHandler {
         ctx.executor().execute(() -> refuse(ctx, stream));
       }
       return !refused;
+    }
+
+    /** Ends the call with that status. Its service sees a cancellation. */
+    void end(Status status) {
+      ChannelHandlerContext ctx = Objects.requireNonNull(context);
+      ctx.executor()
+          .execute(() -> {
+            try {
+              if (stream.state() != Http2Stream.State.CLOSED) {
+                CallRefusal.send(
+                    grpc,
+                    ctx.pipeline().context(grpc),
+                    stream,
+                    status.getCode(),
+                    String.valueOf(status.getDescription()));
+              }
+            } catch (Http2Exception | RuntimeException e) {
+              ctx.fireExceptionCaught(e);
+            }
+          });
     }
 
     synchronized void onSerialized() {

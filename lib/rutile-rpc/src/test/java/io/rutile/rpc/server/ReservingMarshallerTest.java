@@ -1,7 +1,6 @@
 package io.rutile.rpc.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
@@ -29,9 +28,7 @@ class ReservingMarshallerTest {
   void aStreamedMessageIsLimitedByItsDecodedSizeButNotReserved() throws Exception {
     assertThat(receive(keys(1))).isEqualTo(keys(1));
     assertThat(receive(keys(10_000))).isEqualTo(keys(10_000));
-    assertThatThrownBy(() -> receive(keys(300_000)))
-        .rootCause()
-        .hasMessageContaining("request is too large");
+    assertThat(receive(keys(300_000))).as("left undecoded").isEqualTo(keys(0));
     assertThat(quota.usedBytes()).isZero();
   }
 
