@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * below the bound. A key with a single value is no duplicate.
  *
  * <p>A batch is bounded by bytes and reserved before its values are read, so the versions of one
- * key may span batches. No cursor stays open between batches, because it would pin memtables while
- * the client reads. Owned by one thread.
+ * key may span batches. The cursors stay open throughout, because a snapshot alone does not keep a
+ * compaction from collecting the older versions. Owned by one thread.
  */
 public final class DuplicateScan implements AutoCloseable {
   private static final int BATCH_PAIRS = 4096;
@@ -42,7 +42,7 @@ public final class DuplicateScan implements AutoCloseable {
   }
 
   private final RegionSnapshot snapshot;
-  private final byte[] end;
+  private final EngineIterator records;
   private final ValueCursor values;
   private final MemoryReservation memory;
   private final boolean keyOnly;
@@ -54,9 +54,6 @@ public final class DuplicateScan implements AutoCloseable {
   /** The newest version of the key under the cursor. */
   private @Nullable Version newest;
 
-  /** Where the next batch starts in the write CF. */
-  private byte[] position;
-
   private boolean newestReported;
   private boolean historyEnded;
 
@@ -67,12 +64,18 @@ public final class DuplicateScan implements AutoCloseable {
     this.keyOnly = request.getKeyOnly();
     this.minCommitTs = request.getMinCommitTs();
     byte[] start = KeyCodec.encode(request.getStartKey().toByteArray());
-    this.end =
+    byte[] end =
         request.getEndKey().isEmpty()
             ? Bytes.EMPTY
             : KeyCodec.encode(request.getEndKey().toByteArray());
     this.values = new ValueCursor(snapshot, start, end, ReadOptions.DEFAULT);
-    this.position = start;
+    this.records = snapshot.iterator(Cf.WRITE, start, end, ReadOptions.DEFAULT);
+    try {
+      records.seekToFirst();
+    } catch (RuntimeException e) {
+      records.close();
+      throw e;
+    }
   }
 
   /**
@@ -83,27 +86,19 @@ public final class DuplicateScan implements AutoCloseable {
   public List<KvPair> next() {
     List<Version> batch = new ArrayList<>();
     long bytes = 0;
-    try (EngineIterator records =
-            snapshot.iterator(Cf.WRITE, Bytes.EMPTY, end, ReadOptions.DEFAULT);
-        values) {
-      records.seek(position);
-      while (batch.size() < BATCH_PAIRS && bytes < BATCH_BYTES && advance(records)) {
-        Version version = found.remove();
-        batch.add(version);
-        bytes += version.key().length + (keyOnly ? 0 : valueLength(version));
-      }
+    while (batch.size() < BATCH_PAIRS && bytes < BATCH_BYTES && advance()) {
+      Version version = found.remove();
+      batch.add(version);
+      bytes += version.key().length + (keyOnly ? 0 : valueLength(version));
     }
     memory.replace(bytes);
-    try (values) {
-      return batch.stream().map(this::pair).toList();
-    }
+    return batch.stream().map(this::pair).toList();
   }
 
   /** Returns whether there is another duplicate. */
-  private boolean advance(EngineIterator records) {
+  private boolean advance() {
     for (; found.isEmpty() && records.valid(); records.next()) {
       byte[] versioned = records.key();
-      position = Bytes.next(versioned);
       long commitTs = KeyCodec.timestamp(versioned);
       if (newest != null && KeyCodec.isVersionOf(versioned, newest.key())) {
         if (!historyEnded) {
@@ -189,8 +184,10 @@ public final class DuplicateScan implements AutoCloseable {
 
   @Override
   public void close() {
-    try (memory) {
-      snapshot.close();
+    try (memory;
+        snapshot;
+        values) {
+      records.close();
     }
   }
 }

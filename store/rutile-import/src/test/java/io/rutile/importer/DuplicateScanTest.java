@@ -21,6 +21,7 @@ import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import io.rutile.txn.testing.SingleEngineGate;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -43,11 +44,17 @@ class DuplicateScanTest {
                     new Modify.Put(Cf.WRITE, versioned, record))));
   }
 
-  /** Key and commit ts of every duplicate above the lower bound 10. */
-  private List<String> scan() {
+  private RegionSnapshot snapshot() {
     Context context = Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
-    RegionSnapshot snapshot =
-        Clock.system().join(gate.snapshot(RegionContext.of(context), ReadGuard.LEADER));
+    return Clock.system().join(gate.snapshot(RegionContext.of(context), ReadGuard.LEADER));
+  }
+
+  private List<String> scan() {
+    return scan(snapshot(), () -> {});
+  }
+
+  /** Key and commit ts of every duplicate above the lower bound 10. */
+  private List<String> scan(RegionSnapshot snapshot, Runnable afterBatch) {
     DuplicateDetectRequest request = DuplicateDetectRequest.newBuilder().setMinCommitTs(10).build();
     List<String> found = new ArrayList<>();
     try (DuplicateScan scan =
@@ -56,10 +63,30 @@ class DuplicateScanTest {
         long bytes = batch.stream().mapToLong(pair -> pair.getValue().size()).sum();
         assertThat(bytes).isLessThan(2 << 20).isLessThanOrEqualTo(quota.usedBytes());
         batch.forEach(pair -> found.add(pair.getKey().toStringUtf8() + pair.getCommitTs()));
+        afterBatch.run();
       }
     }
     assertThat(quota.usedBytes()).isZero();
     return found;
+  }
+
+  @Test
+  void aCompactionBetweenBatchesHidesNoDuplicate() {
+    IntStream.rangeClosed(11, 20).forEach(ts -> commit('a', ts, WriteType.PUT));
+    IntStream.of(11, 12).forEach(ts -> commit('b', ts, WriteType.PUT));
+    // Compaction filters ignore snapshots, so each new cursor sees what they have left.
+    RegionSnapshot filtered =
+        (RegionSnapshot)
+            Proxy.newProxyInstance(
+                RegionSnapshot.class.getClassLoader(),
+                new Class<?>[] {RegionSnapshot.class},
+                (_, method, arguments) -> method.invoke(snapshot(), arguments));
+    Modify collected = new Modify.Delete(Cf.WRITE, KeyCodec.encode(new byte[] {'b'}, 11));
+    Runnable compaction =
+        () -> {
+          Applied unused = gate.apply(WriteBatchData.of(List.of(collected)));
+        };
+    assertThat(scan(filtered, compaction)).endsWith("b12", "b11");
   }
 
   @Test
