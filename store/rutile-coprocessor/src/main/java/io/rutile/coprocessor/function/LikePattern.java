@@ -42,7 +42,10 @@ final class LikePattern {
   private final byte[][] literals;
 
   private final int leastCharacters;
-  private int[] characters = new int[64];
+  private final int[] shortText = new int[64];
+
+  /** The text being matched. A long one borrows the request's scratch array. */
+  private int[] characters = shortText;
 
   LikePattern(Collation collation, byte[] pattern, int from, int to, int escape) {
     this.collation = collation;
@@ -126,9 +129,12 @@ final class LikePattern {
   }
 
   boolean matches(byte[] text, int from, int to) {
-    return literals.length > 0
-        ? matchesBytes(text, from, to)
-        : to - from >= leastCharacters && matchesCharacters(read(text, from, to));
+    if (literals.length > 0) {
+      return matchesBytes(text, from, to);
+    }
+    boolean matches = to - from >= leastCharacters && matchesCharacters(read(text, from, to));
+    characters = shortText;
+    return matches;
   }
 
   private boolean matchesBytes(byte[] text, int from, int to) {

@@ -142,11 +142,13 @@ public final class QueryMemory {
     return buffer;
   }
 
-  /** An array of at least this length that all functions of the request share, and may keep. */
+  /** An array of at least this length that all functions share; callers must not keep it. */
   public static int[] scratchInts(int length) {
     QueryMemory memory = current();
     if (memory.scratchInts.length < length) {
-      int capacity = Math.max(length, Integer.highestOneBit(length - 1) << 1);
+      memory.fixed.release((long) Integer.BYTES * memory.scratchInts.length);
+      memory.scratchInts = new int[0];
+      int capacity = Math.max(length, length + length / 8);
       memory.fixed.reserve((long) Integer.BYTES * capacity);
       memory.scratchInts = new int[capacity];
     }

@@ -41,6 +41,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -175,7 +176,13 @@ class QueryMemoryTest {
     Executor[] likes = new Executor[20];
     Arrays.fill(likes, like(text("%_")));
     assertThat(ids(plan(likes), table(1, 300 << 10), LARGE_PAGE)).containsExactly(0L);
-    assertTooLarge(() -> ids(plan(likes), table(1, 2100 << 10), LARGE_PAGE));
+    assertTooLarge(() -> ids(plan(likes), table(1, 3700 << 10), LARGE_PAGE));
+  }
+
+  @Test
+  void likeReservesOnlyForItsLongestText() {
+    MemoryRows growing = table(4, id -> (140 << 10) << id);
+    assertThat(ids(plan(like(text("%_"))), growing, LARGE_PAGE)).hasSize(4);
   }
 
   @Test
@@ -274,8 +281,13 @@ class QueryMemoryTest {
 
   /** The blobs ascend with the ids. */
   private static MemoryRows table(int rows, int valueBytes) {
+    return table(rows, _ -> valueBytes);
+  }
+
+  private static MemoryRows table(int rows, IntUnaryOperator valueBytesOfRow) {
     MemoryRows table = new MemoryRows();
     for (int id = 0; id < rows; id++) {
+      int valueBytes = valueBytesOfRow.applyAsInt(id);
       byte[] blob = ByteBuffer.allocate(Math.max(valueBytes, Integer.BYTES)).putInt(id).array();
       ByteWriter row = new ByteWriter().writeByte(VAR_INT).writeSignedVarint(2);
       table.put(key(id), row.writeByte(COMPACT_BYTES).writeCompactBytes(blob).toByteArray());
