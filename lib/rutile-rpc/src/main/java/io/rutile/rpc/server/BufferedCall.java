@@ -13,9 +13,9 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Reserves a large response from the {@link TransportQuota} before it is serialized. If it does not
- * fit, the stream is reset: the service sees a cancellation, and the client {@code
- * RESOURCE_EXHAUSTED} after an unbroken prefix of the responses. Used as gRPC's calls are.
+ * Reserves a response from the {@link TransportQuota} before it is serialized. If it does not fit,
+ * the stream is reset: the service sees a cancellation, and the client {@code RESOURCE_EXHAUSTED}
+ * after an unbroken prefix of the responses. Used as gRPC's calls are.
  */
 final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final StalledStreams.Call stream;
@@ -45,9 +45,15 @@ final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     if (refused) {
       return;
     }
-    int bytes = sizeOf(message, getMethodDescriptor().getResponseMarshaller());
+    long bytes =
+        TransportQuota.allocatedBytes(
+            sizeOf(message, getMethodDescriptor().getResponseMarshaller()));
     if (bytes <= TransportQuota.SMALL_BYTES) {
-      super.sendMessage(message);
+      if (stream.reserveSmallOrReset(bytes)) {
+        super.sendMessage(message);
+      } else {
+        refused = true;
+      }
       return;
     }
     MethodType type = getMethodDescriptor().getType();
