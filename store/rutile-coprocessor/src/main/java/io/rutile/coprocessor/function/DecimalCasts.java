@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Casts of all types to decimals, which end as the result's type {@code decimal(M, D)} says. */
 public final class DecimalCasts {
+  /** Escapes make a quoted value four times as long, so a message shows only its beginning. */
+  private static final int QUOTED_CHARS_MAX = 16 << 10;
+
   private static final int M_BIGGER_THAN_D = 1427;
   private static final int OTHER = 1105;
 
@@ -185,6 +188,9 @@ public final class DecimalCasts {
     boolean empty = true;
     for (byte b : text) {
       empty &= b == ' ' || (b >= '\t' && b <= '\r' && b != 0x0B);
+      if (shown.length() >= QUOTED_CHARS_MAX) {
+        continue;
+      }
       if (b == '"' || b == '\\') {
         shown.append('\\').append((char) b);
       } else if (b >= ' ' && b < 0x7F) {

@@ -128,7 +128,7 @@ final class Interval {
   /** Groups of digits with anything between them; the last is the unit's last part. */
   private boolean readRange(EvalContext context, String text) {
     List<String> groups = new ArrayList<>();
-    for (Matcher matcher = DIGITS.matcher(text); matcher.find(); ) {
+    for (Matcher matcher = DIGITS.matcher(text); groups.size() <= unit.parts && matcher.find(); ) {
       groups.add(matcher.group());
     }
     boolean tooMany = groups.size() > unit.parts;

@@ -14,6 +14,7 @@ import io.rutile.coprocessor.expr.CallSite;
 import io.rutile.coprocessor.expr.Function;
 import io.rutile.coprocessor.expr.FunctionTable;
 import io.rutile.coprocessor.expr.Signature;
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.type.Json;
 import io.rutile.coprocessor.type.JsonBuilder;
 import io.rutile.coprocessor.type.JsonEdits;
@@ -89,10 +90,15 @@ public final class JsonFunctions {
 
   /** The paths of one call: the last one of each argument is kept, since most are constants. */
   private static final class Paths {
+    /** What a compiled path takes for each byte of its text. */
+    private static final int COMPILED_BYTES = 32;
+
     private final byte[][] texts;
+    private final int[] longest;
     private final @Nullable JsonPath[] compiled;
 
     Paths(int arguments) {
+      longest = new int[arguments];
       texts = new byte[arguments][];
       compiled = new JsonPath[arguments];
     }
@@ -109,6 +115,11 @@ public final class JsonFunctions {
           && Arrays.equals(
               column.bytes(), column.startAt(row), column.endAt(row), text, 0, text.length)) {
         return last;
+      }
+      int growth = column.endAt(row) - column.startAt(row) - longest[index];
+      if (growth > 0) {
+        QueryMemory.current().fixed().reserve((long) COMPILED_BYTES * growth);
+        longest[index] += growth;
       }
       texts[index] = column.bytesAt(row);
       JsonPath path = JsonPath.compile(texts[index]);

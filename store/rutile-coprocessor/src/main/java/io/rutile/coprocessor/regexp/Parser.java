@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.regexp;
 
+import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.regexp.Node.Choice;
 import io.rutile.coprocessor.regexp.Node.Flags;
 import io.rutile.coprocessor.regexp.Node.Group;
@@ -23,6 +24,7 @@ final class Parser extends ClassParser {
   private final Map<String, Integer> names = new HashMap<>();
 
   private int groups;
+  private long classBytes;
 
   Parser(String pattern) {
     super(pattern);
@@ -31,6 +33,20 @@ final class Parser extends ClassParser {
   /** How many groups {@link #parse} found. */
   int groups() {
     return groups;
+  }
+
+  /** The memory of the character classes that {@link #parse} found. */
+  long classBytes() {
+    return classBytes;
+  }
+
+  /** A Unicode class takes kilobytes for two characters of the pattern. */
+  private Node reserved(Node node) {
+    if (node instanceof OneOf(CharacterClass set)) {
+      classBytes += (long) Integer.BYTES * set.ranges().length;
+      QueryMemory.reserveScratch(classBytes);
+    }
+    return node;
   }
 
   Node parse() throws RegexpException {
@@ -63,12 +79,12 @@ final class Parser extends ClassParser {
           at++;
         }
         case '(' -> parts.add(group());
-        case '[' -> parts.add(new OneOf(brackets()));
+        case '[' -> parts.add(reserved(new OneOf(brackets())));
         case '?' -> repeat(parts, 0, 1);
         case '*' -> repeat(parts, 0, -1);
         case '+' -> repeat(parts, 1, -1);
         case '{' -> repeatCounted(parts);
-        case '\\' -> parts.add(escape().node());
+        case '\\' -> parts.add(reserved(escape().node()));
         default -> parts.add(single());
       }
     }

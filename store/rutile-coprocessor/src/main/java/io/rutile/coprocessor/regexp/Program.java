@@ -45,15 +45,17 @@ final class Program {
   private boolean anchored;
   private CharacterClass beginnings = CharacterClass.ALL;
   private final int groups;
+  private final long classBytes;
 
-  private Program(int groups) {
+  private Program(int groups, long classBytes) {
+    this.classBytes = classBytes;
     this.groups = groups;
   }
 
   static Program of(String pattern) throws RegexpException {
     Parser parser = new Parser(pattern);
     Node all = parser.parse();
-    Program program = new Program(parser.groups());
+    Program program = new Program(parser.groups(), parser.classBytes());
     program.addGroup(0, all);
     program.step(MATCH, 0);
     program.beginnings = program.reachable(true);
@@ -97,6 +99,11 @@ final class Program {
       }
     }
     return all;
+  }
+
+  /** The memory of its character classes, including {@link #beginnings}. */
+  long classBytes() {
+    return classBytes + (long) Integer.BYTES * beginnings.ranges().length;
   }
 
   int length() {

@@ -247,6 +247,6 @@ public final class Regexp {
 
   /** Roughly the memory of its program and of the state of a search. */
   public long sizeBytes() {
-    return (long) program.length() * (64 + 2 * Integer.BYTES * saved.length);
+    return (long) program.length() * (64 + 2 * Integer.BYTES * saved.length) + program.classBytes();
   }
 }

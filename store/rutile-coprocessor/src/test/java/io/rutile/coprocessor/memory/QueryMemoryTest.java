@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.corpus.MemoryRows;
+import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.exec.Query;
 import io.rutile.coprocessor.regexp.Regexp;
@@ -35,6 +37,7 @@ import io.rutile.proto.tipb.TableScan;
 import io.rutile.proto.tipb.TopN;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.request.RequestMemory;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -207,12 +210,65 @@ class QueryMemoryTest {
         .isBetween(1L << 20, 2L << 20);
   }
 
+  @Test
+  void regexpCharacterClassesAreReserved() {
+    Executor[] many = new Executor[20];
+    Arrays.fill(many, where(ScalarFuncSig.RegexpLikeSig, text("a"), text("\\W".repeat(200))));
+    assertTooLarge(() -> ids(plan(many), table(1, 4), LARGE_PAGE));
+    Executor one = where(ScalarFuncSig.RegexpLikeSig, text("a"), text("\\W".repeat(4000)));
+    assertTooLarge(() -> ids(plan(one), table(1, 4), LARGE_PAGE));
+  }
+
+  @Test
+  void compiledJsonPathsAreReserved() {
+    Expr array =
+        call(ScalarFuncSig.JsonArraySig).toBuilder().setFieldType(type(MysqlType.JSON)).build();
+    Executor length = where(ScalarFuncSig.JsonLengthSig, array, text("$" + ".a".repeat(400_000)));
+    assertTooLarge(() -> ids(plan(length), table(1, 4), LARGE_PAGE));
+  }
+
+  @Test
+  void aLongInvalidIntervalIsNotSplitInFull() {
+    Expr sum =
+        call(
+            ScalarFuncSig.AddDateStringString,
+            text("2020-01-01"),
+            text("1,".repeat(500_000)),
+            text("DAY_SECOND"));
+    assertAllocatesWithinQuota(where(ScalarFuncSig.StringIsNull, sum));
+  }
+
+  @Test
+  void aLongInvalidDecimalIsNotQuotedInFull() {
+    Expr json =
+        call(ScalarFuncSig.CastStringAsJson, text("é".repeat(250_000))).toBuilder()
+            .setFieldType(type(MysqlType.JSON))
+            .build();
+    Expr decimal =
+        call(ScalarFuncSig.CastJsonAsDecimal, json).toBuilder()
+            .setFieldType(FieldType.newBuilder().setTp(MysqlType.NEW_DECIMAL).setFlen(10))
+            .build();
+    assertAllocatesWithinQuota(where(ScalarFuncSig.DecimalIsNull, decimal));
+  }
+
+  private static void assertAllocatesWithinQuota(Executor selection) {
+    ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+    DAGRequest.Builder plan = plan(selection).setFlags(EvalContext.TRUNCATE_AS_WARNING);
+    ids(plan, table(1, 4), LARGE_PAGE); // loads classes
+    long before = threads.getCurrentThreadAllocatedBytes();
+    ids(plan, table(1, 4), LARGE_PAGE);
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(QUOTA_BYTES);
+  }
+
   private static Executor like(Expr pattern) {
-    Expr.Builder like =
-        call(ScalarFuncSig.LikeSig, BLOB, pattern, integer('!')).toBuilder()
-            .setFieldType(type(MysqlType.LONG_LONG));
+    return where(ScalarFuncSig.LikeSig, BLOB, pattern, integer('!'));
+  }
+
+  private static Executor where(ScalarFuncSig function, Expr... arguments) {
+    Expr.Builder condition =
+        call(function, arguments).toBuilder().setFieldType(type(MysqlType.LONG_LONG));
     Executor.Builder selection = Executor.newBuilder().setTp(ExecType.TypeSelection);
-    selection.getSelectionBuilder().addConditions(like);
+    selection.getSelectionBuilder().addConditions(condition);
     return selection.build();
   }
 
