@@ -36,11 +36,14 @@ public record BackupSettings(
             online = true)
         long partBytes) {
 
-  /** What follows from the processors and the size of a region, by key. */
-  public static Map<String, String> derived(int cores, long regionBytesMax) {
+  /**
+   * The defaults that follow from the machine and the size of a region, by key. A thread can pin
+   * flushed memtables, so there is at most one per GB of memory.
+   */
+  public static Map<String, String> derived(int cores, long memoryBytes, long regionBytesMax) {
     return Map.of(
         "backup.num-threads",
-        Math.clamp(cores / 2, 1, 8) + "",
+        Math.clamp(Math.min(cores / 2, memoryBytes >> 30), 1, 8) + "",
         "backup.sst-max-size",
         regionBytesMax + "");
   }

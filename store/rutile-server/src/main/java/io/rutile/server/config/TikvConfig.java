@@ -207,7 +207,8 @@ public record TikvConfig(
     items.put(
         "raftstore.store-liveness-timeout",
         raftstore.election().livenessTimeout().toMillis() + "ms");
-    items.putAll(BackupSettings.derived(cores, raftstore.split().regionMaxBytes()));
+    items.putAll(
+        BackupSettings.derived(cores, machine.memoryBytes(), raftstore.split().regionMaxBytes()));
     return items;
   }
 
