@@ -51,6 +51,9 @@ import java.util.function.Function;
  * its queue under the latch of its key, and so does each acquisition and release look for one.
  */
 public final class LockManager implements LockEvents {
+  /** Waits for such locks are never refused: the quota of their requests limits them. */
+  private static final int SMALL_LOCK_BYTES = 1 << 10;
+
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0001, 2.0, 20);
 
   /** Who gives a key back sooner than this is part of no circle and is not reported. */
@@ -145,7 +148,7 @@ public final class LockManager implements LockEvents {
 
   /** Puts a request into the queue of its key. Called under the key's latch. */
   void await(WaitRequest request, LockInfo lock, long timeoutNanos) {
-    if (awaitedLocks.isUsedUp()) {
+    if (awaitedLocks.isUsedUp() && LockInfos.heapBytes(lock) > SMALL_LOCK_BYTES) {
       request
           .answers()
           .refuse(RegionErrors.serverIsBusy("too many requests are waiting for locks"));

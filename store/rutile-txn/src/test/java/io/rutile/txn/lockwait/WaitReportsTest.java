@@ -57,8 +57,7 @@ class WaitReportsTest {
         Duration.ofMillis(20));
   }
 
-  @Test
-  void waitersForLargeLocksAreLimitedByBytes() {
+  private void awaitLargeLock() {
     var large =
         LockInfos.of(RAW_KEY, Lock.builder(LockType.PESSIMISTIC, new byte[4 << 20], 1).build());
     for (int i = 0; i < WAITERS; i++) {
@@ -68,11 +67,21 @@ class WaitReportsTest {
           large,
           1);
     }
+  }
+
+  @Test
+  void waitersForLargeLocksAreLimitedByBytes() {
+    awaitLargeLock();
     assertThat(locks.waits()).hasSizeBetween(1, WAITERS / 2);
 
-    timers.advanceNanos(2);
+    int admitted = locks.waits().size();
     queueUp();
+    assertThat(locks.waits()).as("small locks are not held up").hasSize(admitted + WAITERS);
+
+    timers.advanceNanos(2);
     assertThat(locks.waits()).hasSize(WAITERS);
+    awaitLargeLock();
+    assertThat(locks.waits()).hasSize(admitted + WAITERS);
   }
 
   @Test
