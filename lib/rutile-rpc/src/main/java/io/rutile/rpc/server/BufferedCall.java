@@ -13,9 +13,9 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Reserves a response from the {@link TransportQuota} before it is serialized. If it does not fit,
- * the stream is reset: the service sees a cancellation, and the client {@code RESOURCE_EXHAUSTED}
- * after an unbroken prefix of the responses. Used as gRPC's calls are.
+ * Reserves a large response from the {@link TransportQuota} before it is serialized. If it does not
+ * fit, the stream is reset: the service sees a cancellation, and the client {@code
+ * RESOURCE_EXHAUSTED} after an unbroken prefix of the responses. Used as gRPC's calls are.
  */
 final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final StalledStreams.Call stream;
@@ -45,15 +45,9 @@ final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     if (refused) {
       return;
     }
-    long bytes =
-        TransportQuota.allocatedBytes(
-            sizeOf(message, getMethodDescriptor().getResponseMarshaller()));
+    int bytes = sizeOf(message, getMethodDescriptor().getResponseMarshaller());
     if (bytes <= TransportQuota.SMALL_BYTES) {
-      if (stream.reserveSmallOrReset(bytes)) {
-        super.sendMessage(message);
-      } else {
-        refused = true;
-      }
+      super.sendMessage(message);
       return;
     }
     MethodType type = getMethodDescriptor().getType();

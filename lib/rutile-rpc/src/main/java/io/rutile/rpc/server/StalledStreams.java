@@ -43,12 +43,6 @@ final class StalledStreams extends ChannelDuplexHandler {
       new LogThrottle(Clock.system(), Duration.ofMinutes(1));
   private static final int CHECKS_PER_TIMEOUT = 3;
 
-  /** A call's small responses are not counted, and never refused, up to this total. */
-  private static final int FREE_BYTES = 1 << 10;
-
-  /** The buffers of small responses that a call can hold before gRPC pauses its service. */
-  private static final int SMALL_BYTES_MAX = 3 * TransportQuota.SMALL_BYTES;
-
   /** The handler whose frames gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable StalledStreams> READING = new FastThreadLocal<>();
 
@@ -61,7 +55,6 @@ final class StalledStreams extends ChannelDuplexHandler {
     // Guarded by the monitor.
     private long bufferedBytes;
     private long proxiedBytes;
-    private long smallBytes;
     private boolean serializing;
     private boolean holdsRequestMemory;
     private boolean refused;
@@ -74,7 +67,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     /**
      * @param oneRequest whether a handler holds request memory while it waits for the client
      */
-    synchronized boolean reserveOrReset(long bytes, boolean oneRequest) {
+    synchronized boolean reserveOrReset(int bytes, boolean oneRequest) {
       if (!addOrReset(bytes)) {
         return false;
       }
@@ -82,27 +75,6 @@ final class StalledStreams extends ChannelDuplexHandler {
       serializing = true;
       holdsRequestMemory = oneRequest;
       return true;
-    }
-
-    /** gRPC does not report when these are sent, so they count until the stream has drained. */
-    synchronized boolean reserveSmallOrReset(long bytes) {
-      if (ended) {
-        return true; // gRPC drops it
-      }
-      long total = Math.min(smallBytes + bytes, SMALL_BYTES_MAX);
-      long more = total - Math.max(smallBytes, FREE_BYTES);
-      if (more > 0 && !buffers.tryAddSmall(more) && !addOrReset(more)) {
-        return false;
-      }
-      smallBytes = total;
-      return true;
-    }
-
-    private synchronized void releaseSmall() {
-      if (smallBytes > FREE_BYTES) {
-        buffers.add(FREE_BYTES - smallBytes);
-      }
-      smallBytes = 0;
     }
 
     /** Reserves buffers that a {@link CallProxy} holds on its connection to the other server. */
@@ -165,7 +137,6 @@ final class StalledStreams extends ChannelDuplexHandler {
 
     synchronized void onEnded() {
       releaseProxied(proxiedBytes);
-      releaseSmall();
       ended = true;
       if (bufferedBytes > 0) {
         release();
@@ -180,8 +151,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     private synchronized boolean holdsScarceMemory() {
       boolean requests = unsent.bytes() > 0 || (bufferedBytes > 0 && holdsRequestMemory);
       return (requests && quota.usedBytes() > quota.limitBytes() / 4)
-          || ((bufferedBytes + proxiedBytes > 0 || smallBytes > FREE_BYTES)
-              && buffers.isPoolHalfFull());
+          || (bufferedBytes + proxiedBytes > 0 && buffers.isPoolHalfFull());
     }
   }
 
@@ -191,7 +161,6 @@ final class StalledStreams extends ChannelDuplexHandler {
   private final MemoryQuota quota;
   private final long checkNanos;
   private final AtomicLong unsentBytes = new AtomicLong();
-  private final List<Call> unflushed = new ArrayList<>();
   private final FrameScanner outbound = new FrameScanner(0);
   private final TransportQuota.Account buffers;
   private volatile @Nullable ChannelHandlerContext context;
@@ -249,21 +218,9 @@ final class StalledStreams extends ChannelDuplexHandler {
       Call call = stream == null ? null : stream.getProperty(callKey);
       if (call != null && outbound.type() == Http2FrameTypes.DATA && outbound.length() > 0) {
         call.stalledChecks = 0;
-        unflushed.add(call);
       }
     }
     var _ = ctx.write(message, promise);
-  }
-
-  @Override
-  public void flush(ChannelHandlerContext ctx) {
-    for (Call call : unflushed) {
-      if (!connection.remote().flowController().hasFlowControlled(call.stream)) {
-        call.releaseSmall();
-      }
-    }
-    unflushed.clear();
-    ctx.flush();
   }
 
   private void check(ChannelHandlerContext ctx) {

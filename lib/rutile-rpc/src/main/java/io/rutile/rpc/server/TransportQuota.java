@@ -12,16 +12,13 @@ import io.rutile.base.memory.MemoryQuota;
  * Thread-safe.
  */
 final class TransportQuota {
-  /** gRPC's own threshold: a stream with this much unsent is not ready. */
+  /** gRPC's own threshold: a stream with this much unsent is not ready. Less is never refused. */
   static final int SMALL_BYTES = 32 << 10;
 
   /** The calls of each connection that are admitted without being counted. */
   static final int FREE_CALLS = 4;
 
   private static final int HEAP_BYTES_PER_CALL = 32 << 10;
-
-  /** gRPC serializes a message into buffers of at most this size. */
-  private static final int BUFFER_BYTES_MAX = 1 << 20;
 
   private final MemoryQuota buffers;
   private final MemoryQuota calls;
@@ -30,15 +27,6 @@ final class TransportQuota {
   TransportQuota(long directBytes, long heapBytes) {
     this.buffers = new MemoryQuota(directBytes / 4 * 3);
     this.calls = new MemoryQuota(heapBytes / HEAP_BYTES_PER_CALL);
-  }
-
-  /**
-   * The most that a serialized message takes. The allocator rounds its last buffer up, and may find
-   * no use for the rest of a chunk: only two buffers of 650 KB fit in one of 2 MB.
-   */
-  static long allocatedBytes(int messageBytes) {
-    int last = messageBytes % BUFFER_BYTES_MAX;
-    return last <= 1 ? messageBytes : messageBytes - last + 2L * Integer.highestOneBit(last - 1);
   }
 
   Account newBufferAccount() {
@@ -85,18 +73,6 @@ final class TransportQuota {
     boolean tryAddBeyondShare(long amount) {
       synchronized (pool) {
         return tryAdd(held, amount);
-      }
-    }
-
-    /** A connection that holds little may pass the limit slightly, so others do not starve it. */
-    boolean tryAddSmall(long amount) {
-      synchronized (pool) {
-        long limit = pool.limitBytes();
-        boolean fits = held < limit / 512 && pool.usedBytes() + amount <= limit + limit / 16;
-        if (fits) {
-          add(amount);
-        }
-        return fits;
       }
     }
 

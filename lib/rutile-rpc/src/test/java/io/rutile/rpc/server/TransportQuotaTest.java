@@ -29,8 +29,6 @@ class TransportQuotaTest {
   /** 12 MB of buffers and 32 calls. */
   private final TransportQuota quota = new TransportQuota(16 * MB, MB);
 
-  private volatile int unitBytes = MB;
-  private volatile int responses = 1;
   private final Semaphore cancelled = new Semaphore(0);
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final OnePortServer server =
@@ -43,16 +41,14 @@ class TransportQuotaTest {
                   .build())
           .start();
 
-  /** Answers the first request with as many units as it has bytes, and reads no more. */
+  /** Answers the first request with as many megabytes as it has bytes, and reads no more. */
   private ServerCall.Listener<byte[]> serve(ServerCall<byte[], byte[]> call) {
     call.request(1);
     call.sendHeaders(new Metadata());
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(byte[] request) {
-        for (int i = 0; i < responses; i++) {
-          call.sendMessage(new byte[request.length * unitBytes]);
-        }
+        call.sendMessage(new byte[request.length * MB]);
       }
 
       @Override
@@ -66,37 +62,6 @@ class TransportQuotaTest {
   void stop() {
     channels.forEach(ManagedChannel::shutdownNow);
     server.close();
-  }
-
-  @Test
-  void countsTheAllocatorsRounding() {
-    unitBytes = 650 << 10;
-    new Call(connect(), 1);
-    await(() -> quota.bufferedBytes() > 0);
-    assertThat(quota.bufferedBytes()).isEqualTo(MB);
-  }
-
-  @Test
-  void smallResponsesCountUntilTheyAreSent() {
-    unitBytes = 30_000;
-    responses = 3;
-    Call unread = new Call(connect(), 1);
-    await(() -> quota.bufferedBytes() > 0);
-    unread.grpc.request(3);
-    await(() -> quota.bufferedBytes() == 0);
-    assertThat(unread.status).isNotDone();
-  }
-
-  @Test
-  void fullBuffersRefuseSmallResponsesOnlyToTheirHolder() throws Exception {
-    ManagedChannel greedy = connect();
-    new Call(greedy, 12);
-    await(() -> quota.bufferedBytes() == 12 * MB);
-    unitBytes = 30_000;
-    assertThat(new Call(greedy, 1).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-    Call other = new Call(connect(), 1);
-    other.grpc.request(1);
-    assertThat(other.response.get()).hasSize(30_000);
   }
 
   @Test
@@ -206,7 +171,6 @@ class TransportQuotaTest {
   private static final class Call extends ClientCall.Listener<byte[]> {
     final CompletableFuture<Metadata> accepted = new CompletableFuture<>();
     final CompletableFuture<Status.Code> status = new CompletableFuture<>();
-    final CompletableFuture<byte[]> response = new CompletableFuture<>();
     final ClientCall<byte[], byte[]> grpc;
 
     Call(ManagedChannel channel, int responseMb) {
@@ -218,11 +182,6 @@ class TransportQuotaTest {
     @Override
     public void onHeaders(Metadata headers) {
       accepted.complete(headers);
-    }
-
-    @Override
-    public void onMessage(byte[] message) {
-      response.complete(message);
     }
 
     @Override
