@@ -333,6 +333,7 @@ public final class PdServer implements AutoCloseable {
   private OnePortServer listen(
       HostPort address, EtcdNode etcd, MemberDirectory members, MemberChannels channels) {
     Gate gate = new Gate(cycle);
+    ThreadTimers timers = opened(new ThreadTimers("pd-streams"));
     MemoryQuota inFlight = new MemoryQuota(Share.REQUESTS.bytes());
     WatchQuota watches = new WatchQuota(Share.PD_WATCHES.bytes());
     return OnePortServer.builder()
@@ -345,7 +346,7 @@ public final class PdServer implements AutoCloseable {
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))
         .interceptor(check)
-        .interceptor(new HandlerQuota(inFlight))
+        .interceptor(new HandlerQuota(inFlight, timers))
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(watches)
         .interceptor(new MemberForwarding(store, memberId, channels))
@@ -358,7 +359,7 @@ public final class PdServer implements AutoCloseable {
         .service(new EtcdClusterService(etcd, clock))
         .service(new EtcdKvService(etcd))
         .service(new EtcdLeaseService(etcd, Randoms.system().create("lease-ids").nextLong()))
-        .service(new EtcdWatchService(etcd, opened(new ThreadTimers("etcd-progress")), watches))
+        .service(new EtcdWatchService(etcd, timers, watches))
         .service(new EtcdMaintenanceService(etcd, clock))
         .service(new EtcdAuthService(etcd))
         .service(new DiagnosticsService(() -> Logging.file(), config.dataDir(), Runnable::run))

@@ -11,11 +11,14 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.server.DecodedSize;
 import io.rutile.rpc.server.RequestReservation;
 import io.rutile.rpc.server.ServiceMethods;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
@@ -48,6 +51,9 @@ public final class HandlerQuota implements ServerInterceptor {
   /** A window of requests, and a margin for the read buffers that they pin. */
   private static final long PAUSED_STREAM_BYTES = 8L * RequestLimits.WINDOW_BYTES;
 
+  /** A healthy stream pauses too, until the event loop has written its responses. */
+  private static final long GRACE_NANOS = 1_000_000_000L;
+
   private static final Status UNREAD =
       Status.UNAVAILABLE.withDescription("too many responses are unread; retry later");
 
@@ -56,15 +62,22 @@ public final class HandlerQuota implements ServerInterceptor {
           "the message does not fit PD's memory quota; retry later or send smaller batches");
 
   private final MemoryQuota quota;
+  private final Timers timers;
 
   /** Oldest first. Guarded by itself. */
   private final SequencedSet<RefusableCall<?, ?>> paused = new LinkedHashSet<>();
 
+  /** Paused ever since the pending check was scheduled. Guarded by {@link #paused}. */
+  private final SequencedSet<RefusableCall<?, ?>> suspects = new LinkedHashSet<>();
+
+  private boolean checkScheduled;
+
   /**
    * @param quota the server's request quota
    */
-  public HandlerQuota(MemoryQuota quota) {
+  public HandlerQuota(MemoryQuota quota, Timers timers) {
     this.quota = quota;
+    this.timers = timers;
   }
 
   /**
@@ -102,19 +115,42 @@ public final class HandlerQuota implements ServerInterceptor {
     return new StreamedRequests<>(next.startCall(stream, headers), stream);
   }
 
-  /** Beyond the limit the oldest stream ends, since a healthy one pauses only for a moment. */
   private void recount(RefusableCall<?, ?> call) {
-    RefusableCall<?, ?> oldest = null;
     synchronized (paused) {
       if (!call.paced || call.closed || call.isReady()) {
         paused.remove(call);
-      } else if (paused.add(call) && paused.size() * PAUSED_STREAM_BYTES > quota.limitBytes()) {
-        oldest = paused.removeFirst();
+        suspects.remove(call);
+      } else if (paused.add(call)) {
+        scheduleCheck();
       }
     }
-    if (oldest != null) {
-      oldest.refuse(UNREAD);
+  }
+
+  private boolean isOverLimit() {
+    return paused.size() * PAUSED_STREAM_BYTES > quota.limitBytes();
+  }
+
+  private void scheduleCheck() {
+    if (!checkScheduled && isOverLimit()) {
+      checkScheduled = true;
+      suspects.addAll(paused);
+      timers.after(GRACE_NANOS, this::endStalled);
     }
+  }
+
+  /** Ends the oldest streams beyond the limit, if they stayed paused for the whole grace period. */
+  private void endStalled() {
+    List<RefusableCall<?, ?>> stalled = new ArrayList<>();
+    synchronized (paused) {
+      while (isOverLimit() && !suspects.isEmpty()) {
+        stalled.add(suspects.removeFirst());
+        paused.remove(stalled.getLast());
+      }
+      suspects.clear();
+      checkScheduled = false;
+      scheduleCheck();
+    }
+    stalled.forEach(call -> call.refuse(UNREAD));
   }
 
   private final class SingleRequest<Q> extends SimpleForwardingServerCallListener<Q> {

@@ -10,19 +10,43 @@ import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.QueryRegionRequest;
 import io.rutile.proto.pdpb.QueryRegionResponse;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HandlerQuotaTest {
   private final MemoryQuota quota = new MemoryQuota(4 << 20);
-  private final HandlerQuota handlers = new HandlerQuota(quota);
+  private final List<Runnable> checks = new ArrayList<>();
+  private final HandlerQuota handlers =
+      new HandlerQuota(
+          quota,
+          (_, check) -> {
+            checks.add(check);
+            return () -> false;
+          });
+
+  @Test
+  void streamsThatPauseTogetherForAMomentSurvive() {
+    List<UnreadCall> calls = List.of(send(1), send(1), send(1));
+    for (UnreadCall call : calls) {
+      call.ready = true;
+      call.listener.onReady();
+      call.ready = false;
+      call.listener.onMessage(QueryRegionRequest.getDefaultInstance());
+    }
+    checks.removeFirst().run();
+    assertThat(calls).extracting(call -> call.status).containsOnly(Status.Code.OK);
+    checks.removeFirst().run();
+    assertThat(calls.getFirst().status).isEqualTo(Status.Code.UNAVAILABLE);
+  }
 
   @Test
   void theLongestPausedStreamMakesRoom() {
     List<UnreadCall> calls = List.of(send(1), send(1), send(1));
     calls.getLast().listener.onCancel();
     assertThat(send(1).status).isEqualTo(Status.Code.OK);
+    checks.removeFirst().run();
     assertThat(calls)
         .extracting(call -> call.status)
         .containsExactly(Status.Code.UNAVAILABLE, Status.Code.OK, Status.Code.OK);
@@ -45,6 +69,7 @@ class HandlerQuotaTest {
   }
 
   private final class UnreadCall extends ServerCall<QueryRegionRequest, QueryRegionResponse> {
+    boolean ready;
     Status.Code status = Status.Code.OK;
     final Listener<QueryRegionRequest> listener =
         handlers.interceptCall(
@@ -74,7 +99,7 @@ class HandlerQuotaTest {
 
     @Override
     public boolean isReady() {
-      return false;
+      return ready;
     }
 
     @Override
