@@ -6,14 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
 import io.rutile.verify.workload.ClusterFollower;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.awaitility.Awaitility;
 
 /** Follows the cluster as TiCDC does. Replaying the feed must give the cluster's contents. */
 final class ChangeFeed implements Workload {
+  private static final Duration STALL = Duration.ofSeconds(20);
+
   private final Testbed bed;
   private final ClusterFollower follower;
+
+  // Owned by the client that resolves locks, and after it has ended, by the verification.
+  private long lastResolved;
+  private long advancedNanos = System.nanoTime();
 
   ChangeFeed(Testbed bed) {
     this.bed = bed;
@@ -32,6 +39,19 @@ final class ChangeFeed implements Workload {
     Testbed.attempt(() -> bed.holdGc("feed", Math.max(1, follower.resolved() - 1)));
   }
 
+  /** An abandoned lock holds the resolved ts until a reader resolves it, so TiCDC does that too. */
+  void resolveLocksIfStalled() {
+    long resolved = follower.resolved();
+    if (resolved != lastResolved) {
+      lastResolved = resolved;
+      advancedNanos = System.nanoTime();
+    } else if (System.nanoTime() - advancedNanos > STALL.toNanos()) {
+      Testbed.attempt(
+          () -> bed.connections().db().snapshot().scan(Range.all()).keysOnly().toList());
+      advancedNanos = System.nanoTime();
+    }
+  }
+
   @Override
   public long progress() {
     return follower.resolved();
@@ -43,7 +63,10 @@ final class ChangeFeed implements Workload {
     Awaitility.await()
         .dontCatchUncaughtExceptions()
         .forever()
-        .until(() -> follower.resolved() >= now);
+        .until(() -> {
+          resolveLocksIfStalled();
+          return follower.resolved() >= now;
+        });
     Map<Bytes, Bytes> replayed = new HashMap<>();
     follower
         .take(now)

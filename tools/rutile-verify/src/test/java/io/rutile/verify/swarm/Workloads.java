@@ -93,6 +93,7 @@ final class Workloads implements AutoCloseable {
         ChangeFeed feed = new ChangeFeed(bed);
         running.put(load, feed);
         occasionally("feed", feed::step);
+        clients.start("feed-locks", feed::resolveLocksIfStalled);
       }
       case LOG_BACKUP -> running.put(load, new LogBackup(bed));
       case REGION_CHURN -> occasionally("churn", new RegionChurn(bed)::step);
