@@ -19,7 +19,6 @@ import java.util.function.Predicate;
  * of it asks every member, as TiDB does.
  */
 public final class HotHistoryRoutes {
-
   private final HotHistory history;
   private final Clock clock;
 
@@ -33,7 +32,6 @@ public final class HotHistoryRoutes {
   }
 
   private HttpResponse find(HttpRequest request) {
-
     Map<String, Object> body = request.bodyText().isBlank() ? Map.of() : Body.object(request);
     long from = body.containsKey("start_time") ? Body.number(body, "start_time") : 0;
     long to = body.containsKey("end_time") ? Body.number(body, "end_time") : clock.wallMillis();
