@@ -93,10 +93,14 @@ public final class RegionDirectory {
    * before, until {@link #putRange} or {@link #releaseRange}.
    *
    * @param others regions that have to give way for it, whose ranges are reserved as well
-   * @return false when another region has reserved keys of them, or they are being cleared or are
-   *     quarantined
+   * @return false while a split is creating the region, when another region has reserved keys of
+   *     them, or when they are being cleared or are quarantined
    */
   public synchronized boolean claimRange(RegionImage image, List<RegionImage> others) {
+    if (splitClaims.containsKey(image.id())) {
+      // The split's peer would replace the restored one, with an older range and membership.
+      return false;
+    }
     List<RegionImage> wanted = new ArrayList<>(others);
     wanted.add(image);
     if (overlap(clearing, wanted) || isQuarantined(image.start(), image.end())) {
