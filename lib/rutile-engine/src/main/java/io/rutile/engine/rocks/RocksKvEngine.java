@@ -441,7 +441,7 @@ public final class RocksKvEngine implements KvEngine {
     if (writes.hasSpaceToFlush()) {
       calls.run("failed to read memtable properties", resting::look);
     }
-    level0Backlogged = calls.get("failed to count L0 files", integrity::adjustStalls);
+    level0Backlogged = calls.get("failed to adjust the write stalls", integrity::adjustStalls);
     calls.run("failed to delete old WAL files", archive::empty);
   }
 

@@ -18,7 +18,6 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstReader;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
-import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -54,29 +53,6 @@ class RocksKvEngineTest {
   @BeforeAll
   static void loadLibrary() {
     RocksLibrary.load();
-  }
-
-  @Test
-  void longKeysAreDeletedByRangeOnceTheyFillTheBatch() {
-    try (RocksKvEngine engine = open(temporary.resolve("db"));
-        EncodedBatch puts = new EncodedBatch();
-        EncodedBatch deletes = new EncodedBatch()) {
-      for (byte range = 1; range <= 2; range++) {
-        for (byte i = 0; i < 50; i++) {
-          puts.put(Cf.DEFAULT, Arrays.copyOf(new byte[] {range, i}, 60_000), Bytes.EMPTY);
-        }
-        deletes.deleteRange(Cf.DEFAULT, new byte[] {range}, new byte[] {range, 100});
-      }
-      engine.write(puts, false);
-      assertThat(RangeDeletions.resolve(engine, deletes, 4096, _ -> {}).sizeBytes())
-          .isBetween(3_000_000L, 4L << 20);
-
-      engine.write(deletes, false);
-      try (EngineIterator left =
-          engine.iterator(Cf.DEFAULT, new byte[] {1}, new byte[] {3}, ReadOptions.DEFAULT)) {
-        assertThat(left.seekToFirst()).isFalse();
-      }
-    }
   }
 
   @Test

@@ -12,7 +12,7 @@ import io.rutile.base.memory.MemoryQuota;
  * Thread-safe.
  */
 final class TransportQuota {
-  /** gRPC's own threshold: a stream with this much unsent is not ready. Less is never refused. */
+  /** gRPC's own threshold: a stream with this much unsent is not ready. */
   static final int SMALL_BYTES = 32 << 10;
 
   /** The calls of each connection that are admitted without being counted. */

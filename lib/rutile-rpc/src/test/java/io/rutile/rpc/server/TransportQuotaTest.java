@@ -1,6 +1,7 @@
 package io.rutile.rpc.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -15,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -68,15 +68,15 @@ class TransportQuotaTest {
   void refusesAResponseBeyondTheLimit() throws Exception {
     ManagedChannel greedy = connect();
     Call unread = new Call(greedy, 4);
-    await(() -> quota.bufferedBytes() == 4 * MB);
+    await().until(() -> quota.bufferedBytes() == 4 * MB);
     assertThat(new Call(greedy, 9).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     cancelled.acquire();
 
     Call other = new Call(connect(), 4);
-    await(() -> quota.bufferedBytes() == 8 * MB);
+    await().until(() -> quota.bufferedBytes() == 8 * MB);
     unread.grpc.request(1);
     other.grpc.cancel("done", null);
-    await(() -> quota.bufferedBytes() == 0);
+    await().until(() -> quota.bufferedBytes() == 0);
     assertThat(unread.status).isNotDone();
   }
 
@@ -84,25 +84,25 @@ class TransportQuotaTest {
   void aLargeResponseDoesNotEndOtherCallsOfItsConnection() {
     ManagedChannel shared = connect();
     new Call(shared, 7);
-    await(() -> quota.bufferedBytes() == 7 * MB);
+    await().until(() -> quota.bufferedBytes() == 7 * MB);
     Call other = new Call(shared, 1);
-    await(() -> other.status.isDone() || quota.bufferedBytes() == 8 * MB);
+    await().until(() -> other.status.isDone() || quota.bufferedBytes() == 8 * MB);
     other.grpc.sendMessage(new byte[MB]);
-    await(() -> other.status.isDone() || quota.bufferedBytes() >= 9 * MB);
+    await().until(() -> other.status.isDone() || quota.bufferedBytes() >= 9 * MB);
     assertThat(other.status).isNotDone();
   }
 
   @Test
   void pausedStreamsAndResponsesShareTheLimit() throws Exception {
     new Call(connect(), 11);
-    await(() -> quota.bufferedBytes() == 11 * MB);
+    await().until(() -> quota.bufferedBytes() == 11 * MB);
     Call paused = new Call(connect(), 0);
     paused.grpc.request(1);
     for (int i = 0; i < 200; i++) {
       paused.grpc.sendMessage(new byte[10_000]);
     }
     assertThat(paused.status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-    await(() -> quota.bufferedBytes() == 11 * MB);
+    await().until(() -> quota.bufferedBytes() == 11 * MB);
   }
 
   @Test
@@ -135,16 +135,16 @@ class TransportQuotaTest {
                     .build())
             .start()) {
       Call unread = new Call(connect(proxy), 2);
-      await(() -> proxied.bufferedBytes() == 2 * MB + CallProxy.PAUSED_BYTES);
+      await().until(() -> proxied.bufferedBytes() == 2 * MB + CallProxy.PAUSED_BYTES);
       unread.grpc.request(1);
-      await(() -> proxied.bufferedBytes() == 0);
+      await().until(() -> proxied.bufferedBytes() == 0);
 
       unread.grpc.sendMessage(new byte[7 * MB]); // the target reads no more
-      await(() -> quota.bufferedBytes() > MB && proxied.bufferedBytes() == 8 * MB);
+      await().until(() -> quota.bufferedBytes() > MB && proxied.bufferedBytes() == 8 * MB);
       assertThat(new Call(connect(proxy), 6).status.get())
           .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
       unread.grpc.cancel("done", null);
-      await(() -> proxied.bufferedBytes() == 0);
+      await().until(() -> proxied.bufferedBytes() == 0);
     }
   }
 
@@ -159,13 +159,6 @@ class TransportQuotaTest {
             .flowControlWindow(64 << 10)
             .build());
     return channels.getLast();
-  }
-
-  private static void await(BooleanSupplier condition) {
-    while (!condition.getAsBoolean()) {
-      assertThat(Thread.currentThread().isInterrupted()).isFalse();
-      Thread.yield();
-    }
   }
 
   private static final class Call extends ClientCall.Listener<byte[]> {

@@ -84,18 +84,17 @@ public final class OperatorRoutes {
     List<Operator> all =
         cluster.schedule(
             coordinator -> coordinator.operators().all().stream().filter(wanted).toList());
-    // Only the loop may read an operator, so it describes a page at a time.
-    return Json.streamed(
-        Iterables.concat(
-                Lists.transform(
-                    Lists.partition(all, PAGE),
-                    page ->
-                        cluster.schedule(_ ->
-                            page.stream()
-                                .map(operator ->
-                                    shape(operator, cluster.image().nowNanos(), objects))
-                                .toList())))
-            .iterator());
+    List<List<Object>> pages =
+        Lists.transform(Lists.partition(all, PAGE), page -> shapePage(cluster, page, objects));
+    return Json.streamed(Iterables.concat(pages).iterator());
+  }
+
+  /** Only the loop may read an operator, so it describes a page at a time. */
+  private static List<Object> shapePage(Cluster cluster, List<Operator> page, boolean objects) {
+    return cluster.schedule(_ ->
+        page.stream()
+            .map(operator -> shape(operator, cluster.image().nowNanos(), objects))
+            .toList());
   }
 
   private HttpResponse records(LeaderSession session, HttpRequest request) {

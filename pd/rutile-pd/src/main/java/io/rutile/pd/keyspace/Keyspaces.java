@@ -277,12 +277,13 @@ public final class Keyspaces {
           changed.putConfig(key, value);
         }
       });
-      checkSize(changed.build(), before.getSerializedSize());
-      if (hasOwnGc(changed.build()) != hasOwnGc(before)) {
+      KeyspaceMeta after = changed.build();
+      checkSize(after, before.getSerializedSize());
+      if (hasOwnGc(after) != hasOwnGc(before)) {
         beforeGcSwitch.accept(before);
       }
-      save(meta, changed.build(), false);
-      return changed.build();
+      save(meta, after, false);
+      return after;
     } finally {
       lock.unlock();
     }
