@@ -1,6 +1,7 @@
 package io.rutile.verify.cluster;
 
 import io.rutile.base.file.Directories;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.TransferLeader;
@@ -206,7 +207,7 @@ public final class LivenessSim {
   }
 
   private void handOver(int to) {
-    TransferLeader.Builder order = TransferLeader.newBuilder().setPeer(status(to).peer());
+    TransferLeader.Builder order = TransferLeader.newBuilder().setPeer(peerOn(to));
     cluster.pd().order(regionId, RegionHeartbeatResponse.newBuilder().setTransferLeader(order));
     pass(30 * MILLI);
   }
@@ -237,7 +238,7 @@ public final class LivenessSim {
         return leader;
       }
       for (int store = 0; store < STORES; store++) { // clients try the followers too
-        script.read(store, where.toBuilder().setLeader(status(store).peer()).build());
+        script.read(store, where.toBuilder().setLeader(peerOn(store)).build());
       }
     }
     throw new ClusterViolation("the region takes no writes although all faults are healed");
@@ -257,7 +258,14 @@ public final class LivenessSim {
 
   private void checkLeases() {
     for (int store = 0; store < STORES; store++) {
-      if (cluster.isUp(store) && status(store).isLeader()) {
+      if (!cluster.isUp(store)) {
+        continue;
+      }
+      if (!cluster.hasPeer(store, regionId)) {
+        throw new ClusterViolation("store " + store + " has lost its peer");
+      }
+      // A peer has no status while it restores a snapshot.
+      if (cluster.store(store).region(regionId).filter(RegionStatus::isLeader).isPresent()) {
         newestTerm = Math.max(newestTerm, status(store).term());
       }
     }
@@ -271,6 +279,13 @@ public final class LivenessSim {
 
   private RegionStatus status(int store) {
     return cluster.store(store).region(regionId).orElseThrow();
+  }
+
+  private Peer peerOn(int store) {
+    return cluster.pd().locate(KEY).getRegion().getPeersList().stream()
+        .filter(peer -> peer.getStoreId() == id(store))
+        .findAny()
+        .orElseThrow();
   }
 
   private long id(int store) {
