@@ -100,6 +100,14 @@ class GcStatesTest {
   }
 
   @Test
+  void aServiceSafePointExpires() {
+    gc.updateService(ALL, "br", 300, 1000);
+    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(1000);
+    clock.advanceMillis(301_000);
+    assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(2000);
+  }
+
+  @Test
   void aMinimumStartTimestampOfZeroHoldsNothing() {
     meta.put("/tidb/server/minstartts/a", "0");
     assertThat(gc.advanceTxnSafePoint(ALL, 2000).now()).isEqualTo(2000);

@@ -8,6 +8,7 @@ import io.rutile.proto.pdpb.UpdateServiceGCSafePointRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -50,6 +51,24 @@ class ConfigRoutesTest {
     pd.post(CONFIG + "?ttlSecond=0", "{\"schedule.leader-schedule-limit\": 40}");
     pd.post(CONFIG + "/schedule", "{\"leader-schedule-limit\": 5}");
     assertThat(storedLimit()).isEqualTo(5);
+  }
+
+  /** A restore that is killed relies on this to let scheduling resume. */
+  @Test
+  void regionLabelsExpire() {
+    String rule =
+        """
+        {"id": "%1$s", "labels": [{"key": "schedule", "value": "deny", "ttl": "%1$s"}],
+         "rule_type": "key-range", "data": [{"start_key": "61", "end_key": "62"}]}\
+        """;
+    String path = CONFIG + "/region-label/rule";
+    pd.post(path, rule.formatted("1h"));
+    pd.post(path, rule.formatted("1s"));
+
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> pd.send("GET", path + "/1s", "").statusCode() == 404);
+    assertThat(pd.send("GET", path + "/1h", "").statusCode()).isEqualTo(200);
   }
 
   @Test

@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -164,24 +163,6 @@ class TracesTest {
       assertSucceeds(target, "restore", place);
       assertThat(labels(target)).isEmpty();
       assertThat(mode(target)).isEqualTo(SwitchMode.Normal);
-    }
-  }
-
-  @Test
-  @Tag("night")
-  void whatKilledToolsAskedForEndsByItself() throws Exception {
-    Path place = directory.resolve("backup");
-    Duration patience = LONGEST.plus(PATIENCE);
-    Map<String, String> items = Map.of("import.import-mode-timeout", LONGEST.toSeconds() + "s");
-    try (SmallCluster source = new SmallCluster(directory.resolve("source"), items);
-        SmallCluster target = new SmallCluster(directory.resolve("target"), items)) {
-      put(source);
-      assertSucceeds(source, "backup", place);
-      long unused = killBackup(source, directory.resolve("killed"));
-      killRestore(target, place);
-      await("holds of versions").atMost(patience).until(() -> holds(source).isEmpty());
-      await("labels of regions").atMost(patience).until(() -> labels(target).isEmpty());
-      await("import mode").atMost(patience).until(() -> mode(target) == SwitchMode.Normal);
     }
   }
 }

@@ -56,6 +56,7 @@ class CoverageFuzzTest {
         List.of(
             "-Xmx512m",
             "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1", // C2 would take half of so short a run
             "-XX:+EnableDynamicAgentLoading",
             "--enable-native-access=ALL-UNNAMED",
             "-D" + JazzerEntry.TARGET + '=' + name,
