@@ -224,7 +224,7 @@ final class AdminExecutor {
     Peer peer = peerOnStore(part, parent.self().getStoreId());
     if (peer == null
         || context.engine().get(Cf.RAFT, LocalKeys.regionState(part.getId())) != null
-        || !context.directory().claimForSplit(part.getId(), peer.getId())) {
+        || !context.directory().claimForSplit(new RegionImage(part, peer))) {
       return false;
     }
     context

@@ -54,7 +54,7 @@ public final class EmptyRegions {
         RegionImage image = new RegionImage(region, peer);
         return store.directory().overlapping(image.start(), image.end()).isEmpty()
             && store.directory().claimRange(image, List.of())
-            && store.directory().claimForSplit(region.getId(), peer.getId());
+            && store.directory().claimForSplit(image);
       }
     }
     return false;

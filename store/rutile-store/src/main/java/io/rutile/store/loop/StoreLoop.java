@@ -405,10 +405,10 @@ public final class StoreLoop implements Agent, PeerHost {
       early.destroy();
     }
     PeerStart start = links.starts().founded(region, index);
-    store.directory().releaseClaim(region.getId());
     Peer peer = new Peer(store, this, start);
     peers.put(region.getId(), peer);
     store.directory().putRange(null, peer.image());
+    store.directory().releaseClaim(region.getId());
     store.observers().forEach(observer -> observer.onRegionChange(region));
     if (campaign || peer.isLoneVoter()) {
       peer.campaign();

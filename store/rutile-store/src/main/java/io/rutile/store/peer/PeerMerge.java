@@ -384,19 +384,32 @@ final class PeerMerge {
         .addKeyValue("region_id", replica.regionId())
         .addKeyValue("overlapping_region_id", request.over().getId())
         .log("destroying merge source peer, another region is taking over its range");
-    RegionLocalState last =
-        RegionLocalState.newBuilder()
-            .setState(PeerState.Merging)
-            .setRegion(replica.image().region())
-            .setMergeState(MergeState.newBuilder().setTarget(into))
-            .build();
-    replica.giveWay(() -> request.answer().accept(last));
+    Region known = replica.image().region();
+    replica.giveWay(() -> request.answer().accept(lastState(known, into)));
+  }
+
+  /** Runs on the apply worker, which may just have split off regions that must keep their data. */
+  private RegionLocalState lastState(Region known, Region into) {
+    RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), known.getId());
+    return RegionLocalState.newBuilder()
+        .setState(PeerState.Merging)
+        .setRegion(stored == null ? known : stored.getRegion())
+        .setMergeState(MergeState.newBuilder().setTarget(into))
+        .build();
   }
 
   /** Whether the region's peer here has not come so far. */
   boolean isBehind(Region region) {
     ReadView here = viewOf(region.getId());
-    return here != null && here.image().version() < region.getRegionEpoch().getVersion();
+    long version = region.getRegionEpoch().getVersion();
+    if (here != null) {
+      return here.image().version() < version;
+    }
+    // A peer has no view while a split is creating it or while it restores a snapshot.
+    RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), region.getId());
+    return stored != null
+        && stored.getState() != PeerState.Tombstone
+        && stored.getRegion().getRegionEpoch().getVersion() < version;
   }
 
   /**

@@ -43,7 +43,8 @@ public final class RegionDirectory {
   /** Ranges with corrupt data. */
   private volatile List<KeyRange> quarantined = List.of();
 
-  private final Map<Long, Long> splitClaims = new HashMap<>();
+  /** Regions that a split has written, until their peers exist. */
+  private final Map<Long, RegionImage> splitClaims = new HashMap<>();
 
   public @Nullable RegionHandle handle(long regionId) {
     return byId.get(regionId);
@@ -60,8 +61,8 @@ public final class RegionDirectory {
    * @return false when a split has claimed the region for another peer
    */
   public synchronized boolean add(RegionHandle handle) {
-    Long claimed = splitClaims.get(handle.regionId());
-    if (claimed != null && claimed != handle.peerId()) {
+    RegionImage claimed = splitClaims.get(handle.regionId());
+    if (claimed != null && claimed.self().getId() != handle.peerId()) {
       return false;
     }
     byId.put(handle.regionId(), handle);
@@ -69,12 +70,12 @@ public final class RegionDirectory {
   }
 
   /** A split means to found the region here. Refused when a newer peer of it came by message. */
-  public synchronized boolean claimForSplit(long regionId, long peerId) {
-    RegionHandle held = byId.get(regionId);
-    if (held != null && held.peerId() > peerId) {
+  public synchronized boolean claimForSplit(RegionImage part) {
+    RegionHandle held = byId.get(part.id());
+    if (held != null && held.peerId() > part.self().getId()) {
       return false;
     }
-    splitClaims.put(regionId, peerId);
+    splitClaims.put(part.id(), part);
     return true;
   }
 
@@ -103,7 +104,9 @@ public final class RegionDirectory {
     }
     List<RegionImage> wanted = new ArrayList<>(others);
     wanted.add(image);
-    if (overlap(clearing, wanted) || isQuarantined(image.start(), image.end())) {
+    if (overlap(clearing, wanted)
+        || overlap(splitClaims.values(), wanted)
+        || isQuarantined(image.start(), image.end())) {
       return false;
     }
     for (Map.Entry<Long, List<RegionImage>> claim : rangeClaims.entrySet()) {
@@ -115,7 +118,7 @@ public final class RegionDirectory {
     return true;
   }
 
-  private static boolean overlap(List<RegionImage> held, List<RegionImage> wanted) {
+  private static boolean overlap(Collection<RegionImage> held, List<RegionImage> wanted) {
     return held.stream()
         .anyMatch(one ->
             wanted.stream()
@@ -148,7 +151,9 @@ public final class RegionDirectory {
   /** Whether no region holds, has reserved or is clearing keys of [start, end). */
   public synchronized boolean isFree(byte[] start, byte[] end) {
     return overlapping(start, end).isEmpty()
-        && Stream.concat(clearing.stream(), rangeClaims.values().stream().flatMap(List::stream))
+        && Stream.concat(
+                Stream.concat(clearing.stream(), splitClaims.values().stream()),
+                rangeClaims.values().stream().flatMap(List::stream))
             .noneMatch(image -> Bytes.overlap(image.start(), image.end(), start, end));
   }
 

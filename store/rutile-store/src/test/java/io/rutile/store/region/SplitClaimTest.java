@@ -14,7 +14,7 @@ class SplitClaimTest {
     RegionImage image = new RegionImage(Region.newBuilder().setId(7).addPeers(peer).build(), peer);
     RegionDirectory directory = new RegionDirectory();
 
-    assertThat(directory.claimForSplit(7, 8)).isTrue();
+    assertThat(directory.claimForSplit(image)).isTrue();
     assertThat(directory.claimRange(image, List.of())).isFalse();
 
     directory.releaseClaim(7);

@@ -1,0 +1,147 @@
+package io.rutile.store;
+
+import static io.rutile.store.MergeTest.merge;
+import static io.rutile.store.MergeTest.split;
+import static io.rutile.store.ReplicationTest.where;
+import static io.rutile.store.SimClient.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.store.disk.DiskActivity.Io;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import io.rutile.store.testing.SimLatency;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Regions keep changing while one follower's disk holds up a split. */
+class SlowSplitTest {
+  private static final int SLOW = 2;
+
+  @TempDir Path directory;
+  private SimCluster cluster;
+  private SimClient client;
+
+  private void start(RaftstoreConfig config) {
+    cluster = new SimCluster(7, 3, config, directory);
+    client = new SimClient(cluster);
+    List.of("a", "h", "p", "z").forEach(key -> client.put(key, "first"));
+    ReplicationTest.replicate(cluster, "a");
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void aSecondSplitKeepsItsWrites() {
+    start(RaftstoreConfig.defaults());
+    cluster.latency(SLOW).set(Io.DATA_SYNC, SimLatency.HUNG);
+    split(cluster, "a", "m");
+    client.put("a", "old");
+    split(cluster, "a", "f");
+    client.put("a", "new");
+    cluster.runNanos(5 * SECOND);
+    heal();
+
+    assertThat(readFromSlowStore("a")).isEqualTo("new");
+  }
+
+  @Test
+  void removingTheNewPeerKeepsTheDataOfASecondSplit() {
+    start(RaftstoreConfig.defaults());
+    cluster.latency(SLOW).set(Io.DATA_SYNC, SimLatency.HUNG);
+    split(cluster, "a", "m");
+    client.put("a", "new");
+    split(cluster, "a", "f");
+    cluster.runNanos(5 * SECOND);
+    ReplicationTest.change(cluster, id("h"), ConfChangeType.RemoveNode, slowPeer("h"));
+    cluster.runNanos(SECOND);
+    heal();
+
+    assertThat(readFromSlowStore("a")).isEqualTo("new");
+  }
+
+  @Test
+  void aMergeSourceWaitsForATargetThatASplitIsCreating() {
+    mergeIntoTheNewRegion(Io.DATA_SYNC);
+  }
+
+  @Test
+  void aMergeSourceWaitsForATargetWhoseSplitIsNotYetApplied() {
+    mergeIntoTheNewRegion(Io.DATA);
+  }
+
+  private void mergeIntoTheNewRegion(Io stalled) {
+    start(RaftstoreConfig.defaults());
+    split(cluster, "a", "f");
+    cluster.runNanos(5 * SECOND);
+    cluster.latency(SLOW).set(stalled, SimLatency.HUNG);
+    split(cluster, "h", "m");
+    client.put("h", "old");
+    merge(cluster, "a", "h");
+    cluster.runNanos(30 * SECOND); // the source learns that it was merged
+    split(cluster, "a", "c");
+    cluster.runNanos(5 * SECOND);
+    heal();
+    client.put("h", "new");
+
+    assertThat(readFromSlowStore("h")).isEqualTo("new");
+  }
+
+  @Test
+  void aMergedParentDoesNotTakeTheNewRegionsDataWithIt() {
+    start(MergeTest.shortLog());
+    split(cluster, "a", "m");
+    cluster.runNanos(5 * SECOND);
+    cluster.latency(SLOW).set(Io.DATA, SimLatency.HUNG);
+    long parent = id("h");
+    split(cluster, "a", "f");
+    cluster.runNanos(2 * SECOND);
+    client.put("h", "new");
+    merge(cluster, "h", "z");
+    // The target's log is compacted past the slow store, which then needs a snapshot.
+    cluster.runNanos(SECOND);
+    ReplicationTest.isolate(cluster, SLOW);
+    for (int i = 0; i < 60; i++) {
+      client.put("z", "v" + i);
+    }
+    cluster.runNanos(15 * SECOND);
+    cluster.network().heal();
+    cluster.runUntil(() -> !cluster.hasPeer(SLOW, parent), 60 * SECOND);
+    heal();
+
+    assertThat(readFromSlowStore("a")).isEqualTo("first");
+  }
+
+  private void heal() {
+    cluster.latency(SLOW).heal();
+    cluster.runNanos(120 * SECOND);
+  }
+
+  private long id(String key) {
+    return where(cluster, key).getRegion().getId();
+  }
+
+  private Peer slowPeer(String key) {
+    return where(cluster, key).getRegion().getPeersList().stream()
+        .filter(peer -> peer.getStoreId() == cluster.storeId(SLOW))
+        .findAny()
+        .orElseThrow();
+  }
+
+  private String readFromSlowStore(String key) {
+    Peer peer = slowPeer(key);
+    for (int i = 0; i < 60 && where(cluster, key).getLeader().getId() != peer.getId(); i++) {
+      ReplicationTest.transferLeader(cluster, id(key), peer);
+      cluster.runNanos(2 * SECOND);
+    }
+    assertThat(where(cluster, key).getLeader().getId()).isEqualTo(peer.getId());
+    return client.get(key);
+  }
+}
