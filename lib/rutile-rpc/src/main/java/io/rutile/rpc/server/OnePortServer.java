@@ -303,8 +303,7 @@ public final class OnePortServer implements AutoCloseable {
       Duration stallTimeout = config.keepAlive().plus(config.keepAliveTimeout());
       PartialMessages.install(
           grpc, receiving, transport.newBufferAccount(), transport.newCallAccount(), stallTimeout);
-      ChannelHandler stalls =
-          new StalledStreams(grpc, limit, transport.newBufferAccount(), stallTimeout);
+      ChannelHandler stalls = new StalledStreams(grpc, limit, transport, stallTimeout);
       return direct.isEmpty()
           ? List.of(stalls)
           : List.of(stalls, new DirectStreams(grpc.connection(), config.streamWindowBytes()));

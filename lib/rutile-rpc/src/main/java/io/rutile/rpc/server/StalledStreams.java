@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Cancels the calls of a connection whose client has stopped reading their {@link UnsentResponses},
  * if over a quarter of the quota is in use. A call whose responses hold only network buffers is
- * cancelled once half of the {@link TransportQuota} is.
+ * cancelled once half of the {@link TransportQuota} is, or once it keeps others waiting in a {@link
+ * SendThrottle}.
  *
  * <p>It works below gRPC for two reasons. gRPC would queue a call's status behind its unread data,
  * and free nothing. And it reports progress by whole messages, so a slow link would look stalled.
@@ -42,6 +43,7 @@ final class StalledStreams extends ChannelDuplexHandler {
   private static final LogThrottle REFUSALS =
       new LogThrottle(Clock.system(), Duration.ofMinutes(1));
   private static final int CHECKS_PER_TIMEOUT = 3;
+  private static final long THROTTLE_MILLIS = 100;
 
   /** The handler whose frames gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable StalledStreams> READING = new FastThreadLocal<>();
@@ -55,6 +57,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     // Guarded by the monitor.
     private long bufferedBytes;
     private long proxiedBytes;
+    private boolean throttled;
     private boolean serializing;
     private boolean holdsRequestMemory;
     private boolean refused;
@@ -72,6 +75,9 @@ final class StalledStreams extends ChannelDuplexHandler {
         return false;
       }
       bufferedBytes += bytes;
+      if (throttled) {
+        transport.addThrottled(bytes);
+      }
       serializing = true;
       holdsRequestMemory = oneRequest;
       return true;
@@ -97,7 +103,7 @@ final class StalledStreams extends ChannelDuplexHandler {
       if (ended || refused) {
         return false;
       }
-      refused = !buffers.tryAddBeyondShare(bytes);
+      refused = transport.wouldExhaust(bytes) || !buffers.tryAddBeyondShare(bytes);
       if (refused) {
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
         ctx.executor().execute(() -> refuse(ctx, stream));
@@ -125,6 +131,18 @@ final class StalledStreams extends ChannelDuplexHandler {
           });
     }
 
+    synchronized SendThrottle throttle() {
+      throttled = true;
+      return retry -> {
+        if (!transport.isThrottling()) {
+          return false;
+        }
+        ChannelHandlerContext ctx = Objects.requireNonNull(context);
+        var _ = ctx.executor().schedule(retry, THROTTLE_MILLIS, TimeUnit.MILLISECONDS);
+        return true;
+      };
+    }
+
     synchronized void onSerialized() {
       serializing = false;
     }
@@ -145,13 +163,17 @@ final class StalledStreams extends ChannelDuplexHandler {
 
     private void release() {
       buffers.add(-bufferedBytes);
+      if (throttled) {
+        transport.addThrottled(-bufferedBytes);
+      }
       bufferedBytes = 0;
     }
 
     private synchronized boolean holdsScarceMemory() {
       boolean requests = unsent.bytes() > 0 || (bufferedBytes > 0 && holdsRequestMemory);
       return (requests && quota.usedBytes() > quota.limitBytes() / 4)
-          || (bufferedBytes + proxiedBytes > 0 && buffers.isPoolHalfFull());
+          || (bufferedBytes + proxiedBytes > 0 && buffers.isPoolHalfFull())
+          || (throttled && bufferedBytes > 0 && transport.isThrottling());
     }
   }
 
@@ -162,15 +184,17 @@ final class StalledStreams extends ChannelDuplexHandler {
   private final long checkNanos;
   private final AtomicLong unsentBytes = new AtomicLong();
   private final FrameScanner outbound = new FrameScanner(0);
+  private final TransportQuota transport;
   private final TransportQuota.Account buffers;
   private volatile @Nullable ChannelHandlerContext context;
 
   StalledStreams(
       GrpcHttp2ConnectionHandler grpc,
       MemoryQuota quota,
-      TransportQuota.Account buffers,
+      TransportQuota transport,
       Duration timeout) {
-    this.buffers = buffers;
+    this.transport = transport;
+    this.buffers = transport.newBufferAccount();
     this.grpc = grpc;
     this.connection = grpc.connection();
     this.callKey = connection.newKey();

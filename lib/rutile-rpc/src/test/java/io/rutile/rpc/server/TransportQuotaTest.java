@@ -12,10 +12,12 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,8 +28,10 @@ class TransportQuotaTest {
   private static final MethodDescriptor<byte[], byte[]> STREAM =
       EchoService.ECHO.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
 
+  private final AtomicLong allocated = new AtomicLong();
+
   /** 12 MB of buffers and 32 calls. */
-  private final TransportQuota quota = new TransportQuota(16 * MB, MB);
+  private final TransportQuota quota = new TransportQuota(16 * MB, MB, allocated::get);
 
   private final Semaphore cancelled = new Semaphore(0);
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -146,6 +150,84 @@ class TransportQuotaTest {
       unread.grpc.cancel("done", null);
       await().until(() -> proxied.bufferedBytes() == 0);
     }
+  }
+
+  @Test
+  void aStreamBeyondTheLimitIsRefusedUntilAnotherEnds() throws Exception {
+    try (OnePortServer limited = throttled().interceptor(new ResponseStreamLimit(1)).start()) {
+      ManagedChannel channel = connect(limited);
+      Call first = new Call(channel, 0);
+      first.accepted.get();
+      assertThat(new Call(channel, 0).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+      assertThat(first.status).isNotDone();
+
+      first.grpc.cancel("done", null);
+      new Call(channel, 0).accepted.get();
+    }
+  }
+
+  @Test
+  void throttlingNeedsBothUnsentResponsesAndAllocatedBuffers() {
+    try (OnePortServer feeds = throttled().start()) {
+      Call unread = new Call(connect(feeds), 2);
+      new Call(connect(), 2);
+      await().until(() -> quota.bufferedBytes() == 4 * MB);
+      assertThat(quota.isThrottling()).isFalse();
+      allocated.set(9 * MB);
+      await().until(quota::isThrottling);
+
+      unread.grpc.request(1);
+      await().until(() -> !quota.isThrottling());
+    }
+  }
+
+  @Test
+  void aThrottledStreamOutlastsTheStalledOneThatItWaitsFor() throws Exception {
+    allocated.set(9 * MB);
+    Duration ping = Duration.ofMillis(500);
+    var config = new GrpcServerConfig(16, MB, 32 * MB, ping, ping, "none", 0);
+    try (OnePortServer feeds = throttled().config(config).start()) {
+      ManagedChannel channel = connect(feeds);
+      Call stalled = new Call(channel, 3);
+      await().until(() -> quota.bufferedBytes() == 3 * MB);
+      Call waiting = new Call(channel, 10); // does not fit beside it
+      await().until(() -> quota.bufferedBytes() == 10 * MB);
+      waiting.grpc.cancel("done", null);
+      stalled.grpc.request(1);
+      assertThat(stalled.status.get()).isEqualTo(Status.Code.CANCELLED);
+    }
+  }
+
+  @Test
+  void aFullAllocatorRefusesResponsesOnlyWhileStreamsAreThrottled() throws Exception {
+    allocated.set(15 * MB);
+    new Call(connect(), 2);
+    await().until(() -> quota.bufferedBytes() == 2 * MB);
+    quota.addThrottled(2 * MB);
+    assertThat(new Call(connect(), 2).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+  }
+
+  private OnePortServer.Builder throttled() {
+    return OnePortServer.builder()
+        .transportQuota(quota)
+        .onEventLoop()
+        .service(
+            ServerServiceDefinition.builder("rutile.test.Echo")
+                .addMethod(STREAM, (call, _) -> serveThrottled(call))
+                .build());
+  }
+
+  private ServerCall.Listener<byte[]> serveThrottled(ServerCall<byte[], byte[]> call) {
+    SendThrottle throttle = SendThrottle.ofCurrentCall();
+    ServerCall.Listener<byte[]> service = serve(call);
+    return new ServerCall.Listener<>() {
+      @Override
+      public void onMessage(byte[] request) {
+        if (!throttle.defer(() -> onMessage(request))) {
+          service.onMessage(request);
+        }
+      }
+    };
   }
 
   private ManagedChannel connect() {

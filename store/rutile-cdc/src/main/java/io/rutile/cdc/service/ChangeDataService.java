@@ -18,14 +18,15 @@ import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataGrpc;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.rpc.server.OpenStreams;
+import io.rutile.rpc.server.SendThrottle;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The gRPC side of CDC. A stream is written only as fast as its client reads; the rest waits in
- * {@link ChangeFeeds}, within its memory quota.
+ * The gRPC side of CDC. A stream is written only as fast as its client reads and the {@link
+ * SendThrottle} allows; the rest waits in {@link ChangeFeeds}, within its memory quota.
  */
 public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
   private static final Metadata.Key<String> FEATURES =
@@ -41,6 +42,9 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
       Metadata.Key.of("rutile-watch", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final String MULTIPLEXING = "stream-multiplexing";
+
+  /** Below gRPC's default, because each unsent message takes heap, and a resolved ts is tiny. */
+  private static final int PAUSE_BYTES = 2 << 10;
 
   private final ChangeFeeds feeds;
   private final Executor executor;
@@ -111,6 +115,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     private final ServerCallStreamObserver<ChangeDataEvent> call;
     private final AtomicBoolean writing = new AtomicBoolean();
     private final AtomicBoolean readsPaused = new AtomicBoolean(true);
+    private final SendThrottle throttle = SendThrottle.ofCurrentCall();
     private final Connection connection;
     private final Runnable unregister;
 
@@ -120,6 +125,7 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     EventStream(Connection.Kind kind, StreamObserver<ChangeDataEvent> responses) {
       this.call = (ServerCallStreamObserver<ChangeDataEvent>) responses;
       this.connection = feeds.connect(kind, this::write);
+      call.setOnReadyThreshold(PAUSE_BYTES);
       call.setOnReadyHandler(this::write);
       call.setOnCancelHandler(this::close);
       call.disableAutoRequest();
@@ -158,10 +164,24 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
       }
     }
 
+    private void retry() {
+      if (call.isReady()) {
+        connection.onThrottled();
+      }
+      endWriting();
+    }
+
     private void writeAll() {
-      while (writeNext()) {
+      while (!throttle.defer(this::retry)) {
+        if (!writeNext()) {
+          endWriting();
+          return;
+        }
         readNextRequest();
       }
+    }
+
+    private void endWriting() {
       writing.set(false);
       // An event that arrived after the last poll found this thread still writing.
       if (connection.hasNext()) {

@@ -14,6 +14,7 @@ import io.rutile.rpc.channel.IdentityCheck;
 import io.rutile.rpc.http.HttpServer;
 import io.rutile.rpc.http.Router;
 import io.rutile.rpc.server.OnePortServer;
+import io.rutile.rpc.server.ResponseStreamLimit;
 import io.rutile.rpc.server.StreamLimit;
 import io.rutile.server.access.StoreRequestFilter;
 import io.rutile.server.access.StoreTransactions;
@@ -107,6 +108,7 @@ final class StorePorts {
         .onEventLoop()
         .notServingYet()
         .interceptor(new IdentityCheck(this::clusterId, this::storeId))
+        .interceptor(new ResponseStreamLimit())
         .interceptor(
             StoreServices.forwarding(
                 endpoint.advertisedAt(endpoint.port()),

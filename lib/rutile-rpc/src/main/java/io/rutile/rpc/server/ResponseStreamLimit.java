@@ -1,0 +1,59 @@
+package io.rutile.rpc.server;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.netty.util.internal.PlatformDependent;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Limits the open calls of each method that streams its responses, because no quota counts what a
+ * stream buffers while it is still ready. The limit is per method so that, for example, CDC clients
+ * cannot lock out {@code BatchCommands}. Thread-safe.
+ */
+public final class ResponseStreamLimit implements ServerInterceptor {
+  private final Map<String, Semaphore> free = new ConcurrentHashMap<>();
+  private final int streamsMax;
+
+  /** As many streams as fit in a quarter of the process's network buffers. */
+  public ResponseStreamLimit() {
+    this(
+        Math.clamp(
+            PlatformDependent.maxDirectMemory() / 4 / TransportQuota.SMALL_BYTES,
+            1,
+            Integer.MAX_VALUE));
+  }
+
+  ResponseStreamLimit(int streamsMax) {
+    this.streamsMax = streamsMax;
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+    // An unknown method only gets an error, and its name is the client's choice.
+    if (method.getType().serverSendsOneMessage()
+        || method.getType() == MethodDescriptor.MethodType.UNKNOWN) {
+      return next.startCall(call, headers);
+    }
+    Semaphore places =
+        free.computeIfAbsent(method.getFullMethodName(), _ -> new Semaphore(streamsMax));
+    if (!places.tryAcquire()) {
+      String why =
+          "too many %s streams: the server has memory for %s; close some or give it more memory"
+              .formatted(method.getBareMethodName(), streamsMax);
+      call.close(Status.RESOURCE_EXHAUSTED.withDescription(why), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+    // gRPC cancels the context however the call ends.
+    Context.current().addListener(_ -> places.release(), Runnable::run);
+    return next.startCall(call, headers);
+  }
+}
