@@ -61,7 +61,8 @@ import org.slf4j.LoggerFactory;
  * not waited for while a majority has the files: snapshots will be what they need anyway. A replica
  * that joins later is kept out by the epoch, which has to be that of the files.
  *
- * <p>Safe for use by any thread; blocks on the disk. Downloads and applies wait for a slot.
+ * <p>Safe for use by any thread; blocks on the disk. Downloads, applies and duplicate scans wait
+ * for a slot.
  */
 public final class Importer {
   private static final Logger LOG = LoggerFactory.getLogger(Importer.class);
@@ -72,11 +73,17 @@ public final class Importer {
   /** The most that a {@link LogApply} holds. */
   private static final long APPLY_BYTES = 24 << 20;
 
+  /**
+   * A duplicate scan pins flushed memtables, outside any quota. This allows one per 2 GB of memory.
+   */
+  private static final long SCAN_BYTES = 64 << 20;
+
   private final Parts parts;
   private final Admission admission;
   private final SpeedLimits speedLimits;
   private final ConcurrencyLimit downloads;
   private final ConcurrencyLimit applies;
+  private final ConcurrencyLimit scans;
   private final SealedKeys logKeys = new SealedKeys();
   private volatile ImportSettings settings;
 
@@ -104,6 +111,7 @@ public final class Importer {
     this.speedLimits = new SpeedLimits(parts.clock());
     this.downloads = new ConcurrencyLimit(concurrency(DOWNLOAD_BYTES), parts.clock());
     this.applies = new ConcurrencyLimit(concurrency(APPLY_BYTES), parts.clock());
+    this.scans = new ConcurrencyLimit(concurrency(SCAN_BYTES), parts.clock());
   }
 
   public void setSettings(ImportSettings changed) {
@@ -111,6 +119,7 @@ public final class Importer {
     admission.setSettings(changed);
     downloads.setLimit(concurrency(DOWNLOAD_BYTES));
     applies.setLimit(concurrency(APPLY_BYTES));
+    scans.setLimit(concurrency(SCAN_BYTES));
   }
 
   /** As configured, but no more than fit into half of the memory quota. */
@@ -398,9 +407,23 @@ public final class Importer {
         : Error.newBuilder().setMessage("ingest failed: " + cause.getMessage()).build();
   }
 
-  /** A leader's view of the region in which duplicates are looked for. */
-  public CompletionStage<RegionSnapshot> snapshot(Context context) {
-    return parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER);
+  /**
+   * Runs a duplicate scan once a slot is free, unless it is cancelled first. It is queued rather
+   * than refused, because TiDB retries only a few times and without a backoff.
+   */
+  public void inScanSlot(CompletionStage<?> cancelled, Runnable scan) {
+    if (scans.acquireUnless(cancelled)) {
+      try {
+        scan.run();
+      } finally {
+        scans.release();
+      }
+    }
+  }
+
+  /** Waits for a leader's view of the region in which duplicates are looked for. */
+  public RegionSnapshot snapshot(Context context) {
+    return parts.clock().join(parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER));
   }
 
   /** Scans a {@link #snapshot} for duplicates, and closes it at the end. */

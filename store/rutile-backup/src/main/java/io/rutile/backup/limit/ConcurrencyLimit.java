@@ -1,9 +1,11 @@
 package io.rutile.backup.limit;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * A fair, resizable semaphore whose waits go through the {@link Clock}, so that a simulation can
@@ -24,12 +26,24 @@ public final class ConcurrencyLimit {
 
   /** Blocks until a slot is free. */
   public void acquire() {
+    var _ = acquireUnless(new CompletableFuture<>());
+  }
+
+  /** Blocks until a slot is free; returns false, without one, if cancelled first. */
+  public boolean acquireUnless(CompletionStage<?> cancelled) {
     CompletableFuture<Boolean> granted = new CompletableFuture<>();
     synchronized (this) {
       waiters.add(granted);
       grant();
     }
-    clock.join(granted);
+    Async.thenRun(cancelled, () -> withdraw(granted));
+    return clock.join(granted);
+  }
+
+  private synchronized void withdraw(CompletableFuture<Boolean> waiter) {
+    if (waiters.remove(waiter)) {
+      waiter.complete(false);
+    }
   }
 
   public synchronized void release() {

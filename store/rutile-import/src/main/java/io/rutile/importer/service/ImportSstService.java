@@ -53,11 +53,13 @@ import io.rutile.proto.importsstpb.WriteRequest;
 import io.rutile.proto.importsstpb.WriteResponse;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionSnapshot;
 import io.rutile.rpc.server.ChunkStream;
 import io.rutile.rpc.server.ReadyStream;
 import io.rutile.rpc.server.ServiceMethods;
 import io.rutile.rpc.server.StreamLimit;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -383,25 +385,30 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   public void duplicateDetect(
       DuplicateDetectRequest request, StreamObserver<DuplicateDetectResponse> observer) {
     ReadyStream<DuplicateDetectResponse> call = new ReadyStream<>(observer);
-    Async.whenCompleteAsync(
-        importer.snapshot(request.getContext()),
-        (snapshot, failure) -> {
-          if (snapshot == null) {
-            refuse(call, failure);
-            return;
-          }
-          try (DuplicateScan scan = importer.duplicates(snapshot, request)) {
-            for (List<KvPair> pairs = scan.next(); !pairs.isEmpty(); pairs = scan.next()) {
-              if (!call.send(DuplicateDetectResponse.newBuilder().addAllPairs(pairs).build())) {
-                return;
-              }
-            }
-          } catch (RuntimeException e) {
-            call.send(DuplicateDetectResponse.newBuilder().setKeyError(error(e)).build());
-          }
-          call.complete();
-        },
-        executor);
+    CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
+    io.grpc.Context.current().addListener(_ -> cancelled.complete(true), Runnable::run);
+    executor.execute(() -> importer.inScanSlot(cancelled, () -> sendDuplicates(request, call)));
+  }
+
+  private void sendDuplicates(
+      DuplicateDetectRequest request, ReadyStream<DuplicateDetectResponse> call) {
+    RegionSnapshot snapshot;
+    try {
+      snapshot = importer.snapshot(request.getContext());
+    } catch (RuntimeException e) {
+      refuse(call, e);
+      return;
+    }
+    try (DuplicateScan scan = importer.duplicates(snapshot, request)) {
+      for (List<KvPair> pairs = scan.next(); !pairs.isEmpty(); pairs = scan.next()) {
+        if (!call.send(DuplicateDetectResponse.newBuilder().addAllPairs(pairs).build())) {
+          return;
+        }
+      }
+    } catch (RuntimeException e) {
+      call.send(DuplicateDetectResponse.newBuilder().setKeyError(error(e)).build());
+    }
+    call.complete();
   }
 
   private static void refuse(ReadyStream<DuplicateDetectResponse> call, Throwable failure) {
