@@ -29,7 +29,7 @@ public record Footprint(
   private static final ByteString TOPOLOGY = ByteString.copyFromUtf8("/topology/");
 
   /** Of a key with this newest version, which takes {@code totalBytes} with its history. */
-  static Footprint of(@Nullable KeyValue newest, long totalBytes) {
+  public static Footprint of(@Nullable KeyValue newest, long totalBytes) {
     if (newest == null) {
       return new Footprint(totalBytes, 0, 0, 0, 0);
     }

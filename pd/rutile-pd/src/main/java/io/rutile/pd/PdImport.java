@@ -28,7 +28,8 @@ public final class PdImport {
     String url =
         config.advertiseClientUrl().isEmpty() ? config.clientUrl() : config.advertiseClientUrl();
     try (TlsIdentity tls = config.tls().map(TlsIdentity::load).orElse(null)) {
-      TakeOver.run(directory, ChannelOptions.of(tls), oldUrls, url, Clock.system());
+      TakeOver.run(
+          directory, ChannelOptions.of(tls), oldUrls, url, config.quotaBytes(), Clock.system());
     }
   }
 

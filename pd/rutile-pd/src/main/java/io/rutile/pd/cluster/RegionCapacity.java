@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: the housekeeping thread.
  */
-final class RegionCapacity {
+public final class RegionCapacity {
   private static final Logger LOG = LoggerFactory.getLogger(RegionCapacity.class);
 
   /** With three peers, short keys and no buckets. */
@@ -31,6 +31,10 @@ final class RegionCapacity {
   }
 
   long regionsMax(long metadataBytes) {
+    return regionsMax(heapBytes, metadataBytes);
+  }
+
+  public static long regionsMax(long heapBytes, long metadataBytes) {
     long unused = Math.max(0, Share.PD_METADATA.bytes(heapBytes) - metadataBytes);
     return (heapBytes / 16 + unused) / REGION_BYTES;
   }

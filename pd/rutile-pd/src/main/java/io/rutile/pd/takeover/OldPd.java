@@ -1,6 +1,7 @@
 package io.rutile.pd.takeover;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -9,6 +10,7 @@ import io.grpc.stub.ClientCalls;
 import io.rutile.meta.KeyRanges;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
+import io.rutile.pd.meta.MetaPaths;
 import io.rutile.proto.etcdserverpb.Compare;
 import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
 import io.rutile.proto.etcdserverpb.KVGrpc;
@@ -34,12 +36,13 @@ import io.rutile.rpc.channel.ChannelPool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 
 /** A PD of TiKV's that runs a cluster, and the etcd in which it keeps it. Used by one thread. */
 public final class OldPd implements AutoCloseable {
   private static final long CALL_SECONDS = 10;
-  private static final int REGIONS_A_CALL = 1024;
-  private static final int KEYS_A_CALL = 1000;
+  private static final int PAGE_ITEMS = 1024;
+  private static final int PAGE_BYTES = 16 << 20;
 
   /** Whom the key names while nobody of the old members may lead. */
   private static final String SUCCESSOR = "rutile";
@@ -48,6 +51,7 @@ public final class OldPd implements AutoCloseable {
   private final String url;
   private final String leaderUrl;
   private final long clusterId;
+  private int pageItems = PAGE_ITEMS;
 
   private OldPd(ChannelPool channels, String url, GetMembersResponse members) {
     this.channels = channels;
@@ -88,23 +92,33 @@ public final class OldPd implements AutoCloseable {
   }
 
   /** All regions as the old PD knows them. */
-  public List<Region> regions() {
+  List<Region> regions(SizeLimit limit) {
+    MetaPaths paths = new MetaPaths(clusterId);
     List<Region> regions = new ArrayList<>();
     ByteString from = ByteString.EMPTY;
     while (true) {
+      ByteString start = from;
       ScanRegionsResponse page =
-          call(
+          page(
               leaderUrl,
               PDGrpc.getScanRegionsMethod(),
-              ScanRegionsRequest.newBuilder()
-                  .setHeader(RequestHeader.newBuilder().setClusterId(clusterId))
-                  .setStartKey(from)
-                  .setLimit(REGIONS_A_CALL)
-                  .build());
+              items ->
+                  ScanRegionsRequest.newBuilder()
+                      .setHeader(RequestHeader.newBuilder().setClusterId(clusterId))
+                      .setStartKey(start)
+                      .setLimit(items)
+                      .build());
       if (page.getHeader().hasError()) {
         throw refused("failed to scan the old PD's regions: " + page.getHeader().getError());
       }
-      regions.addAll(page.getRegionMetasList());
+      for (Region region : page.getRegionMetasList()) {
+        limit.addRegion(
+            KeyValue.newBuilder()
+                .setKey(MetaKv.key(paths.region(region.getId())))
+                .setValue(region.toByteString())
+                .build());
+        regions.add(region);
+      }
       ByteString end =
           page.getRegionMetasCount() == 0
               ? ByteString.EMPTY
@@ -208,28 +222,53 @@ public final class OldPd implements AutoCloseable {
     }
   }
 
-  /** Everything in the etcd, as of one moment. */
-  public List<KeyValue> pairs() {
+  /** The etcd's keys at one revision, except for leased keys and outdated copies of regions. */
+  List<KeyValue> pairs(SizeLimit limit) {
+    ByteString regions = MetaKv.key(new MetaPaths(clusterId).regionPrefix());
+    ByteString zero = ByteString.copyFrom(new byte[1]);
+    RangeRequest.Builder next =
+        RangeRequest.newBuilder().setKey(zero).setRangeEnd(KeyRanges.TO_LAST);
     List<KeyValue> pairs = new ArrayList<>();
-    ByteString from = ByteString.copyFrom(new byte[1]);
-    long revision = 0;
     while (true) {
       RangeResponse page =
-          call(
-              url,
-              KVGrpc.getRangeMethod(),
-              RangeRequest.newBuilder()
-                  .setKey(from)
-                  .setRangeEnd(KeyRanges.TO_LAST)
-                  .setLimit(KEYS_A_CALL)
-                  .setRevision(revision)
-                  .build());
-      pairs.addAll(page.getKvsList());
+          page(url, KVGrpc.getRangeMethod(), items -> next.setLimit(items).build());
+      for (KeyValue pair : page.getKvsList()) {
+        if (pair.getLease() == 0 && !pair.getKey().startsWith(regions)) {
+          limit.addKey(pair);
+          pairs.add(pair);
+        }
+      }
       if (!page.getMore()) {
         return pairs;
       }
-      revision = revision == 0 ? page.getHeader().getRevision() : revision;
-      from = pairs.getLast().getKey().concat(ByteString.copyFrom(new byte[1]));
+      if (next.getRevision() == 0) {
+        next.setRevision(page.getHeader().getRevision());
+      }
+      next.setKey(page.getKvsList().getLast().getKey().concat(zero));
+    }
+  }
+
+  /** A request can limit only the number of items, so an oversized page is retried with fewer. */
+  private <Q, R extends MessageLite> R page(
+      String address, MethodDescriptor<Q, R> method, IntFunction<Q> request) {
+    while (true) {
+      try {
+        R page =
+            ClientCalls.blockingUnaryCall(
+                channels.channel(address),
+                method,
+                deadline().withMaxInboundMessageSize(PAGE_BYTES),
+                request.apply(pageItems));
+        if (page.getSerializedSize() < PAGE_BYTES / 4) {
+          pageItems = Math.min(2 * pageItems, PAGE_ITEMS);
+        }
+        return page;
+      } catch (StatusRuntimeException e) {
+        if (e.getStatus().getCode() != Status.Code.RESOURCE_EXHAUSTED || pageItems == 1) {
+          throw rejected(address, e);
+        }
+        pageItems /= 2;
+      }
     }
   }
 
@@ -244,8 +283,12 @@ public final class OldPd implements AutoCloseable {
     try {
       return ClientCalls.blockingUnaryCall(channels.channel(address), method, deadline(), request);
     } catch (StatusRuntimeException e) {
-      throw refused("the old PD at " + address + " rejected the request: " + reason(e));
+      throw rejected(address, e);
     }
+  }
+
+  private static MetaStoreException rejected(String address, StatusRuntimeException failure) {
+    return refused("the old PD at " + address + " rejected the request: " + reason(failure));
   }
 
   /** For the operator; a status as text would have a stack trace. */

@@ -32,10 +32,16 @@ public final class TakeOver {
    *
    * @param directory of the new member's data
    * @param url where clients will find the new member
+   * @param quotaBytes {@code quota-backend-bytes}; 0 for none
    * @throws io.rutile.meta.MetaStoreException when the old PD cannot be taken over; it goes on then
    */
   public static void run(
-      Path directory, ChannelOptions options, List<String> oldUrls, String url, Clock clock) {
+      Path directory,
+      ChannelOptions options,
+      List<String> oldUrls,
+      String url,
+      long quotaBytes,
+      Clock clock) {
     Inheritance inheritance = new Inheritance(directory);
     if (Directories.mayExist(directory.resolve("identity"))) {
       if (inheritance.exists()) {
@@ -55,14 +61,18 @@ public final class TakeOver {
             "another process has taken over the old PD's cluster or was interrupted while doing so;"
                 + " rutile move --give-back lets it lead again");
       }
-      List<Region> regions = old.regions();
+      long heapBytes = Runtime.getRuntime().maxMemory();
+      SizeLimit limit = new SizeLimit(heapBytes, quotaBytes);
+      List<Region> regions = old.regions(limit);
+      // A dry run, so that a refusal does not interrupt the old PD.
+      old.pairs(limit.copy());
       long leaseSeconds = old.depose(url);
       try {
         long end = clock.monotonicNanos() + (leaseSeconds + 1) * SECOND;
         while (clock.monotonicNanos() - end < 0) {
           LockSupport.parkNanos(end - clock.monotonicNanos());
         }
-        OldState state = new OldState(old.clusterId(), old.pairs(), regions);
+        OldState state = new OldState(old.clusterId(), old.pairs(limit), regions);
         Translation translation = new Translation(state);
         translation.remarks().forEach(remark -> LOG.warn("takeover from the old PD: {}", remark));
         inheritance.keep(translation.pairs());

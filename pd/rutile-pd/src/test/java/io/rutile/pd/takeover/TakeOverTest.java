@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.clock.Clock;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.pd.PdHarness;
 import io.rutile.pd.PdImport;
@@ -254,6 +255,34 @@ class TakeOverTest {
                   .getGCSafePoint(GetGCSafePointRequest.newBuilder().setHeader(header).build())
                   .getSafePoint())
           .isEqualTo(2);
+    }
+  }
+
+  @Test
+  void stateBeyondTheQuotaIsRefusedWhileTheOldPdStillLeads() throws Exception {
+    put(root + "leader", Member.newBuilder().setName("pd-0").build().toByteString(), 0);
+    put("/large", "v".repeat(100_000));
+    List<String> urls = List.of(old.pd().clientUrl());
+    assertThatThrownBy(() ->
+            TakeOver.run(directory, ChannelOptions.DEFAULT, urls, "new", 100_000, Clock.system()))
+        .hasMessageContaining("raise quota-backend-bytes");
+    assertThat(leader()).isEqualTo("pd-0");
+    assertThat(new Inheritance(directory).exists()).isFalse();
+  }
+
+  @Test
+  void stateIsReadInPagesAsFarAsTheHeapHoldsIt() {
+    for (int i = 0; i < 17; i++) {
+      put("/large/" + i, "v".repeat(1 << 20));
+    }
+    try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, List.of(old.pd().clientUrl()))) {
+      assertThat(pd.pairs(new SizeLimit(512 << 20, 0)))
+          .filteredOn(pair -> pair.getValue().size() == 1 << 20)
+          .hasSize(17);
+      assertThatThrownBy(() -> pd.pairs(new SizeLimit(64 << 20, 0)))
+          .hasMessageContaining("raise RUTILE_HEAP");
+      assertThatThrownBy(() -> pd.regions(new SizeLimit(4 << 10, 0)))
+          .hasMessageContaining("raise RUTILE_HEAP");
     }
   }
 
