@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Charges the request quota while a handler runs, since PD's handlers may wait for a commit or the
@@ -118,11 +119,18 @@ public final class HandlerQuota implements ServerInterceptor {
   private void recount(RefusableCall<?, ?> call) {
     synchronized (paused) {
       if (!call.paced || call.closed || call.isReady()) {
-        paused.remove(call);
-        suspects.remove(call);
+        forget(call);
       } else if (paused.add(call)) {
         scheduleCheck();
       }
+    }
+  }
+
+  private void forget(RefusableCall<?, ?> call) {
+    synchronized (paused) {
+      paused.remove(call);
+      suspects.remove(call);
+      call.probe = null;
     }
   }
 
@@ -134,23 +142,44 @@ public final class HandlerQuota implements ServerInterceptor {
     if (!checkScheduled && isOverLimit()) {
       checkScheduled = true;
       suspects.addAll(paused);
-      timers.after(GRACE_NANOS, this::endStalled);
+      timers.after(GRACE_NANOS, this::probeSuspects);
     }
   }
 
-  /** Ends the oldest streams beyond the limit, if they stayed paused for the whole grace period. */
-  private void endStalled() {
-    List<RefusableCall<?, ?>> stalled = new ArrayList<>();
+  /**
+   * Time alone does not tell a stalled client from a busy server. An event queues behind the
+   * stream's pending writes and callbacks, so a stream that is still paused when it arrives is
+   * waiting for its client.
+   */
+  private void probeSuspects() {
+    List<Runnable> probes = new ArrayList<>();
     synchronized (paused) {
-      while (isOverLimit() && !suspects.isEmpty()) {
-        stalled.add(suspects.removeFirst());
-        paused.remove(stalled.getLast());
+      for (RefusableCall<?, ?> call : suspects) {
+        if (call.probe == null) {
+          Object probe = new Object();
+          call.probe = probe;
+          probes.add(() -> call.triggerEvent(probe));
+        }
       }
       suspects.clear();
       checkScheduled = false;
       scheduleCheck();
     }
-    stalled.forEach(call -> call.refuse(UNREAD));
+    probes.forEach(Runnable::run);
+  }
+
+  private void endIfStalled(RefusableCall<?, ?> call, Object event) {
+    synchronized (paused) {
+      if (!event.equals(call.probe)) {
+        return;
+      }
+      call.probe = null;
+      if (call.isReady() || !isOverLimit()) {
+        return;
+      }
+      forget(call);
+    }
+    call.refuse(UNREAD);
   }
 
   private final class SingleRequest<Q> extends SimpleForwardingServerCallListener<Q> {
@@ -204,7 +233,14 @@ public final class HandlerQuota implements ServerInterceptor {
     }
 
     @Override
+    public void onEvent(Object event) {
+      endIfStalled(call, event);
+      super.onEvent(event);
+    }
+
+    @Override
     public void onReady() {
+      forget(call); // it has drained, even if another thread has filled it again
       recount(call);
       super.onReady();
     }
@@ -227,6 +263,9 @@ public final class HandlerQuota implements ServerInterceptor {
   private final class RefusableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final boolean paced;
     private volatile boolean closed;
+
+    /** The event in flight for the current pause. Guarded by {@link #paused}. */
+    private @Nullable Object probe;
 
     RefusableCall(ServerCall<Q, R> call, boolean paced) {
       super(call);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 class HandlerQuotaTest {
   private final MemoryQuota quota = new MemoryQuota(4 << 20);
   private final List<Runnable> checks = new ArrayList<>();
+  private final List<Runnable> events = new ArrayList<>();
   private final HandlerQuota handlers =
       new HandlerQuota(
           quota,
@@ -25,6 +26,21 @@ class HandlerQuotaTest {
             checks.add(check);
             return () -> false;
           });
+
+  private void check() {
+    checks.removeFirst().run();
+    events.forEach(Runnable::run);
+    events.clear();
+  }
+
+  @Test
+  void streamsThatWaitForABusyEventLoopSurvive() {
+    List<UnreadCall> calls = List.of(send(1), send(1), send(1));
+    checks.removeFirst().run();
+    calls.forEach(call -> call.listener.onReady()); // drained late, and already full again
+    check();
+    assertThat(calls).extracting(call -> call.status).containsOnly(Status.Code.OK);
+  }
 
   @Test
   void streamsThatPauseTogetherForAMomentSurvive() {
@@ -35,9 +51,9 @@ class HandlerQuotaTest {
       call.ready = false;
       call.listener.onMessage(QueryRegionRequest.getDefaultInstance());
     }
-    checks.removeFirst().run();
+    check();
     assertThat(calls).extracting(call -> call.status).containsOnly(Status.Code.OK);
-    checks.removeFirst().run();
+    check();
     assertThat(calls.getFirst().status).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
@@ -46,7 +62,7 @@ class HandlerQuotaTest {
     List<UnreadCall> calls = List.of(send(1), send(1), send(1));
     calls.getLast().listener.onCancel();
     assertThat(send(1).status).isEqualTo(Status.Code.OK);
-    checks.removeFirst().run();
+    check();
     assertThat(calls)
         .extracting(call -> call.status)
         .containsExactly(Status.Code.UNAVAILABLE, Status.Code.OK, Status.Code.OK);
@@ -82,6 +98,11 @@ class HandlerQuotaTest {
                     call.sendMessage(QueryRegionResponse.getDefaultInstance());
                   }
                 });
+
+    @Override
+    public void triggerEvent(Object event) {
+      events.add(() -> listener.onEvent(event));
+    }
 
     @Override
     public void request(int messages) {}
