@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Regions keep changing while one follower's disk holds up a split. */
+/** Regions keep changing while one follower's disk holds up a split or a merge. */
 class SlowSplitTest {
   private static final int SLOW = 2;
 
@@ -117,6 +117,49 @@ class SlowSplitTest {
     heal();
 
     assertThat(readFromSlowStore("a")).isEqualTo("first");
+  }
+
+  @Test
+  void aTargetWhoseSourceIsGoneRequestsASnapshot() {
+    start(RaftstoreConfig.defaults().with("raftstore.apply-pool-size", 7));
+    split(cluster, "a", "f");
+    cluster.runNanos(5 * SECOND);
+    long source = id("a");
+    String parentsWorker = "apply-" + id("h") % 7;
+    cluster.latency(SLOW).stall(parentsWorker);
+    split(cluster, "h", "m");
+    client.put("h", "old");
+    merge(cluster, "a", "h");
+    split(cluster, "a", "c");
+    assertThat(cluster.runUntil(() -> !cluster.hasPeer(SLOW, source), 60 * SECOND)).isTrue();
+    cluster.runNanos(SECOND);
+    cluster.latency(SLOW).resume(parentsWorker);
+    heal();
+    client.put("h", "new");
+
+    assertThat(readFromSlowStore("h")).isEqualTo("new");
+  }
+
+  @Test
+  void aSourceGoesWithATargetThatIsRemovedWhileItAppliesTheMerge() {
+    start(RaftstoreConfig.defaults());
+    split(cluster, "a", "m");
+    cluster.runNanos(5 * SECOND);
+    long source = id("a");
+    SimLatency slow = cluster.latency(SLOW);
+    slow.stall("apply");
+    merge(cluster, "a", "z");
+    cluster.runNanos(3 * SECOND);
+    slow.resume("apply");
+    cluster.step(); // the target asks for its source
+    slow.stall("apply");
+    cluster.runNanos(SECOND);
+    ReplicationTest.change(cluster, id("z"), ConfChangeType.RemoveNode, slowPeer("z"));
+    assertThat(cluster.runUntil(() -> !cluster.hasPeer(SLOW, id("z")), 60 * SECOND)).isTrue();
+    slow.resume("apply");
+    heal();
+
+    assertThat(cluster.hasPeer(SLOW, source)).isFalse();
   }
 
   private void heal() {

@@ -78,4 +78,7 @@ public sealed interface ApplyCommand {
 
   /** The region that {@code regionId} waits for to take it in is complete and stands still. */
   record SourceReady(long regionId, RegionLocalState source) implements ApplyCommand {}
+
+  /** The merge source that the region may be waiting for will never be ready on this store. */
+  record SourceLost(long regionId, long sourceId) implements ApplyCommand {}
 }

@@ -96,6 +96,12 @@ public final class ApplyWorker implements Agent {
       }
       case ApplyCommand.Probe probe -> context.afterWrite(probe.done());
       case ApplyCommand.SourceReady ready -> absorb(ready);
+      case ApplyCommand.SourceLost lost -> {
+        AppliedRegion region = regions.get(lost.regionId());
+        if (region != null && region.awaits(lost.sourceId())) {
+          context.services().listener().dataMissing(lost.regionId());
+        }
+      }
       case ApplyCommand.Remove remove -> {
         context.flush();
         AppliedRegion region = regions.get(remove.regionId());

@@ -11,6 +11,9 @@ public sealed interface LogCommand {
   /** Forgets entries of a group below an index; their changes are durable in the engine. */
   record Compact(long regionId, long firstKeptIndex) implements LogCommand {}
 
+  /** Runs {@code done} when all earlier appends are durable. */
+  record Barrier(Runnable done) implements LogCommand {}
+
   /** Forgets a group; {@code done} runs when that is durable. */
   record Remove(long regionId, Runnable done) implements LogCommand {}
 }

@@ -79,6 +79,10 @@ public final class LogWriter implements Agent {
         writes.compact(compact);
         yield false;
       }
+      case LogCommand.Barrier barrier -> {
+        done.add(barrier.done());
+        yield false;
+      }
       case LogCommand.Remove remove -> {
         writes.remove(remove.regionId());
         done.add(remove.done());

@@ -206,7 +206,7 @@ final class MessageFilter {
     for (var candidate : region.getPeersList()) {
       member |= candidate.getId() == peer.peerId();
     }
-    if (!member) {
+    if (!member || peer.isFrozen() || peer.isRestoring()) {
       return Verdict.DROP;
     }
     List<RegionImage> others = inTheWay(peer.regionId(), region);

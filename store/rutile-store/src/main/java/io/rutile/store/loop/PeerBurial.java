@@ -62,7 +62,7 @@ public final class PeerBurial {
     bury(engine, newest(engine, image));
   }
 
-  private static void bury(KvEngine engine, Region region) {
+  static void bury(KvEngine engine, Region region) {
     byte[] start = DataKeys.of(region.getStartKey().toByteArray());
     byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
     try (WriteBatch batch = engine.newWriteBatch()) {

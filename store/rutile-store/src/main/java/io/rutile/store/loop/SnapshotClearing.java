@@ -4,6 +4,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.agent.Mailbox;
+import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.region.RegionImage;
@@ -31,12 +32,14 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotClearing {
   /** One snapshot that waits. */
   static final class Wait {
+    final Peer peer;
     final RaftMessage message;
     final List<RegionLocalState> gone = new ArrayList<>();
     private final Set<Long> open = new HashSet<>();
     private boolean refused;
 
-    private Wait(RaftMessage message) {
+    private Wait(Peer peer, RaftMessage message) {
+      this.peer = peer;
       this.message = message;
     }
 
@@ -55,13 +58,14 @@ final class SnapshotClearing {
    * @param own where the answers go
    */
   void begin(
+      Peer peer,
       RaftMessage message,
       List<RegionImage> others,
       Consumer<PeerCommand.GiveWay> ask,
       Mailbox<StoreCommand> own) {
     long target = message.getRegionId();
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
-    Wait wait = new Wait(message);
+    Wait wait = new Wait(peer, message);
     waits.put(target, wait);
     others.forEach(other -> wait.open.add(other.id()));
     for (RegionImage other : others) {
@@ -71,6 +75,10 @@ final class SnapshotClearing {
               region,
               state -> own.offer(new StoreCommand.GaveWay(target, other.id(), state))));
     }
+  }
+
+  boolean isWaiting(long regionId) {
+    return waits.containsKey(regionId);
   }
 
   /** Takes an answer; returns the snapshot when it was the last one. */

@@ -20,6 +20,7 @@ import io.rutile.store.peer.PeerStart;
 import io.rutile.store.peer.SplitParts;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
+import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotRegistry;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.agrona.collections.LongHashSet;
@@ -50,7 +52,8 @@ public final class StoreLoop implements Agent, PeerHost {
   private final Mailbox<StoreCommand> mailbox = new Mailbox<>(StoreCommand::entryBytes);
   private final Long2ObjectHashMap<Peer> peers = new Long2ObjectHashMap<>(8, 0.65f, false);
   private final LongHashSet removing = new LongHashSet();
-  private final Map<Long, StoreCommand.CatchUp> awaited = new HashMap<>();
+  private final Map<Long, StoreCommand.Found> foundAfterRemoval = new HashMap<>();
+  private final AwaitedSources awaited;
   private final MessageFilter filter;
   private final SnapshotClearing clearing = new SnapshotClearing();
   private final Ticker ticker;
@@ -70,6 +73,7 @@ public final class StoreLoop implements Agent, PeerHost {
     this.store = store;
     this.links = links;
     this.filter = new MessageFilter(store);
+    this.awaited = new AwaitedSources(store, this, peers);
     this.outbound = new Outbound(links.transport(), store.metrics().messages());
     this.log = new LoopLog(this, store, links);
     this.evacuation = new Evacuation(store);
@@ -157,6 +161,7 @@ public final class StoreLoop implements Agent, PeerHost {
       peer.tick();
     }
     current = null;
+    awaited.retry();
     handOver.tick(peers.values());
     links.onTick().accept(index);
   }
@@ -202,7 +207,7 @@ public final class StoreLoop implements Agent, PeerHost {
         peers.values().forEach(Peer::onReplicationChanged);
         change.taken().run();
       }
-      case StoreCommand.CatchUp catchUp -> catchUp(catchUp);
+      case StoreCommand.CatchUp catchUp -> awaited.add(catchUp);
       case StoreCommand.GaveWay gaveWay -> {
         SnapshotClearing.Wait wait = clearing.onAnswer(gaveWay);
         if (wait != null) {
@@ -218,19 +223,19 @@ public final class StoreLoop implements Agent, PeerHost {
       }
       case StoreCommand.LeaveAll order -> handOver.begin(peers.values(), order.done());
       case StoreCommand.Sweep sweep -> sweep.done().accept(evacuation.sweep(peers.values()));
-      case StoreCommand.Removed removed -> removing.remove(removed.regionId());
+      case StoreCommand.Removed removed -> onRemoved(removed.regionId());
       case StoreCommand.LivenessChanged _ -> failovers.onLivenessChanged(peers.values());
       case StoreCommand.Unreachable unreachable ->
           peers.values().forEach(peer -> peer.onUnreachable(unreachable.storeId()));
     }
   }
 
-  private void catchUp(StoreCommand.CatchUp request) {
-    Peer peer = peers.get(request.regionId());
-    if (peer == null || !peer.image().initialized()) {
-      awaited.put(request.regionId(), request);
-    } else {
-      peer.catchUp(request);
+  private void onRemoved(long regionId) {
+    removing.remove(regionId);
+    store.directory().endDeparture(regionId);
+    StoreCommand.Found found = foundAfterRemoval.remove(regionId);
+    if (found != null) {
+      handle(found);
     }
   }
 
@@ -279,15 +284,11 @@ public final class StoreLoop implements Agent, PeerHost {
       return;
     }
     current = peer;
-    boolean snapshot = message.getMessage().getMsgType() == MessageType.MsgSnapshot;
-    if (snapshot && peer.isInstalling()) {
-      dropSnapshot(message);
-      return;
-    }
     peer.onMessage(message);
-    if (snapshot) {
+    if (message.getMessage().getMsgType() == MessageType.MsgSnapshot) {
       peer.drive();
-      if (!peer.isInstalling()) {
+      if (!peer.isRestoring()) {
+        peer.takeOver(List.of());
         store.directory().releaseRange(peer.regionId());
         dropSnapshot(message);
       }
@@ -296,7 +297,7 @@ public final class StoreLoop implements Agent, PeerHost {
 
   /** The peer stands still until the regions under its snapshot have given way. */
   private void clearFor(Peer peer, RaftMessage message) {
-    if (peer.isFrozen() || peer.isInstalling()) {
+    if (clearing.isWaiting(peer.regionId())) {
       dropSnapshot(message);
       return;
     }
@@ -309,49 +310,52 @@ public final class StoreLoop implements Agent, PeerHost {
     }
     peer.freeze(true);
     clearing.begin(
-        message, others, question -> links.loopOf(question.regionId()).offer(question), mailbox);
+        peer,
+        message,
+        others,
+        question -> links.loopOf(question.regionId()).offer(question),
+        mailbox);
   }
 
   private void onCleared(SnapshotClearing.Wait wait) {
     RaftMessage message = wait.message;
-    Peer peer = find(message.getRegionId(), message.getToPeer().getId());
-    boolean installing = false;
-    if (peer != null) {
-      peer.freeze(false);
-    }
-    if (peer != null
-        && wait.isCleared()
-        && filter.judge(peer, message) == MessageFilter.Verdict.STEP) {
+    Peer peer = wait.peer;
+    Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
+    boolean alive = peer.equals(peers.get(peer.regionId()));
+    peer.freeze(false);
+    if (alive && wait.isCleared() && store.directory().isVacant(peer.image().with(region))) {
       peer.takeOver(wait.gone);
       step(peer, message);
-      installing = peer.isInstalling();
     } else {
-      store.directory().releaseRange(message.getRegionId());
+      if (alive) {
+        store.directory().releaseRange(peer.regionId());
+      }
       dropSnapshot(message);
     }
-    if (!installing) {
+    if (!peer.isRestoring()) {
       for (RegionLocalState gone : wait.gone) {
-        long regionId = gone.getRegion().getId();
-        Region into = gone.getMergeState().getTarget();
-        links.loopOf(regionId).offer(new StoreCommand.Revive(regionId, into));
+        long id = gone.getRegion().getId();
+        StoreCommand revive = new StoreCommand.Revive(id, gone.getMergeState().getTarget());
+        // The revived peer reads its log, which must have everything that the stopped one wrote.
+        links.logWriter().offer(new LogCommand.Barrier(() -> post(id, revive)));
       }
     }
   }
 
   private void revive(StoreCommand.Revive revive) {
     long regionId = revive.regionId();
-    RegionLocalState state = links.starts().stored(regionId);
-    if (state == null) {
+    RegionLocalState state = Objects.requireNonNull(links.starts().stored(regionId));
+    if (LocalRecords.isBeingRemoved(state, store.storeId())) {
       store
           .workers()
           .background(() -> {
-            store.engine().sync();
+            PeerBurial.bury(store.engine(), state.getRegion());
             dropLog(regionId);
           });
       return;
     }
-    removing.remove(regionId);
     load(links.starts().restarted(state, index));
+    onRemoved(regionId);
     peers.get(regionId).onMergedElsewhere(revive.mergedInto());
   }
 
@@ -400,6 +404,10 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   private void found(Region region, boolean campaign) {
+    if (removing.contains(region.getId())) { // an earlier peer's log has yet to be deleted
+      foundAfterRemoval.put(region.getId(), new StoreCommand.Found(region, campaign));
+      return;
+    }
     Peer early = peers.remove(region.getId());
     if (early != null) {
       early.destroy();
@@ -408,15 +416,13 @@ public final class StoreLoop implements Agent, PeerHost {
     Peer peer = new Peer(store, this, start);
     peers.put(region.getId(), peer);
     store.directory().putRange(null, peer.image());
+    store.directory().releaseRange(region.getId());
     store.directory().releaseClaim(region.getId());
     store.observers().forEach(observer -> observer.onRegionChange(region));
     if (campaign || peer.isLoneVoter()) {
       peer.campaign();
     }
-    StoreCommand.CatchUp catchUp = awaited.remove(region.getId());
-    if (catchUp != null) {
-      peer.catchUp(catchUp);
-    }
+    awaited.retry();
     RaftMessage vote = filter.takeEarlyVote(region.getId());
     if (vote != null && !campaign) {
       onMessage(vote);
@@ -551,6 +557,7 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public void giveWay(Peer peer, Runnable done) {
+    store.directory().beginDeparture(peer.image());
     stop(peer, done);
   }
 

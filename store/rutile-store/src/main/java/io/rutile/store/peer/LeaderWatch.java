@@ -154,7 +154,7 @@ final class LeaderWatch {
 
   /** The region as the placement driver knows it, or, if it knows it no more, who has its keys. */
   void onLocated(List<Region> found) {
-    if (found.isEmpty()) {
+    if (found.isEmpty() || replica.isFrozen()) {
       return;
     }
     RegionImage image = replica.image();

@@ -155,7 +155,7 @@ public final class Peer {
         new AdminOutcomes(
             replica, logGc, consistency, offers, membership, splits, merge, mergeTarget);
     this.forced = new ForcedLeadership(replica, admin, membership);
-    this.resupply = new Resupply(replica, handover);
+    this.resupply = new Resupply(replica, handover, merge);
     this.maintenance =
         new Maintenance(
             replica,
@@ -379,7 +379,6 @@ public final class Peer {
     }
   }
 
-  /** Somebody wants sleeping regions awake. */
   public void awaken() {
     replica.wake();
   }
@@ -555,9 +554,9 @@ public final class Peer {
         && !admin.hasInFlight();
   }
 
-  /** Whether a received snapshot is being put in place. */
-  public boolean isInstalling() {
-    return replica.isInstalling();
+  /** Whether a received snapshot has yet to become durable in the engine or the log. */
+  public boolean isRestoring() {
+    return replica.isRestoring();
   }
 
   /** Whether the peer goes by itself later, since a snapshot is on its way into the engine. */
@@ -577,6 +576,7 @@ public final class Peer {
     appliedWaits.failAll(RegionErrors.regionNotFound(regionId()));
     readies.abandon();
     snapshots.close();
+    merge.close();
     maintenance.close();
     failover.close();
     replica.storage().close();

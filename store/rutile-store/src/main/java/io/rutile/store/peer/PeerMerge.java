@@ -48,7 +48,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A peer that missed its region's end learns from a store that applied it what became of the
  * region ({@code merge_target}). It keeps its data until the target's peer here has taken it, by
- * CommitMerge or with a snapshot, or was removed.
+ * CommitMerge or with a snapshot, or was removed. It cannot always tell which peer that is, so a
+ * target that finds its source destroyed requests a snapshot.
  */
 final class PeerMerge {
   private static final Logger LOG = LoggerFactory.getLogger(PeerMerge.class);
@@ -72,6 +73,7 @@ final class PeerMerge {
   private final long checkTicks;
   private final Set<Long> rollbackWanted = new HashSet<>();
   private long ticks;
+  private boolean handedOver;
   private @Nullable MergeState state;
   private StoreCommand.@Nullable CatchUp catchUp;
   private @Nullable Region mergedInto;
@@ -293,7 +295,7 @@ final class PeerMerge {
   /** The target applies the merge on this store. */
   void onCatchUp(StoreCommand.CatchUp request) {
     catchUp = request;
-    if (replica.isFrozen()) {
+    if (handedOver) {
       handOver(request);
     } else {
       advance();
@@ -319,6 +321,7 @@ final class PeerMerge {
     if (replica.appliedIndex() >= request.commit()
         && replica.appliedIndex() == replica.applyingIndex()) {
       replica.freeze(true);
+      handedOver = true;
       handOver(request);
     }
   }
@@ -352,7 +355,22 @@ final class PeerMerge {
   /** The target's peer on this store went before it could take this region in. */
   void onAbandoned() {
     catchUp = null;
+    handedOver = false;
     replica.freeze(false);
+  }
+
+  /** This peer cannot apply its log, and a merged region has no leader to send it a snapshot. */
+  void onDataMissing() {
+    if (catchUp != null) {
+      replica.host().apply(new ApplyCommand.SourceLost(catchUp.targetId(), replica.regionId()));
+    }
+  }
+
+  /** Returns an unanswered request to the loop, since the target still waits. */
+  void close() {
+    if (catchUp != null && !handedOver) {
+      replica.host().post(replica.regionId(), catchUp);
+    }
   }
 
   /** A store that applied the merge, or the placement driver, says so: this peer is late. */
@@ -376,7 +394,10 @@ final class PeerMerge {
     if (into == null) {
       askAll.run();
     }
-    if (into == null || (into.getId() != request.over().getId() && isBehind(into))) {
+    if (into == null
+        || replica.isFrozen()
+        || replica.isRestoring()
+        || (into.getId() != request.over().getId() && isBehind(into))) {
       request.answer().accept(null);
       return;
     }
@@ -398,8 +419,12 @@ final class PeerMerge {
         .build();
   }
 
-  /** Whether the region's peer here has not come so far. */
+  /** Whether the region's peer here has not come so far, and can be expected to. */
   boolean isBehind(Region region) {
+    RegionHandle handle = replica.store().directory().handle(region.getId());
+    if (handle != null && handle.mergedInto() != 0) {
+      return false; // no leader is left to bring it up to date
+    }
     ReadView here = viewOf(region.getId());
     long version = region.getRegionEpoch().getVersion();
     if (here != null) {

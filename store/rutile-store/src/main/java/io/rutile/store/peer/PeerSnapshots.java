@@ -51,10 +51,7 @@ final class PeerSnapshots {
   private long builtNanos;
   private @Nullable Snapshot installing;
 
-  /** From the node's taking of a snapshot until the peer has become what it says. */
-  private boolean restarting;
-
-  /** The peer has to go as soon as that has happened. */
+  /** The peer has to go as soon as it has restored its snapshot. */
   private boolean doomed;
 
   private List<RegionLocalState> takenOver = List.of();
@@ -204,7 +201,6 @@ final class PeerSnapshots {
   void install(Snapshot snapshot) {
     installing = snapshot;
     replica.setInstalling(true);
-    restarting = true;
     replica.setState(PeerState.Applying);
     replica.handle().publish(null); // nobody may read what is being replaced
     StoreContext store = replica.store();
@@ -238,8 +234,8 @@ final class PeerSnapshots {
    * the peer: it goes afterwards. Returns whether it has to wait.
    */
   boolean putOffRemoval() {
-    doomed |= restarting;
-    return restarting;
+    doomed |= replica.isRestoring();
+    return replica.isRestoring();
   }
 
   /** A snapshot was sent, or was not. */
@@ -272,7 +268,6 @@ final class PeerSnapshots {
     RegionImage restored = replica.image().with(region);
     replica.storage().restart(index, term, region);
     restart.at(restored, index, term);
-    restarting = false;
     if (doomed) {
       replica.host().post(replica.regionId(), new PeerCommand.Bury(replica.regionId(), () -> {}));
     }

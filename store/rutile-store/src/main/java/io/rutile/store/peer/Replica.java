@@ -29,6 +29,7 @@ final class Replica {
   private long applyingIndex;
   private long leaderCommit;
   private boolean installing;
+  private boolean restoring;
   private boolean frozen;
   private boolean recovering;
   private boolean awaited;
@@ -147,6 +148,12 @@ final class Replica {
 
   void setInstalling(boolean on) {
     installing = on;
+    restoring |= on;
+  }
+
+  /** From the start of an installation until the log, too, is durable and the peer restarts. */
+  boolean isRestoring() {
+    return restoring;
   }
 
   /** A frozen peer does nothing and hears nothing, so that it can be handed over as it is. */
@@ -265,6 +272,8 @@ final class Replica {
     setApplying(index);
     handle.publishApplied(index);
     store.directory().putRange(previous, restored);
+    store.directory().releaseRange(regionId);
+    restoring = false;
     tellObservers();
   }
 

@@ -14,9 +14,11 @@ final class Resupply {
 
   private final Replica replica;
   private final LeaderHandover handover;
+  private final PeerMerge merge;
   private boolean wanted;
 
-  Resupply(Replica replica, LeaderHandover handover) {
+  Resupply(Replica replica, LeaderHandover handover, PeerMerge merge) {
+    this.merge = merge;
     this.handover = handover;
     this.replica = replica;
   }
@@ -33,9 +35,10 @@ final class Resupply {
   }
 
   void tick() {
-    if (!wanted || replica.isInstalling()) {
+    if (!wanted || replica.isRestoring()) {
       return;
     }
+    merge.onDataMissing();
     if (replica.node().isLeader()) {
       handover.leave();
       return;

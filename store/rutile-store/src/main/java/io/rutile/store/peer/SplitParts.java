@@ -26,12 +26,17 @@ public final class SplitParts {
 
   /**
    * The peer that split was removed before it heard of that. Its parts are members of regions of
-   * their own, which may need their votes.
+   * their own, which may need their votes. If it applied a merge, the source's peer has to go, and
+   * the source's data will be deleted with the target's.
    */
   public static void foundOrphans(StoreContext store, PeerHost host, ApplyResult result) {
     for (AdminOutcome outcome : result.outcomes()) {
       if (outcome instanceof AdminOutcome.Split split && !split.created().isEmpty()) {
         found(store, host, split.created(), false);
+      } else if (outcome instanceof AdminOutcome.Merged merged) {
+        long sourceId = merged.source().getId();
+        store.directory().beginDeparture(merged.image());
+        host.post(sourceId, new PeerCommand.Absorbed(sourceId));
       }
     }
   }

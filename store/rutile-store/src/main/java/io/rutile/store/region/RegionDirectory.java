@@ -40,6 +40,9 @@ public final class RegionDirectory {
   /** Ranges of removed peers whose data has yet to be deleted. */
   private final List<RegionImage> clearing = new ArrayList<>();
 
+  /** Ranges of stopped peers whose records have yet to become tombstones, by region. */
+  private final Map<Long, RegionImage> departing = new HashMap<>();
+
   /** Ranges with corrupt data. */
   private volatile List<KeyRange> quarantined = List.of();
 
@@ -75,6 +78,10 @@ public final class RegionDirectory {
     if (held != null && held.peerId() > part.self().getId()) {
       return false;
     }
+    List<RegionImage> snapshot = rangeClaims.get(part.id());
+    if (snapshot != null && !overlap(snapshot, List.of(part))) {
+      return false; // the region has since moved to other keys, and is being restored there
+    }
     splitClaims.put(part.id(), part);
     return true;
   }
@@ -91,22 +98,16 @@ public final class RegionDirectory {
 
   /**
    * Reserves a range for a region whose snapshot is coming, in addition to what it has reserved
-   * before, until {@link #putRange} or {@link #releaseRange}.
+   * before, until {@link #releaseRange}.
    *
    * @param others regions that have to give way for it, whose ranges are reserved as well
    * @return false while a split is creating the region, when another region has reserved keys of
    *     them, or when they are being cleared or are quarantined
    */
   public synchronized boolean claimRange(RegionImage image, List<RegionImage> others) {
-    if (splitClaims.containsKey(image.id())) {
-      // The split's peer would replace the restored one, with an older range and membership.
-      return false;
-    }
     List<RegionImage> wanted = new ArrayList<>(others);
     wanted.add(image);
-    if (overlap(clearing, wanted)
-        || overlap(splitClaims.values(), wanted)
-        || isQuarantined(image.start(), image.end())) {
+    if (!isVacant(image, wanted) || overlap(departing.values(), wanted)) {
       return false;
     }
     for (Map.Entry<Long, List<RegionImage>> claim : rangeClaims.entrySet()) {
@@ -116,6 +117,30 @@ public final class RegionDirectory {
     }
     rangeClaims.computeIfAbsent(image.id(), id -> new ArrayList<>()).addAll(wanted);
     return true;
+  }
+
+  /** Whether a reserved range is ready for its snapshot, after other regions have given way. */
+  public synchronized boolean isVacant(RegionImage image) {
+    return isVacant(image, List.of(image));
+  }
+
+  private boolean isVacant(RegionImage image, List<RegionImage> wanted) {
+    // A split's peer would replace the restored one, with an older range and membership.
+    return !splitClaims.containsKey(image.id())
+        && !overlap(splitClaims.values(), wanted)
+        && !overlap(clearing, wanted)
+        && !isQuarantined(image.start(), image.end())
+        && overlapping(image.start(), image.end()).stream()
+            .allMatch(held -> wanted.stream().anyMatch(known -> known.id() == held.id()));
+  }
+
+  /** Refuses new snapshots in a stopped peer's range, until it is revived or gone for good. */
+  public synchronized void beginDeparture(RegionImage image) {
+    departing.put(image.id(), image);
+  }
+
+  public synchronized void endDeparture(long regionId) {
+    departing.remove(regionId);
   }
 
   private static boolean overlap(Collection<RegionImage> held, List<RegionImage> wanted) {
@@ -152,7 +177,8 @@ public final class RegionDirectory {
   public synchronized boolean isFree(byte[] start, byte[] end) {
     return overlapping(start, end).isEmpty()
         && Stream.concat(
-                Stream.concat(clearing.stream(), splitClaims.values().stream()),
+                Stream.of(clearing, splitClaims.values(), departing.values())
+                    .flatMap(Collection::stream),
                 rangeClaims.values().stream().flatMap(List::stream))
             .noneMatch(image -> Bytes.overlap(image.start(), image.end(), start, end));
   }
@@ -166,7 +192,6 @@ public final class RegionDirectory {
     if (previous != null) {
       removeRange(previous);
     }
-    rangeClaims.remove(image.id());
     byStart.put(image.start(), image);
   }
 

@@ -8,8 +8,10 @@ import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.DiskActivity.Io;
 import io.rutile.store.loop.LogWriter;
 import io.rutile.store.loop.StoreLoop;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,7 @@ public final class SimLatency {
   private final boolean loopsWriteLog;
   private final Map<Io, Long> latencies = new EnumMap<>(Io.class);
   private final Map<Agent, Waiting> waiting = new LinkedHashMap<>();
+  private final List<String> stalled = new ArrayList<>();
   private boolean logReadsCached;
 
   SimLatency(Clock clock, DiskActivity activity, boolean loopsWriteLog) {
@@ -58,12 +61,33 @@ public final class SimLatency {
     return waiting.keySet().stream().mapToLong(agent -> agent.mailbox().bytes()).sum();
   }
 
+  /** Stops the agents whose names have this prefix. The store's disk checks see no slow I/O. */
+  public void stall(String prefix) {
+    stalled.add(prefix);
+  }
+
+  public void resume(String prefix) {
+    stalled.remove(prefix);
+  }
+
+  private boolean isStalled(Agent agent) {
+    for (String prefix : stalled) {
+      if (agent.name().startsWith(prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   public void heal() {
     latencies.clear();
   }
 
   /** Begins or ends the operation of an agent that has work, and says whether it may run. */
   boolean admit(Agent agent) {
+    if (isStalled(agent)) {
+      return false;
+    }
     Io io = latencies.isEmpty() && waiting.isEmpty() ? null : ioOf(agent);
     if (io != null && latency(io) > 0 && agent.mailbox().size() > 0) {
       waiting.computeIfAbsent(agent, _ -> new Waiting(io, activity.begin(io)));
@@ -81,7 +105,7 @@ public final class SimLatency {
   }
 
   boolean isRunning(Agent agent) {
-    return !waiting.containsKey(agent);
+    return !waiting.containsKey(agent) && !isStalled(agent);
   }
 
   /** When the next operation ends, by the store's clock. */

@@ -44,6 +44,7 @@ public final class SimNetwork {
   private double duplicateRate;
   private double lateRate;
   private long lateNanosMax;
+  private long snapshotNanosMax;
   private long sent;
   private long heartbeats;
   private long traceHash;
@@ -69,6 +70,11 @@ public final class SimNetwork {
   public void delay(double share, long nanosMax) {
     lateRate = share;
     lateNanosMax = nanosMax;
+  }
+
+  /** From now on each snapshot is late, by up to that much. */
+  public void delaySnapshots(long nanosMax) {
+    snapshotNanosMax = nanosMax;
   }
 
   public void cut(long from, long to) {
@@ -115,6 +121,7 @@ public final class SimNetwork {
     dropRate = 0;
     duplicateRate = 0;
     lateRate = 0;
+    snapshotNanosMax = 0;
   }
 
   /** Of everything that was delivered so far, and when: equal for equal runs. */
@@ -147,7 +154,11 @@ public final class SimNetwork {
 
   /** Sends anything over a link: it is delivered after a delay, or lost if the link is cut then. */
   public void fly(long from, long to, Runnable delivery, Runnable loss) {
-    long delay = MIN_DELAY_NANOS + random.nextLong(MAX_DELAY_NANOS - MIN_DELAY_NANOS);
+    fly(from, to, 0, delivery, loss);
+  }
+
+  private void fly(long from, long to, long extraNanos, Runnable delivery, Runnable loss) {
+    long delay = extraNanos + MIN_DELAY_NANOS + random.nextLong(MAX_DELAY_NANOS - MIN_DELAY_NANOS);
     if (lateRate > 0 && random.nextDouble() < lateRate) {
       delay += random.nextLong(lateNanosMax);
     }
@@ -235,6 +246,7 @@ public final class SimNetwork {
       fly(
           from,
           to,
+          snapshotNanosMax == 0 ? 0 : random.nextLong(snapshotNanosMax),
           () -> {
             boolean delivered = false;
             try (source) {

@@ -1,0 +1,54 @@
+package io.rutile.store.loop;
+
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.store.apply.ApplyCommand;
+import io.rutile.store.peer.Peer;
+import io.rutile.store.peer.PeerHost;
+import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.peer.StoreContext;
+import io.rutile.store.region.LocalRecords;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Passes a merge target's request to the source's peer, once there is one. If the source was
+ * destroyed first, the target cannot apply the merge and needs a snapshot. Owned by: the sources'
+ * store loop.
+ */
+final class AwaitedSources {
+  private final StoreContext store;
+  private final PeerHost host;
+  private final Map<Long, Peer> peers;
+  private final Map<Long, StoreCommand.CatchUp> requests = new HashMap<>();
+
+  AwaitedSources(StoreContext store, PeerHost host, Map<Long, Peer> peers) {
+    this.store = store;
+    this.host = host;
+    this.peers = peers;
+  }
+
+  void add(StoreCommand.CatchUp request) {
+    if (!deliver(request)) {
+      requests.put(request.regionId(), request);
+    }
+  }
+
+  void retry() {
+    requests.values().removeIf(this::deliver);
+  }
+
+  private boolean deliver(StoreCommand.CatchUp request) {
+    Peer peer = peers.get(request.regionId());
+    if (peer != null && peer.image().initialized()) {
+      peer.catchUp(request);
+      return true;
+    }
+    RegionLocalState stored = LocalRecords.regionState(store.engine(), request.regionId());
+    if (stored == null || stored.getState() != PeerState.Tombstone) {
+      return false;
+    }
+    host.apply(new ApplyCommand.SourceLost(request.targetId(), request.regionId()));
+    return true;
+  }
+}
