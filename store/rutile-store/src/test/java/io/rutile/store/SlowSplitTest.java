@@ -162,6 +162,20 @@ class SlowSplitTest {
     assertThat(cluster.hasPeer(SLOW, source)).isFalse();
   }
 
+  @Test
+  void aMergeCompletesAlthoughTheSourceIsStuckBesideTheTargetsLeader() {
+    start(RaftstoreConfig.defaults().with("raftstore.apply-pool-size", 11));
+    split(cluster, "a", "m");
+    cluster.runNanos(5 * SECOND);
+    assertThat(readFromSlowStore("z")).isEqualTo("first");
+    assertThat(id("a") % 11).as("apply worker").isNotEqualTo(id("z") % 11);
+    cluster.latency(SLOW).stall("apply-" + id("a") % 11);
+
+    merge(cluster, "a", "z");
+
+    assertThat(client.get("a")).isEqualTo("first");
+  }
+
   private void heal() {
     cluster.latency(SLOW).heal();
     cluster.runNanos(120 * SECOND);

@@ -128,6 +128,11 @@ final class LeaderHandover {
   }
 
   void onAccepted(Message answer) {
+    if (answer.getPriority() == LeaderOffers.REQUEST) {
+      onTransferLeader(
+          TransferLeader.newBuilder().setPeer(Peer.newBuilder().setId(answer.getFrom())).build());
+      return;
+    }
     Offer open = openOffer();
     if (open == null
         || answer.getLogTerm() != open.term()

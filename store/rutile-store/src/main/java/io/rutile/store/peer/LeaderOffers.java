@@ -21,6 +21,9 @@ final class LeaderOffers {
   /** Priority of an offer by a leader whose disk is stalled: any working disk is better. */
   static final long URGENT = 1;
 
+  /** Priority of a follower's request for an offer. */
+  static final long REQUEST = 2;
+
   /** Tells a leader of TiKV that its offer has come by the log. */
   private static final ByteString AFTER_LOCKS = ByteString.copyFrom(new byte[] {1});
 
@@ -35,6 +38,12 @@ final class LeaderOffers {
     this.replica = replica;
     this.links = links;
     this.readies = readies;
+  }
+
+  void request() {
+    if (replica.node().leaderId() != 0 && !replica.node().isLeader()) {
+      links.send(acceptance(ByteString.EMPTY).toBuilder().setPriority(REQUEST).build());
+    }
   }
 
   /** An offer names the leader's term where that of its last entry would be. */

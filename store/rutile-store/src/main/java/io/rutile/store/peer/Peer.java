@@ -247,7 +247,6 @@ public final class Peer {
     return replica.applyLag();
   }
 
-  /** A frozen peer does nothing and hears nothing, so that it can be handed over as it is. */
   public boolean isFrozen() {
     return replica.isFrozen();
   }
@@ -303,6 +302,7 @@ public final class Peer {
       case PeerCommand.SnapshotSent sent -> snapshots.onSent(sent);
       case PeerCommand.SnapshotInstalled installed -> snapshots.onInstalled(installed);
       case PeerCommand.CommitMerge commit -> mergeTarget.propose(commit);
+      case PeerCommand.RequestLeadership _ -> offers.request();
       case PeerCommand.Thaw thaw -> merge.onAbandoned();
       case PeerCommand.GiveWay request -> merge.onGiveWay(request);
       case PeerCommand.Located located -> leaderWatch.onLocated(located.regions());

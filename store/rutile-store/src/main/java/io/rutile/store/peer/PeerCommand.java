@@ -154,6 +154,9 @@ public sealed interface PeerCommand extends StoreCommand {
   record CommitMerge(long regionId, RegionEpoch epoch, AdminRequest command)
       implements PeerCommand {}
 
+  /** Asks the region's leader to transfer leadership to this peer. May be lost. */
+  record RequestLeadership(long regionId) implements PeerCommand {}
+
   /** The region that was to take this one in is not there any more. Never lost. */
   record Thaw(long regionId) implements PeerCommand {}
 

@@ -53,6 +53,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PeerMerge {
   private static final Logger LOG = LoggerFactory.getLogger(PeerMerge.class);
+  private static final int CHECKS_BEFORE_TRANSFER = 5;
 
   /** What the peer of another region on this store shows about an expected epoch of it. */
   private enum Standing {
@@ -73,6 +74,7 @@ final class PeerMerge {
   private final long checkTicks;
   private final Set<Long> rollbackWanted = new HashSet<>();
   private long ticks;
+  private long checksWaited;
   private boolean handedOver;
   private @Nullable MergeState state;
   private StoreCommand.@Nullable CatchUp catchUp;
@@ -142,6 +144,7 @@ final class PeerMerge {
     replica.changeImage(prepared.image());
     replica.setState(PeerState.Merging);
     state = prepared.state();
+    checksWaited = 0;
     rollbackWanted.clear();
     if (replica.node().isLeader()) {
       replica.node().ping(); // the others learn of the commit at once
@@ -221,6 +224,7 @@ final class PeerMerge {
   private void offer(MergeState merging) {
     ReadView target = viewOf(merging.getTarget().getId());
     if (target == null || !target.leader()) {
+      attractLeader(merging.getTarget().getId());
       return;
     }
     long low = Math.max(merging.getMinIndex(), replica.storage().firstIndex());
@@ -243,6 +247,16 @@ final class PeerMerge {
         .post(
             targetId,
             new PeerCommand.CommitMerge(targetId, merging.getTarget().getRegionEpoch(), command));
+  }
+
+  /**
+   * The source's peer beside the target's leader may never apply PrepareMerge, for example if it
+   * needs a snapshot, which a merging region does not build. So the target's leader is moved here.
+   */
+  private void attractLeader(long targetId) {
+    if (replica.node().isLeader() && ++checksWaited % CHECKS_BEFORE_TRANSFER == 0) {
+      replica.host().post(targetId, new PeerCommand.RequestLeadership(targetId));
+    }
   }
 
   private void wantRollback(MergeState merging) {
