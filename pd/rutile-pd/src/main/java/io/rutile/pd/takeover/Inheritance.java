@@ -4,10 +4,13 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.meta.MessageFile;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.meta.MetaPaths;
+import io.rutile.proto.etcdserverpb.PutRequest;
 import io.rutile.proto.etcdserverpb.RangeResponse;
+import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.mvccpb.KeyValue;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -35,7 +38,11 @@ public final class Inheritance {
   }
 
   public void keep(Map<String, byte[]> pairs) {
-    RangeResponse.Builder kept = RangeResponse.newBuilder();
+    keep(pairs, List.of());
+  }
+
+  void keep(Map<String, byte[]> pairs, List<KeyValue> binaryPairs) {
+    RangeResponse.Builder kept = RangeResponse.newBuilder().addAllKvs(binaryPairs);
     pairs.forEach((key, value) ->
         kept.addKvs(
             KeyValue.newBuilder()
@@ -58,7 +65,10 @@ public final class Inheritance {
         clusterId = pair.getValue().toByteArray();
         continue;
       }
-      write.addSuccess(MetaKv.putOp(key, pair.getValue().toByteArray()));
+      write.addSuccess(
+          RequestOp.newBuilder()
+              .setRequestPut(
+                  PutRequest.newBuilder().setKey(pair.getKey()).setValue(pair.getValue())));
       if (write.getSuccessCount() == KEYS_A_WRITE
           || write.build().getSerializedSize() >= BYTES_A_WRITE) {
         meta.commit(write.build());

@@ -176,14 +176,25 @@ public final class OldPd implements AutoCloseable {
                     .setRequestPut(
                         PutRequest.newBuilder().setKey(leaderKey()).setValue(owner.toByteString())))
             .build();
-    if (!call(url, KVGrpc.getTxnMethod(), take).getSucceeded()) {
-      throw refused("the old PD's leader has changed; try again");
+    boolean taken;
+    try {
+      taken = call(url, KVGrpc.getTxnMethod(), take).getSucceeded();
+      if (taken && lease != 0) {
+        call(
+            url,
+            LeaseGrpc.getLeaseRevokeMethod(),
+            LeaseRevokeRequest.newBuilder().setID(lease).build());
+      }
+    } catch (MetaStoreException e) {
+      // A failed transaction may have committed, or lost to another takeover.
+      if (range(leaderKey(), ByteString.EMPTY, 0).getKvsList().stream()
+          .anyMatch(pair -> pair.getValue().equals(owner.toByteString()))) {
+        reinstate();
+      }
+      throw e;
     }
-    if (lease != 0) {
-      call(
-          url,
-          LeaseGrpc.getLeaseRevokeMethod(),
-          LeaseRevokeRequest.newBuilder().setID(lease).build());
+    if (!taken) {
+      throw refused("the old PD's leader has changed; try again");
     }
     return seconds;
   }

@@ -75,7 +75,7 @@ public final class TakeOver {
         OldState state = new OldState(old.clusterId(), old.pairs(limit), regions);
         Translation translation = new Translation(state);
         translation.remarks().forEach(remark -> LOG.warn("takeover from the old PD: {}", remark));
-        inheritance.keep(translation.pairs());
+        inheritance.keep(translation.pairs(), translation.binaryPairs());
       } catch (RuntimeException e) {
         old.reinstate();
         throw e;

@@ -34,6 +34,7 @@ public final class Translation {
   private final MetaPaths paths;
   private final String root;
   private final Map<String, byte[]> translated = new TreeMap<>();
+  private final List<KeyValue> binaryPairs = new ArrayList<>();
   private final Map<Long, double[]> weights = new TreeMap<>();
   private final List<String> remarks = new ArrayList<>();
 
@@ -44,8 +45,13 @@ public final class Translation {
     this.paths = new MetaPaths(old.clusterId());
     this.root = "/pd/" + Long.toUnsignedString(old.clusterId()) + "/";
     for (KeyValue pair : old.pairs()) {
-      if (pair.getLease() == 0) {
+      if (pair.getLease() != 0) {
+        continue;
+      }
+      if (pair.getKey().isValidUtf8()) {
         translate(pair.getKey().toStringUtf8(), pair.getValue());
+      } else {
+        binaryPairs.add(pair);
       }
     }
     decided.forEach(
@@ -57,9 +63,14 @@ public final class Translation {
     translated.put(MetaPaths.CLUSTER_ID, MetaKv.number(old.clusterId()));
   }
 
-  /** The new store's keys and values, in order. */
+  /** The new store's text keys and their values, in order. */
   public Map<String, byte[]> pairs() {
     return translated;
+  }
+
+  /** The pairs whose keys are not text, which are copied as they are. */
+  List<KeyValue> binaryPairs() {
+    return binaryPairs;
   }
 
   /** What could not be taken over, in sentences for the operator. */

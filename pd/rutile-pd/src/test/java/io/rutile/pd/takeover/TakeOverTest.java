@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Clock;
 import io.rutile.meta.MetaStoreException;
@@ -30,6 +34,8 @@ import io.rutile.proto.pdpb.TsoRequest;
 import io.rutile.proto.pdpb.TsoResponse;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.server.CallProxy;
+import io.rutile.rpc.server.OnePortServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -283,6 +289,56 @@ class TakeOverTest {
           .hasMessageContaining("raise RUTILE_HEAP");
       assertThatThrownBy(() -> pd.regions(new SizeLimit(4 << 10, 0)))
           .hasMessageContaining("raise RUTILE_HEAP");
+    }
+  }
+
+  @Test
+  void binaryKeysAreCopiedUnchanged() {
+    List<ByteString> keys = List.of(ByteString.fromHex("7480"), ByteString.fromHex("7481"));
+    for (ByteString key : keys) {
+      KVGrpc.newBlockingStub(channels.channel(old.pd().clientUrl()))
+          .put(PutRequest.newBuilder().setKey(key).build());
+    }
+    put(root + "leader", Member.newBuilder().setName("pd-0").build().toByteString(), 0);
+    PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
+    PdImport.takeOver(config, List.of(old.pd().clientUrl()));
+    RangeRequest range =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.fromHex("74"))
+            .setRangeEnd(ByteString.fromHex("75"))
+            .build();
+    try (PdServer pd = PdServer.start(config)) {
+      assertThat(KVGrpc.newBlockingStub(channels.channel(pd.clientUrl())).range(range).getKvsList())
+          .extracting(pair -> pair.getKey())
+          .isEqualTo(keys);
+    }
+  }
+
+  @Test
+  void aFailedLeaseRevocationGivesTheLeaderKeyBack() throws Exception {
+    lead();
+    ServerInterceptor failingRevocation =
+        new ServerInterceptor() {
+          @Override
+          public <Q, R> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            return call.getMethodDescriptor().getFullMethodName().endsWith("/LeaseRevoke")
+                ? next.startCall(call, headers)
+                : CallProxy.start(call, headers, channels.channel(old.pd().clientUrl()));
+          }
+        };
+    try (OnePortServer proxy =
+            OnePortServer.builder()
+                .address("127.0.0.1", 0)
+                .interceptor(failingRevocation)
+                .service(new PDGrpc.PDImplBase() {})
+                .service(new KVGrpc.KVImplBase() {})
+                .service(new LeaseGrpc.LeaseImplBase() {})
+                .start();
+        OldPd pd =
+            OldPd.connect(ChannelOptions.DEFAULT, List.of("http://127.0.0.1:" + proxy.port()))) {
+      assertThatThrownBy(() -> pd.depose("new")).hasMessageContaining("LeaseRevoke");
+      assertThat(leader()).isEmpty();
     }
   }
 
