@@ -49,6 +49,9 @@ public final class HandlerQuota implements ServerInterceptor {
           "AcquireTokenBuckets",
           4 << 10);
 
+  /** Further events wait in the watch's own queue, which counts their heap. */
+  private static final int WATCH_PAUSE_BYTES = 4 << 10;
+
   /** A window of requests, and a margin for the read buffers that they pin. */
   private static final long PAUSED_STREAM_BYTES = 8L * RequestLimits.WINDOW_BYTES;
 
@@ -104,6 +107,9 @@ public final class HandlerQuota implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    if (call.getMethodDescriptor().getFullMethodName().contains("/Watch")) {
+      call.setOnReadyThreshold(WATCH_PAUSE_BYTES);
+    }
     if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
       return new SingleRequest<>(next.startCall(call, headers));
     }

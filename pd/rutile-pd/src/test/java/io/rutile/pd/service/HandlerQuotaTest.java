@@ -2,6 +2,7 @@ package io.rutile.pd.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -75,6 +76,28 @@ class HandlerQuotaTest {
     quota.charge(quota.limitBytes());
     assertThat(send(10_000).status).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(send(1).status).isEqualTo(Status.Code.OK);
+  }
+
+  @Test
+  void aWatchLeavesFewEventsInTheTransport() {
+    List<Integer> thresholds = new ArrayList<>();
+    handlers.interceptCall(
+        new SimpleForwardingServerCall<QueryRegionRequest, QueryRegionResponse>(new UnreadCall()) {
+          @Override
+          public MethodDescriptor<QueryRegionRequest, QueryRegionResponse> getMethodDescriptor() {
+            return super.getMethodDescriptor().toBuilder()
+                .setFullMethodName("etcdserverpb.Watch/Watch")
+                .build();
+          }
+
+          @Override
+          public void setOnReadyThreshold(int bytes) {
+            thresholds.add(bytes);
+          }
+        },
+        new Metadata(),
+        (_, _) -> new ServerCall.Listener<>() {});
+    assertThat(thresholds).containsExactly(4 << 10);
   }
 
   private UnreadCall send(int ids) {
