@@ -99,7 +99,6 @@ import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.Router;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.server.ResponseLimit;
-import io.rutile.rpc.server.ResponseStreamLimit;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
@@ -347,7 +346,7 @@ public final class PdServer implements AutoCloseable {
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))
         .interceptor(check)
-        .interceptor(new ResponseStreamLimit())
+        .interceptor(RequestLimits.streams())
         .interceptor(new HandlerQuota(inFlight, timers))
         .interceptor(new ResponseLimit(inFlight))
         .interceptor(watches)

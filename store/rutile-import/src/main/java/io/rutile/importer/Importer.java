@@ -421,6 +421,10 @@ public final class Importer {
     }
   }
 
+  public boolean hasWaitingScans() {
+    return scans.hasWaiters();
+  }
+
   /** Waits for a leader's view of the region in which duplicates are looked for. */
   public RegionSnapshot snapshot(Context context) {
     return parts.clock().join(parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER));

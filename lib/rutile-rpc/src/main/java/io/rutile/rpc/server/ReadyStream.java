@@ -3,7 +3,9 @@ package io.rutile.rpc.server;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A response stream that goes no faster than the client reads. Made on the transport's thread;
@@ -30,6 +32,21 @@ public final class ReadyStream<R> {
       call.onNext(response);
     }
     return !call.isCancelled();
+  }
+
+  /** Returns false if the client has neither caught up nor gone within the timeout. */
+  public boolean awaitReady(Duration timeout) {
+    while (!call.isReady() && !call.isCancelled()) {
+      try {
+        if (!signals.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+          return false;
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IllegalStateException("interrupted while waiting for the client", e);
+      }
+    }
+    return true;
   }
 
   public void complete() {

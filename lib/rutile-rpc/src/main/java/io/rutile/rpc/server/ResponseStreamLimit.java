@@ -19,6 +19,7 @@ import java.util.concurrent.Semaphore;
  */
 public final class ResponseStreamLimit implements ServerInterceptor {
   private final Map<String, Semaphore> free = new ConcurrentHashMap<>();
+  private final Map<String, Integer> limits = new ConcurrentHashMap<>();
   private final int streamsMax;
 
   /** As many streams as fit in a quarter of the process's network buffers. */
@@ -34,6 +35,12 @@ public final class ResponseStreamLimit implements ServerInterceptor {
     this.streamsMax = streamsMax;
   }
 
+  /** Gives a method a limit of its own. To be called before the server starts. */
+  public ResponseStreamLimit with(MethodDescriptor<?, ?> method, int streams) {
+    limits.put(method.getFullMethodName(), streams);
+    return this;
+  }
+
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
@@ -43,12 +50,12 @@ public final class ResponseStreamLimit implements ServerInterceptor {
         || method.getType() == MethodDescriptor.MethodType.UNKNOWN) {
       return next.startCall(call, headers);
     }
-    Semaphore places =
-        free.computeIfAbsent(method.getFullMethodName(), _ -> new Semaphore(streamsMax));
+    int limit = limits.getOrDefault(method.getFullMethodName(), streamsMax);
+    Semaphore places = free.computeIfAbsent(method.getFullMethodName(), _ -> new Semaphore(limit));
     if (!places.tryAcquire()) {
       String why =
           "too many %s streams: the server has memory for %s; close some or give it more memory"
-              .formatted(method.getBareMethodName(), streamsMax);
+              .formatted(method.getBareMethodName(), limit);
       call.close(Status.RESOURCE_EXHAUSTED.withDescription(why), new Metadata());
       return new ServerCall.Listener<>() {};
     }

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Limits on stores, whose records even a full PD accepts. Only growth is refused, so a store that
  * is already registered can always restart.
  */
-final class StoreBounds {
+public final class StoreBounds {
   /** One per 512 KB of heap. */
-  static final long STORES_MAX = Math.max(256, Share.PD_METADATA.bytes() / (128 << 10));
+  public static final long STORES_MAX = Math.max(256, Share.PD_METADATA.bytes() / (128 << 10));
 
   static final int LABELS_MAX = 64;
 

@@ -3,8 +3,11 @@ package io.rutile.pd.service;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.text.Texts;
+import io.rutile.pd.cluster.StoreBounds;
 import io.rutile.pd.core.ClusterException;
+import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.rpc.server.GrpcServerConfig;
+import io.rutile.rpc.server.ResponseStreamLimit;
 import java.util.Map;
 
 /** How large a request to PD may be. The limits grow with the heap. */
@@ -24,6 +27,12 @@ public final class RequestLimits {
   static final int WINDOW_BYTES = 256 << 10;
 
   private RequestLimits() {}
+
+  /** A store needs one heartbeat stream, whose unread responses can take 130 KB of heap. */
+  public static ResponseStreamLimit streams() {
+    return new ResponseStreamLimit()
+        .with(PDGrpc.getRegionHeartbeatMethod(), (int) StoreBounds.STORES_MAX);
+  }
 
   public static GrpcServerConfig grpc() {
     return ConfigRecords.with(

@@ -46,6 +46,10 @@ public final class ConcurrencyLimit {
     }
   }
 
+  public synchronized boolean hasWaiters() {
+    return !waiters.isEmpty();
+  }
+
   public synchronized void release() {
     running--;
     grant();

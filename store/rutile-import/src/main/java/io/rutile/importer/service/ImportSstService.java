@@ -2,6 +2,7 @@ package io.rutile.importer.service;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.Async;
@@ -58,6 +59,7 @@ import io.rutile.rpc.server.ChunkStream;
 import io.rutile.rpc.server.ReadyStream;
 import io.rutile.rpc.server.ServiceMethods;
 import io.rutile.rpc.server.StreamLimit;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -73,6 +75,11 @@ import org.jspecify.annotations.Nullable;
  * status UNKNOWN with a text that is searched for names, those of ingesting in the response.
  */
 public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
+  private static final Status STALLED =
+      Status.UNAVAILABLE.withDescription(
+          "the duplicates were not read for a minute while other scans were waiting; retry");
+
   private final Importer importer;
   private final Executor executor;
 
@@ -401,6 +408,12 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     }
     try (DuplicateScan scan = importer.duplicates(snapshot, request)) {
       for (List<KvPair> pairs = scan.next(); !pairs.isEmpty(); pairs = scan.next()) {
+        while (!call.awaitReady(STALL_TIMEOUT)) {
+          if (importer.hasWaitingScans()) {
+            call.fail(STALLED.asRuntimeException());
+            return;
+          }
+        }
         if (!call.send(DuplicateDetectResponse.newBuilder().addAllPairs(pairs).build())) {
           return;
         }
