@@ -176,6 +176,43 @@ class SlowSplitTest {
     assertThat(client.get("a")).isEqualTo("first");
   }
 
+  @Test
+  void anAbsorbedSourceStaysFrozenAlthoughItsTargetAskedTwice() {
+    start(RaftstoreConfig.defaults().with("raftstore.store-pool-size", 9));
+    split(cluster, "a", "f");
+    split(cluster, "h", "m");
+    split(cluster, "p", "t");
+    cluster.runNanos(5 * SECOND);
+    SimLatency slow = cluster.latency(SLOW);
+    String sourceLoop = "store-loop-" + id("a") % 9;
+    String targetLoop = "store-loop-" + id("h") % 9;
+    long target = id("h");
+    slow.stall(targetLoop);
+    merge(cluster, "a", "h");
+    cluster.runNanos(SECOND);
+    slow.stall(sourceLoop);
+    slow.resume(targetLoop);
+    merge(cluster, "h", "p");
+    merge(cluster, "p", "z");
+    client.put("a", "old");
+    split(cluster, "a", "f");
+    split(cluster, "h", "p");
+    client.put("a", "new");
+    // The first target gives way to a snapshot that the second refuses, and is revived.
+    assertThat(cluster.runUntil(() -> !cluster.hasPeer(SLOW, target), 60 * SECOND)).isTrue();
+    assertThat(cluster.runUntil(() -> cluster.hasPeer(SLOW, target), 60 * SECOND)).isTrue();
+    ReplicationTest.isolate(cluster, SLOW);
+    cluster.runNanos(3 * SECOND);
+    slow.stall(targetLoop);
+    slow.resume(sourceLoop);
+    cluster.network().heal();
+    cluster.runNanos(30 * SECOND);
+    slow.resume(targetLoop);
+    heal();
+
+    assertThat(readFromSlowStore("a")).isEqualTo("new");
+  }
+
   private void heal() {
     cluster.latency(SLOW).heal();
     cluster.runNanos(120 * SECOND);

@@ -306,14 +306,13 @@ final class PeerMerge {
     }
   }
 
-  /** The target applies the merge on this store. */
+  /**
+   * The target applies the merge on this store. A revived target asks again, but gets only one
+   * answer: a second would thaw this peer after it has been absorbed.
+   */
   void onCatchUp(StoreCommand.CatchUp request) {
     catchUp = request;
-    if (handedOver) {
-      handOver(request);
-    } else {
-      advance();
-    }
+    advance();
   }
 
   /** Completes the log if the target needs it, and stands still once all of it is applied. */
