@@ -213,6 +213,27 @@ class SlowSplitTest {
     assertThat(readFromSlowStore("a")).isEqualTo("new");
   }
 
+  @Test
+  void aSourceDoesNotWaitForATargetThatGivesWayToTheSameSnapshot() {
+    start(MergeTest.shortLog().with("raftstore.store-pool-size", 1));
+    split(cluster, "a", "f");
+    split(cluster, "h", "m");
+    cluster.runNanos(5 * SECOND);
+    cluster.latency(SLOW).stall("apply");
+    merge(cluster, "h", "a");
+    cluster.runNanos(3 * SECOND);
+    cluster.crash(SLOW); // it forgets that the merge is committed
+    merge(cluster, "a", "z");
+    for (int i = 0; i < 60; i++) {
+      client.put("h", "v" + i);
+    }
+    cluster.runNanos(15 * SECOND);
+    cluster.start(SLOW);
+    heal();
+
+    assertThat(readFromSlowStore("h")).isEqualTo("v59");
+  }
+
   private void heal() {
     cluster.latency(SLOW).heal();
     cluster.runNanos(120 * SECOND);

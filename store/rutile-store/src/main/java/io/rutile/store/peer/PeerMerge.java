@@ -435,7 +435,8 @@ final class PeerMerge {
   /** Whether the region's peer here has not come so far, and can be expected to. */
   boolean isBehind(Region region) {
     RegionHandle handle = replica.store().directory().handle(region.getId());
-    if (handle != null && handle.mergedInto() != 0) {
+    if ((handle != null && handle.mergedInto() != 0)
+        || replica.store().directory().isDeparting(region.getId())) {
       return false; // no leader is left to bring it up to date
     }
     ReadView here = viewOf(region.getId());

@@ -139,6 +139,10 @@ public final class RegionDirectory {
     departing.put(image.id(), image);
   }
 
+  public synchronized boolean isDeparting(long regionId) {
+    return departing.containsKey(regionId);
+  }
+
   public synchronized void endDeparture(long regionId) {
     departing.remove(regionId);
   }
