@@ -128,12 +128,14 @@ final class LeaderHandover {
   }
 
   void onAccepted(Message answer) {
+    Offer open = openOffer();
     if (answer.getPriority() == LeaderOffers.REQUEST) {
-      onTransferLeader(
-          TransferLeader.newBuilder().setPeer(Peer.newBuilder().setId(answer.getFrom())).build());
+      if (open == null) {
+        onTransferLeader(
+            TransferLeader.newBuilder().setPeer(Peer.newBuilder().setId(answer.getFrom())).build());
+      }
       return;
     }
-    Offer open = openOffer();
     if (open == null
         || answer.getLogTerm() != open.term()
         || !open.successors().contains(answer.getFrom())) {
