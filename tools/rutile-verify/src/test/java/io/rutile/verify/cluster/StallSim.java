@@ -68,8 +68,9 @@ final class StallSim {
     random = new SplittableRandom(seed);
     RaftstoreConfig config =
         RaftstoreConfig.defaults()
-            .with("raftstore.store-pool-size", pick(List.of(1, 3)))
-            .with("raftstore.store-io-pool-size", 1)
+            .with("raftstore.store-pool-size", pick(List.of(1, 2, 3)))
+            .with("raftstore.store-io-pool-size", random.nextInt(2))
+            .with("raftstore.messages-per-tick", pick(List.of(1, 4096)))
             .with("raftstore.apply-pool-size", pick(List.of(1, 2, 3)))
             .with("raftstore.right-derive-when-split", random.nextBoolean())
             .with("raftstore.store-liveness-timeout", pick(List.of("0s", "0s", "3s")))
@@ -109,7 +110,8 @@ final class StallSim {
     add(mix, List.of(20), () -> addPeer(anyRegion().getRegion()));
     add(mix, List.of(0, 2, 6), this::removePeer);
     add(mix, List.of(0, 5), this::transferLeader);
-    add(mix, List.of(2, 5), () -> stall(pick(threads)));
+    add(mix, List.of(2, 5), () -> stall(SLOW, pick(threads), 20));
+    add(mix, List.of(0, 30), () -> stall(random.nextInt(8) == 0 ? 1 : SLOW, pick(THREADS), 2));
     add(mix, List.of(0, 2), this::isolate);
     add(mix, List.of(0, 0, 1), this::crash);
     cluster.network().delaySnapshots(pick(List.of(0L, 0L, 5 * SECOND)));
@@ -148,10 +150,11 @@ final class StallSim {
 
   // Faults.
 
-  private void stall(String thread) {
-    SimLatency latency = cluster.latency(SLOW);
+  private void stall(int store, String thread, int secondsMax) {
+    SimLatency latency = cluster.latency(store);
     latency.stall(thread);
-    repairWithin(20, "stall of " + thread, () -> latency.resume(thread));
+    repairWithin(
+        secondsMax, "stall of " + thread + " on store " + store, () -> latency.resume(thread));
   }
 
   private void isolate() {
