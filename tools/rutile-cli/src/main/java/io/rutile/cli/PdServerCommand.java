@@ -11,6 +11,7 @@ import io.rutile.pd.PdImport;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.config.PdFile;
+import io.rutile.rpc.netty.DirectMemory;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -200,6 +201,7 @@ final class PdServerCommand implements Callable<Integer> {
       LOG.warn(warning);
     }
     Redaction.set(Redaction.Mode.of(loaded.security().redactInfoLog()));
+    DirectMemory.markServerProcess();
     PdServerConfig member = PdServerConfig.of(loaded);
     LOG.atInfo()
         .addKeyValue("version", Build.VERSION)

@@ -15,6 +15,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.rutile.base.clock.Clock;
+import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.rpc.netty.EventLoops;
 import java.net.InetAddress;
 import java.net.SocketAddress;
@@ -221,6 +222,9 @@ public final class ChannelPool implements AutoCloseable {
     if (loops != null) {
       ChannelFactory<Channel> factory = new ReflectiveChannelFactory<>(loops.channelType());
       builder.eventLoopGroup(loops.group()).channelFactory(() -> track(factory.newChannel()));
+    }
+    if (DirectMemory.isServerProcess()) {
+      builder.withOption(ChannelOption.ALLOCATOR, DirectMemory.serverAllocator());
     }
     if (options.ssl() == null) {
       builder.negotiationType(NegotiationType.PLAINTEXT);

@@ -1,5 +1,6 @@
 package io.rutile.rpc.netty;
 
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.internal.PlatformDependent;
 
 /** The memory that connections take outside of the Java heap. */
@@ -7,16 +8,33 @@ public final class DirectMemory {
   /** Netty reads it once, when the first of its classes is used. */
   public static final String PROPERTY = "io.netty.maxDirectMemory";
 
+  private static volatile boolean serverProcess;
+
   private DirectMemory() {}
 
   /**
-   * Limits it for this process, unless the operator has. To be called before any server or client
-   * exists.
+   * Limits it for this server process, unless the operator has. To be called before any server or
+   * client exists.
    */
   public static void limit(long bytes) {
+    markServerProcess();
     if (System.getProperty(PROPERTY) == null) {
       System.setProperty(PROPERTY, Long.toString(bytes));
     }
+  }
+
+  /** Makes outgoing channels share the {@link #serverAllocator}. Call it before opening any. */
+  public static void markServerProcess() {
+    serverProcess = true;
+  }
+
+  /** Applications keep gRPC's allocator: they have no quotas, and unpooled buffers cost more. */
+  public static boolean isServerProcess() {
+    return serverProcess;
+  }
+
+  public static ByteBufAllocator serverAllocator() {
+    return ServerAllocator.INSTANCE;
   }
 
   /** What is taken of it now: the buffers in use and those that are kept for later. */

@@ -13,6 +13,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.netty.ServerStartException;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -69,6 +70,7 @@ public final class HttpServer implements AutoCloseable {
             .channel(loops.serverChannelType())
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.ALLOCATOR, DirectMemory.serverAllocator())
             .childHandler(new Connections(pipeline, tls, connections));
     var bound = bootstrap.bind(host, port).awaitUninterruptibly();
     if (!bound.isSuccess()) {

@@ -20,6 +20,7 @@ import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.http.Router;
+import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.netty.ServerStartException;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -335,6 +336,7 @@ public final class OnePortServer implements AutoCloseable {
       LateServices late = new LateServices(serving);
       NettyServerBuilder builder =
           NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
+              .withChildOption(ChannelOption.ALLOCATOR, DirectMemory.serverAllocator())
               .protocolNegotiator(
                   new OnePortNegotiator(
                       new HttpPipeline(router, virtualThreads, maxBodyBytes, tls, access),

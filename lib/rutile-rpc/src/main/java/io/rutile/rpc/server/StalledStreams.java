@@ -30,8 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Cancels the calls of a connection whose client has stopped reading their {@link UnsentResponses},
  * if over a quarter of the quota is in use. A call whose responses hold only network buffers is
- * cancelled once half of the {@link TransportQuota} is, or once it keeps others waiting in a {@link
- * SendThrottle}.
+ * cancelled once half of the {@link TransportQuota} is.
  *
  * <p>It works below gRPC for two reasons. gRPC would queue a call's status behind its unread data,
  * and free nothing. And it reports progress by whole messages, so a slow link would look stalled.
@@ -103,7 +102,7 @@ final class StalledStreams extends ChannelDuplexHandler {
       if (ended || refused) {
         return false;
       }
-      refused = transport.wouldExhaust(bytes) || !buffers.tryAddBeyondShare(bytes);
+      refused = !buffers.tryAddBeyondShare(bytes);
       if (refused) {
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
         ctx.executor().execute(() -> refuse(ctx, stream));
@@ -172,8 +171,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     private synchronized boolean holdsScarceMemory() {
       boolean requests = unsent.bytes() > 0 || (bufferedBytes > 0 && holdsRequestMemory);
       return (requests && quota.usedBytes() > quota.limitBytes() / 4)
-          || (bufferedBytes + proxiedBytes > 0 && buffers.isPoolHalfFull())
-          || (throttled && bufferedBytes > 0 && transport.isThrottling());
+          || (bufferedBytes + proxiedBytes > 0 && transport.isHalfFull());
     }
   }
 

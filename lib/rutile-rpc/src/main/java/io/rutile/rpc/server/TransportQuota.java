@@ -1,9 +1,7 @@
 package io.rutile.rpc.server;
 
 import io.rutile.base.memory.MemoryQuota;
-import io.rutile.rpc.netty.DirectMemory;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 
 /**
  * What all calls of a server hold in the transport. Partial messages, import streams and unsent
@@ -26,19 +24,13 @@ final class TransportQuota {
   private final MemoryQuota buffers;
   private final MemoryQuota calls;
   private final long directBytes;
-  private final LongSupplier allocatedBytes;
 
   /** The unsent large responses of the streams that have a {@link SendThrottle}. */
   private final AtomicLong throttledBytes = new AtomicLong();
 
-  TransportQuota(long directBytes, long heapBytes) {
-    this(directBytes, heapBytes, DirectMemory::usedBytes);
-  }
-
   /** A quarter of the buffers is left for socket reads, outgoing calls and the allocator. */
-  TransportQuota(long directBytes, long heapBytes, LongSupplier allocatedBytes) {
+  TransportQuota(long directBytes, long heapBytes) {
     this.directBytes = directBytes;
-    this.allocatedBytes = allocatedBytes;
     this.buffers = new MemoryQuota(directBytes / 4 * 3);
     this.calls = new MemoryQuota(heapBytes / HEAP_BYTES_PER_CALL);
   }
@@ -59,20 +51,13 @@ final class TransportQuota {
     throttledBytes.addAndGet(bytes);
   }
 
-  /**
-   * Asks the allocator, because no count of messages predicts its rounding and fragmentation.
-   * Throttled streams may always hold a sixteenth, so that other traffic cannot starve them.
-   */
-  boolean isThrottling() {
-    return throttledBytes.get() > directBytes / 16 && allocatedBytes.getAsLong() > directBytes / 2;
+  boolean isHalfFull() {
+    return buffers.usedBytes() > buffers.limitBytes() / 2;
   }
 
-  /**
-   * Whether a response would take the allocator's last buffers. The request quota prevents that
-   * unless throttled streams hold some too.
-   */
-  boolean wouldExhaust(long bytes) {
-    return isThrottling() && allocatedBytes.getAsLong() + bytes > directBytes / 16 * 15;
+  /** Throttled streams may always hold a sixteenth, so that other traffic cannot starve them. */
+  boolean isThrottling() {
+    return throttledBytes.get() > directBytes / 16 && isHalfFull();
   }
 
   /** One connection's part of a pool, in one direction. The pool's monitor guards it. */
@@ -116,10 +101,6 @@ final class TransportQuota {
         held += amount;
         pool.charge(amount);
       }
-    }
-
-    boolean isPoolHalfFull() {
-      return pool.usedBytes() > pool.limitBytes() / 2;
     }
   }
 }

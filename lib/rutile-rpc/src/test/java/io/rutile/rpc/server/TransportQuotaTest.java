@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,10 +27,8 @@ class TransportQuotaTest {
   private static final MethodDescriptor<byte[], byte[]> STREAM =
       EchoService.ECHO.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
 
-  private final AtomicLong allocated = new AtomicLong();
-
   /** 12 MB of buffers and 32 calls. */
-  private final TransportQuota quota = new TransportQuota(16 * MB, MB, allocated::get);
+  private final TransportQuota quota = new TransportQuota(16 * MB, MB);
 
   private final Semaphore cancelled = new Semaphore(0);
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -167,13 +164,13 @@ class TransportQuotaTest {
   }
 
   @Test
-  void throttlingNeedsBothUnsentResponsesAndAllocatedBuffers() {
+  void throttlingNeedsBothUnsentResponsesAndAHalfFullQuota() {
     try (OnePortServer feeds = throttled().start()) {
       Call unread = new Call(connect(feeds), 2);
       new Call(connect(), 2);
       await().until(() -> quota.bufferedBytes() == 4 * MB);
       assertThat(quota.isThrottling()).isFalse();
-      allocated.set(9 * MB);
+      new Call(connect(), 5);
       await().until(quota::isThrottling);
 
       unread.grpc.request(1);
@@ -183,28 +180,18 @@ class TransportQuotaTest {
 
   @Test
   void aThrottledStreamOutlastsTheStalledOneThatItWaitsFor() throws Exception {
-    allocated.set(9 * MB);
     Duration ping = Duration.ofMillis(500);
     var config = new GrpcServerConfig(16, MB, 32 * MB, ping, ping, "none", 0);
     try (OnePortServer feeds = throttled().config(config).start()) {
       ManagedChannel channel = connect(feeds);
-      Call stalled = new Call(channel, 3);
-      await().until(() -> quota.bufferedBytes() == 3 * MB);
+      Call stalled = new Call(channel, 7);
+      await().until(() -> quota.bufferedBytes() == 7 * MB);
       Call waiting = new Call(channel, 10); // does not fit beside it
       await().until(() -> quota.bufferedBytes() == 10 * MB);
       waiting.grpc.cancel("done", null);
       stalled.grpc.request(1);
       assertThat(stalled.status.get()).isEqualTo(Status.Code.CANCELLED);
     }
-  }
-
-  @Test
-  void aFullAllocatorRefusesResponsesOnlyWhileStreamsAreThrottled() throws Exception {
-    allocated.set(15 * MB);
-    new Call(connect(), 2);
-    await().until(() -> quota.bufferedBytes() == 2 * MB);
-    quota.addThrottled(2 * MB);
-    assertThat(new Call(connect(), 2).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
   }
 
   private OnePortServer.Builder throttled() {
@@ -239,6 +226,7 @@ class TransportQuotaTest {
         NettyChannelBuilder.forAddress("127.0.0.1", to.port())
             .usePlaintext()
             .flowControlWindow(64 << 10)
+            .maxInboundMessageSize(16 * MB)
             .build());
     return channels.getLast();
   }
