@@ -234,6 +234,52 @@ class SlowSplitTest {
     assertThat(readFromSlowStore("h")).isEqualTo("v59");
   }
 
+  @Test
+  void anAbsorbedSourceDoesNotHideTheRegionAroundIt() {
+    start(
+        RaftstoreConfig.defaults()
+            .with("raftstore.store-pool-size", 9)
+            .with("raftstore.apply-pool-size", 11));
+    split(cluster, "a", "f");
+    split(cluster, "h", "m");
+    cluster.runNanos(5 * SECOND);
+    SimLatency slow = cluster.latency(SLOW);
+    long target = id("a");
+    String targetLoop = "store-loop-" + target % 9;
+    String sourceLoop = "store-loop-" + id("h") % 9;
+    slow.stall("apply");
+    merge(cluster, "h", "a");
+    cluster.runNanos(SECOND);
+    merge(cluster, "p", "a");
+    split(cluster, "a", "t");
+    cluster.runNanos(5 * SECOND);
+    // The target's loop hears of the peer's successor before it hears of the merges.
+    slow.stall(targetLoop);
+    Peer removed = slowPeer("z");
+    ReplicationTest.change(cluster, target, ConfChangeType.RemoveNode, removed);
+    cluster.runNanos(SECOND);
+    Peer successor = removed.toBuilder().setId(cluster.pd().allocId()).build();
+    ReplicationTest.change(cluster, target, ConfChangeType.AddLearnerNode, successor);
+    cluster.runNanos(5 * SECOND);
+    slow.resume("apply");
+    cluster.runNanos(SECOND);
+    slow.stall(sourceLoop);
+    slow.resume(targetLoop);
+    cluster.runNanos(5 * SECOND);
+    String parentsWorker = "apply-" + id("p") % 11;
+    slow.stall(parentsWorker);
+    client.put("p", "old");
+    split(cluster, "a", "n");
+    split(cluster, "p", "q");
+    client.put("p", "new");
+    cluster.runNanos(10 * SECOND);
+    slow.resume(parentsWorker);
+    slow.resume(sourceLoop);
+    heal();
+
+    assertThat(readFromSlowStore("p")).isEqualTo("new");
+  }
+
   private void heal() {
     cluster.latency(SLOW).heal();
     cluster.runNanos(120 * SECOND);

@@ -36,6 +36,8 @@ public final class SplitParts {
       } else if (outcome instanceof AdminOutcome.Merged merged) {
         long sourceId = merged.source().getId();
         store.directory().beginDeparture(merged.image());
+        // Another peer may take these keys before the source's loop runs.
+        store.directory().removeRange(sourceId, merged.source().getStartKey().toByteArray());
         host.post(sourceId, new PeerCommand.Absorbed(sourceId));
       }
     }

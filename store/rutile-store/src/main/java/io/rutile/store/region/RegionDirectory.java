@@ -209,7 +209,7 @@ public final class RegionDirectory {
     removeRange(image.id(), image.start());
   }
 
-  private void removeRange(long regionId, byte[] start) {
+  public synchronized void removeRange(long regionId, byte[] start) {
     RegionImage held = byStart.get(start);
     if (held != null && held.id() == regionId) {
       byStart.remove(start);
