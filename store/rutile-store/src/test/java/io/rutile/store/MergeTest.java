@@ -88,7 +88,7 @@ class MergeTest {
     return found == null ? 0 : found.getRegion().getId();
   }
 
-  private static void orderMerge(SimCluster cluster, String source, String target) {
+  static void orderMerge(SimCluster cluster, String source, String target) {
     RegionHeartbeatRequest from = cluster.pd().locate(SimClient.bytes(source));
     RegionHeartbeatRequest into = cluster.pd().locate(SimClient.bytes(target));
     if (from != null

@@ -182,6 +182,42 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  void aMergeSourceDoesNotDeposeItsTargetsForcedLeader() {
+    RaftstoreConfig config = RaftstoreConfig.defaults().with("raftstore.apply-pool-size", 11);
+    try (SimCluster cluster = new SimCluster(91, 5, config, directory)) {
+      new SimClient(cluster).put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      MergeTest.split(cluster, "a", "m");
+      cluster.runNanos(5 * SECOND);
+      long source = ReplicationTest.where(cluster, "a").getRegion().getId();
+      Region target = ReplicationTest.where(cluster, "z").getRegion();
+      ReplicationTest.transferLeader(cluster, target.getId(), target.getPeers(4));
+      cluster.runNanos(5 * SECOND);
+      cluster.latency(4).stall("apply-" + source % 11);
+      MergeTest.orderMerge(cluster, "a", "z");
+      cluster.runNanos(2 * SECOND);
+      cluster.crash(2);
+      cluster.crash(3);
+      cluster.crash(4);
+      cluster.runNanos(60 * SECOND);
+      step(cluster, 0, force(cluster, source, 2, 3, 4));
+      StoreReport forced = step(cluster, 1, force(cluster, target.getId(), 2, 3, 4));
+
+      assertThat(peerOf(forced, target.getId()).getIsForceLeader()).isTrue();
+      Store leader = cluster.store(1);
+      assertThat(
+              cluster.runUntil(
+                  () ->
+                      !target
+                          .getPeers(1)
+                          .equals(leader.region(target.getId()).orElseThrow().leader()),
+                  60 * SECOND))
+          .as("deposed")
+          .isFalse();
+    }
+  }
+
+  @Test
   void anEmptyPlanEndsAForcedLeadership() {
     try (SimCluster cluster = cluster(92, 3)) {
       SimClient client = new SimClient(cluster);

@@ -217,6 +217,7 @@ final class LeaderHandover {
     return successor.state() != ProgressState.SNAPSHOT
         && replica.node().lastIndex() - successor.match() <= maxLag
         && replica.state() != PeerState.Merging
+        && !replica.isRecovering()
         && !admin.epochChanging();
   }
 }
