@@ -41,6 +41,14 @@ public final class ResponseStreamLimit implements ServerInterceptor {
     return this;
   }
 
+  /**
+   * For a method whose small responses no quota covers. At the full limit, they could take all the
+   * buffers that the {@link TransportQuota} leaves for socket reads and outgoing calls.
+   */
+  public ResponseStreamLimit halvedFor(MethodDescriptor<?, ?> method) {
+    return with(method, Math.ceilDiv(streamsMax, 2));
+  }
+
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {

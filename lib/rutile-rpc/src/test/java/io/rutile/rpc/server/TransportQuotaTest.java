@@ -164,6 +164,16 @@ class TransportQuotaTest {
   }
 
   @Test
+  void aHalvedLimitAdmitsHalfOfTheStreams() throws Exception {
+    var limit = new ResponseStreamLimit(2).halvedFor(STREAM);
+    try (OnePortServer limited = throttled().interceptor(limit).start()) {
+      ManagedChannel channel = connect(limited);
+      new Call(channel, 0).accepted.get();
+      assertThat(new Call(channel, 0).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    }
+  }
+
+  @Test
   void throttlingNeedsBothUnsentResponsesAndAHalfFullQuota() {
     try (OnePortServer feeds = throttled().start()) {
       Call unread = new Call(connect(feeds), 2);
