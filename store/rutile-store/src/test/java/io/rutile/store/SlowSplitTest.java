@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.store.disk.DiskActivity.Io;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
@@ -278,6 +279,73 @@ class SlowSplitTest {
     heal();
 
     assertThat(readFromSlowStore("p")).isEqualTo("new");
+  }
+
+  @Test
+  void unsafeRecoveryDoesNotDestroyASourceThatIsBeingAbsorbed() {
+    start(RaftstoreConfig.defaults());
+    split(cluster, "a", "m");
+    cluster.runNanos(5 * SECOND);
+    long source = id("a");
+    SimLatency slow = cluster.latency(SLOW);
+    slow.stall("apply");
+    merge(cluster, "a", "z");
+    cluster.runNanos(3 * SECOND);
+    slow.resume("apply");
+    cluster.step(); // the target asks for its source
+    slow.stall("apply");
+    cluster.runNanos(SECOND);
+    UnsafeRecoveryTest.step(cluster, SLOW, RecoveryPlan.newBuilder().addTombstones(source));
+    slow.resume("apply");
+    heal();
+
+    assertThat(readFromSlowStore("a")).isEqualTo("first");
+  }
+
+  @Test
+  void aSourceDestroyedAmidItsApplyResultsFreesItsRange() {
+    start(
+        RaftstoreConfig.defaults()
+            .with("raftstore.store-pool-size", 9)
+            .with("raftstore.apply-pool-size", 11));
+    split(cluster, "a", "m");
+    cluster.runNanos(5 * SECOND);
+    SimLatency slow = cluster.latency(SLOW);
+    String sourceWorker = "apply-" + id("a") % 11;
+    String sourceLoop = "store-loop-" + id("a") % 9;
+    long version = where(cluster, "a").getRegion().getRegionEpoch().getVersion();
+    slow.stall(sourceWorker);
+    // The target splits during the first merge, which is rolled back.
+    cluster.latency(0).stall(sourceWorker);
+    MergeTest.orderMerge(cluster, "a", "z");
+    cluster.runNanos(SECOND);
+    split(cluster, "p", "t");
+    cluster.latency(0).resume(sourceWorker);
+    cluster.runNanos(10 * SECOND);
+    assertThat(where(cluster, "a").getRegion().getRegionEpoch().getVersion())
+        .isEqualTo(version + 2);
+    ReplicationTest.isolate(cluster, SLOW);
+    merge(cluster, "a", "p");
+    String targetWorker = "apply-" + id("p") % 11;
+    slow.stall(targetWorker);
+    cluster.runNanos(SECOND);
+    cluster.network().heal();
+    cluster.runNanos(60 * SECOND); // the source learns that it was merged
+    slow.stall(sourceLoop);
+    Peer removed = slowPeer("a");
+    ReplicationTest.change(cluster, id("a"), ConfChangeType.RemoveNode, removed);
+    cluster.runNanos(SECOND);
+    slow.resume(targetWorker);
+    cluster.runNanos(SECOND);
+    slow.resume(sourceWorker);
+    cluster.runNanos(SECOND);
+    slow.resume(sourceLoop);
+    cluster.runNanos(5 * SECOND);
+    Peer successor = removed.toBuilder().setId(cluster.pd().allocId()).build();
+    ReplicationTest.change(cluster, id("a"), ConfChangeType.AddNode, successor);
+    heal();
+
+    assertThat(readFromSlowStore("a")).isEqualTo("first");
   }
 
   private void heal() {

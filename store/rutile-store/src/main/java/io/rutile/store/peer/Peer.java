@@ -559,9 +559,9 @@ public final class Peer {
     return replica.isRestoring();
   }
 
-  /** Whether the peer goes by itself later, since a snapshot is on its way into the engine. */
+  /** Whether the peer must stay for now, since it is being absorbed or is restoring a snapshot. */
   public boolean putOffRemoval() {
-    return snapshots.putOffRemoval();
+    return merge.isHandedOver() || snapshots.putOffRemoval();
   }
 
   /** Ends the peer's life in memory; nobody who waits is left waiting. */

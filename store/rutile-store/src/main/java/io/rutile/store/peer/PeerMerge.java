@@ -149,7 +149,10 @@ final class PeerMerge {
     if (replica.node().isLeader()) {
       replica.node().ping(); // the others learn of the commit at once
     }
-    check();
+    // A merged peer's check may destroy it, and a later apply result would put its range back.
+    if (mergedInto == null) {
+      check();
+    }
     reports.report();
   }
 
@@ -172,6 +175,11 @@ final class PeerMerge {
   /** Whether this region is to stand still once all of it is applied. */
   boolean awaitsApplied() {
     return catchUp != null;
+  }
+
+  /** Whether the target may already own this region's data. */
+  boolean isHandedOver() {
+    return handedOver;
   }
 
   private void check() {
