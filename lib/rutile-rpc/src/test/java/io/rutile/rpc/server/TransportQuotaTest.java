@@ -12,6 +12,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ServerCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -160,6 +161,28 @@ class TransportQuotaTest {
 
       first.grpc.cancel("done", null);
       new Call(channel, 0).accepted.get();
+    }
+  }
+
+  @Test
+  void aSenderCanStopWaitingForItsClient() throws Exception {
+    CompletableFuture<ReadyStream<byte[]>> opened = new CompletableFuture<>();
+    ServerServiceDefinition service =
+        ServerServiceDefinition.builder("rutile.test.Echo")
+            .addMethod(
+                STREAM.toBuilder().setType(MethodDescriptor.MethodType.SERVER_STREAMING).build(),
+                ServerCalls.asyncServerStreamingCall(
+                    (_, responses) -> opened.complete(new ReadyStream<>(responses))))
+            .build();
+    try (OnePortServer sender = OnePortServer.builder().service(service).start()) {
+      Call unread = new Call(connect(sender), 0);
+      unread.grpc.halfClose();
+      ReadyStream<byte[]> stream = opened.get();
+      assertThat(stream.send(new byte[MB])).isTrue();
+      assertThat(stream.awaitReady(Duration.ofMillis(1))).isFalse();
+
+      unread.grpc.request(1);
+      assertThat(stream.awaitReady(Duration.ofMinutes(1))).isTrue();
     }
   }
 
