@@ -26,6 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files that clients put on the stores become part of a region on all of them. */
 class IngestTest {
@@ -167,6 +169,46 @@ class IngestTest {
       assertThat(client.get("b")).isEqualTo("b");
       ReplicationTest.awaitEqualReplicas(cluster);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"split", "source", "target"})
+  void aLeaderWithoutTheFileHandsOverDespiteAPendingRangeChange(String change) {
+    try (SimCluster cluster = cluster(6)) {
+      SimClient client = splitInTwo(cluster);
+      RegionHeartbeatRequest where = ReplicationTest.where(cluster, "a");
+      int leader = cluster.indexOf(where.getLeader().getStoreId());
+      SSTMeta file = file(cluster, "b");
+      send(file, "b", (leader + 1) % 3, (leader + 2) % 3);
+      cluster.latency(leader).stall("snap-install");
+      cluster.store(leader).ingest(SimClient.context(where), List.of(file));
+      cluster.runNanos(SECOND / 10);
+      switch (change) {
+        case "source" -> MergeTest.orderMerge(cluster, "a", "z");
+        case "target" -> MergeTest.orderMerge(cluster, "z", "a");
+        default ->
+            cluster
+                .store(leader)
+                .splitRegion(
+                    file.getRegionId(), file.getRegionEpoch(), List.of(SimClient.bytes("c")));
+      }
+      cluster.runNanos(SECOND);
+      cluster.latency(leader).resume("snap-install");
+      cluster.runNanos(120 * SECOND);
+
+      client.put("d", "2");
+      assertThat(client.get("b")).isEqualTo("b");
+      ReplicationTest.awaitEqualReplicas(cluster);
+    }
+  }
+
+  private static SimClient splitInTwo(SimCluster cluster) {
+    SimClient client = new SimClient(cluster);
+    client.put("a", "1");
+    ReplicationTest.replicate(cluster, "a");
+    MergeTest.split(cluster, "a", "m");
+    cluster.runNanos(5 * SECOND);
+    return client;
   }
 
   @Test

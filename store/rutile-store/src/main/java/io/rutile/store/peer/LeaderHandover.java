@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
  * <p>An offer is urgent when the leader's disk is stalled. It then needs acceptances from a
  * majority, which a successor needs to be elected and to commit. When most disks are stalled the
  * leader stays, and keeps serving reads.
+ *
+ * <p>A leader with missing data waits neither for its admin commands nor for its in-memory locks,
+ * since it will never apply them.
  */
 final class LeaderHandover {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderHandover.class);
@@ -166,8 +169,9 @@ final class LeaderHandover {
     Optional<PeerProgress> successor =
         closest(progress -> progress.id() == successorId && isReady(progress));
     if (successor.isPresent()
-        && !LockHandover.delays(
-            replica, new PeerCommand.LocksReplicated(replica.regionId(), successorId))) {
+        && (replica.isDataMissing()
+            || !LockHandover.delays(
+                replica, new PeerCommand.LocksReplicated(replica.regionId(), successorId)))) {
       transferTo(successor.get());
     }
   }
@@ -218,6 +222,6 @@ final class LeaderHandover {
         && replica.node().lastIndex() - successor.match() <= maxLag
         && replica.state() != PeerState.Merging
         && !replica.isRecovering()
-        && !admin.epochChanging();
+        && (replica.isDataMissing() || !admin.epochChanging());
   }
 }

@@ -84,7 +84,6 @@ public final class Peer {
   private final Hibernation hibernation;
   private final Consistency consistency;
   private final ForcedLeadership forced;
-  private final Resupply resupply;
   private final Maintenance maintenance;
 
   /** The settings that this peer has followed. */
@@ -155,7 +154,6 @@ public final class Peer {
         new AdminOutcomes(
             replica, logGc, consistency, offers, membership, splits, merge, mergeTarget);
     this.forced = new ForcedLeadership(replica, admin, membership);
-    this.resupply = new Resupply(replica, handover, merge);
     this.maintenance =
         new Maintenance(
             replica,
@@ -163,7 +161,7 @@ public final class Peer {
             consistency,
             forced,
             new LoadSplitter(replica, leadership, splits),
-            resupply);
+            new Resupply(replica, handover, merge));
     replica.handle().publishApplied(replica.appliedIndex());
     if (replica.image().initialized()) {
       register(start.state(), start.applyState().getTruncatedState());
@@ -526,7 +524,6 @@ public final class Peer {
   private void restart(RegionImage restored, long index, long term) {
     replica.restart(restored, index, term);
     writes.abandonInFlight(regionId());
-    resupply.onRestored();
     view.publish();
     groupCommit.follow();
     register(

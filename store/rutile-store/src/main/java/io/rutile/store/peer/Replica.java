@@ -30,6 +30,7 @@ final class Replica {
   private long leaderCommit;
   private boolean installing;
   private boolean restoring;
+  private boolean dataMissing;
   private boolean frozen;
   private boolean recovering;
   private boolean awaited;
@@ -156,6 +157,15 @@ final class Replica {
     return restoring;
   }
 
+  /** Whether the peer cannot apply its log until a snapshot replaces its data. */
+  boolean isDataMissing() {
+    return dataMissing;
+  }
+
+  void onDataMissing() {
+    dataMissing = true;
+  }
+
   /** A frozen peer does nothing and hears nothing, so that it can be handed over as it is. */
   boolean isFrozen() {
     return frozen;
@@ -274,6 +284,7 @@ final class Replica {
     store.directory().putRange(previous, restored);
     store.directory().releaseRange(regionId);
     restoring = false;
+    dataMissing = false;
     tellObservers();
   }
 

@@ -15,7 +15,6 @@ final class Resupply {
   private final Replica replica;
   private final LeaderHandover handover;
   private final PeerMerge merge;
-  private boolean wanted;
 
   Resupply(Replica replica, LeaderHandover handover, PeerMerge merge) {
     this.merge = merge;
@@ -24,18 +23,13 @@ final class Resupply {
   }
 
   void want() {
-    wanted = true;
+    replica.onDataMissing();
     replica.wake();
     tick();
   }
 
-  /** All data was replaced. */
-  void onRestored() {
-    wanted = false;
-  }
-
   void tick() {
-    if (!wanted || replica.isRestoring()) {
+    if (!replica.isDataMissing() || replica.isRestoring()) {
       return;
     }
     merge.onDataMissing();
