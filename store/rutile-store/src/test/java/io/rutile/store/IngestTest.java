@@ -14,6 +14,7 @@ import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.region.Applied;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.observe.ImportedFiles;
+import io.rutile.store.disk.DiskActivity.Io;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.store.testing.SimPd;
@@ -72,9 +73,13 @@ class IngestTest {
   private final Map<Integer, Files> files = new HashMap<>();
 
   private SimCluster cluster(long seed) {
+    return cluster(seed, 3);
+  }
+
+  private SimCluster cluster(long seed, int stores) {
     return new SimCluster(
         seed,
-        3,
+        stores,
         0,
         RaftstoreConfig.defaults(),
         directory,
@@ -195,6 +200,24 @@ class IngestTest {
       cluster.runNanos(SECOND);
       cluster.latency(leader).resume("snap-install");
       cluster.runNanos(120 * SECOND);
+
+      client.put("d", "2");
+      assertThat(client.get("b")).isEqualTo("b");
+      ReplicationTest.awaitEqualReplicas(cluster);
+    }
+  }
+
+  @Test
+  void twoReplicasWithoutTheFileDoNotPassLeadershipBackAndForth() {
+    try (SimCluster cluster = cluster(6, 5)) {
+      SimClient client = splitInTwo(cluster);
+      SSTMeta file = file(cluster, "b");
+      for (int store = 2; store < 5; store++) {
+        send(file, "b", store);
+        cluster.latency(store).set(Io.LOG, SECOND / 100); // so it accepts an offer later
+      }
+      assertThat(ingest(cluster, file)).isCompletedExceptionally();
+      cluster.runNanos(30 * SECOND);
 
       client.put("d", "2");
       assertThat(client.get("b")).isEqualTo("b");

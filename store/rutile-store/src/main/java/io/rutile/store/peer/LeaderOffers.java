@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Answers a leader that offers its region to this peer; {@link LeaderHandover} is the other side.
  * Owned by: store loop.
  *
- * <p>A store that is not fit to lead does not answer, nor does a corrupt replica. Any other proves
- * that it could serve: its acceptance waits for a write to the data engine, behind the entries that
- * it has yet to apply, and then for a sync of its Raft log.
+ * <p>A store that is not fit to lead does not answer, nor does a replica with corrupt or missing
+ * data. Any other proves that it could serve: its acceptance waits for a write to the data engine,
+ * behind the entries that it has yet to apply, and then for a sync of its Raft log.
  */
 final class LeaderOffers {
   /** Priority of an offer by a leader whose disk is stalled: any working disk is better. */
@@ -82,6 +82,7 @@ final class LeaderOffers {
         && offer.getFrom() == replica.node().leaderId()
         && offer.getLogTerm() == replica.node().term()
         && replica.node().promotable()
+        && !replica.isDataMissing()
         && !replica.isInstalling()
         && !replica.isFrozen();
   }
