@@ -124,7 +124,9 @@ final class Following {
     if (!configuration.isMember(peer.id)) {
       return false; // it was meant for a peer that has been removed
     }
-    if (peer.requestedSnapshot == 0 && peer.log.matches(meta.getIndex(), meta.getTerm())) {
+    // An earlier snapshot than the requested one would discard acknowledged entries.
+    boolean requested = peer.requestedSnapshot != 0 && meta.getIndex() >= peer.requestedSnapshot;
+    if (!requested && peer.log.matches(meta.getIndex(), meta.getTerm())) {
       peer.log.commitTo(meta.getIndex());
       return false;
     }
