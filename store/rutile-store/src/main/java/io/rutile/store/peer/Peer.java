@@ -523,6 +523,7 @@ public final class Peer {
   /** A snapshot has replaced the region's data and the log begins after it: the peer goes on. */
   private void restart(RegionImage restored, long index, long term) {
     replica.restart(restored, index, term);
+    merge.onRestored();
     writes.abandonInFlight(regionId());
     view.publish();
     groupCommit.follow();

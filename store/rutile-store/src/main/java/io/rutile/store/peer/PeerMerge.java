@@ -164,6 +164,11 @@ final class PeerMerge {
     reports.report();
   }
 
+  /** A merging region builds no snapshots, so any merge that this peer knew of was rolled back. */
+  void onRestored() {
+    state = null;
+  }
+
   void tick() {
     ticks++;
     advance();
