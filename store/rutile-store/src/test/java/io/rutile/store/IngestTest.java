@@ -225,6 +225,37 @@ class IngestTest {
     }
   }
 
+  /** Two stores skip the merge and the split by a snapshot, which leaves their sources behind. */
+  @Test
+  void aLeftoverMergeSourceDoesNotBlockTheElectionOfANewRegion() {
+    try (SimCluster cluster = cluster(6)) {
+      SimClient client = splitInTwo(cluster);
+      var source = ReplicationTest.where(cluster, "a").getRegion();
+      ReplicationTest.transferLeader(cluster, source.getId(), source.getPeers(2));
+      cluster.runNanos(3 * SECOND);
+      for (int store = 1; store <= 2; store++) {
+        String key = store == 1 ? "b" : "y";
+        SSTMeta file = file(cluster, key);
+        send(file, key, 0, 3 - store);
+        cluster.latency(store).stall("snap-install");
+        assertThat(ingest(cluster, file)).isCompleted();
+      }
+      MergeTest.merge(cluster, "a", "z");
+      var merged = ReplicationTest.where(cluster, "z").getRegion();
+      cluster
+          .store(0)
+          .splitRegion(merged.getId(), merged.getRegionEpoch(), List.of(SimClient.bytes("t")));
+      cluster.runNanos(SECOND);
+      cluster.latency(1).resume("snap-install");
+      cluster.latency(2).resume("snap-install");
+      cluster.runNanos(120 * SECOND);
+
+      client.put("d", "2");
+      assertThat(client.get("b")).isEqualTo("b");
+      ReplicationTest.awaitEqualReplicas(cluster);
+    }
+  }
+
   private static SimClient splitInTwo(SimCluster cluster) {
     SimClient client = new SimClient(cluster);
     client.put("a", "1");

@@ -12,6 +12,7 @@ import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.snapshot.SnapshotFiles;
 import java.util.LinkedHashMap;
@@ -184,7 +185,14 @@ final class MessageFilter {
   private boolean overlaps(RaftMessage message) {
     byte[] start = message.getStartKey().toByteArray();
     byte[] end = message.getEndKey().toByteArray();
-    return isVote(message.getMessage()) && !store.directory().overlapping(start, end).isEmpty();
+    return isVote(message.getMessage())
+        && !store.directory().overlapping(start, end).stream().allMatch(this::isMerged);
+  }
+
+  /** Such a region may be waiting for a snapshot from the very candidate that asks for a vote. */
+  private boolean isMerged(RegionImage image) {
+    RegionHandle handle = store.directory().handle(image.id());
+    return handle != null && handle.mergedInto() != 0;
   }
 
   private void keepEarlyVote(RaftMessage message) {

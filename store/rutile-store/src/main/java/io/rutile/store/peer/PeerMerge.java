@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PeerMerge {
   private static final Logger LOG = LoggerFactory.getLogger(PeerMerge.class);
-  private static final int CHECKS_BEFORE_TRANSFER = 5;
+  private static final int CHECKS_UNTIL_STUCK = 5;
 
   /** What the peer of another region on this store shows about an expected epoch of it. */
   private enum Standing {
@@ -267,13 +267,16 @@ final class PeerMerge {
    * needs a snapshot, which a merging region does not build. So the target's leader is moved here.
    */
   private void attractLeader(long targetId) {
-    if (replica.node().isLeader() && ++checksWaited % CHECKS_BEFORE_TRANSFER == 0) {
+    if (replica.node().isLeader() && ++checksWaited % CHECKS_UNTIL_STUCK == 0) {
       replica.host().post(targetId, new PeerCommand.RequestLeadership(targetId));
     }
   }
 
   private void wantRollback(MergeState merging) {
     if (replica.node().isLeader()) {
+      if (++checksWaited % CHECKS_UNTIL_STUCK == 0) {
+        askAll.run(); // the target may have skipped a successful merge by a snapshot
+      }
       onWantRollback(replica.image().self(), merging.getCommit());
       return;
     }
