@@ -8,6 +8,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.netty.util.internal.PlatformDependent;
+import io.rutile.base.text.Texts;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -62,8 +63,9 @@ public final class ResponseStreamLimit implements ServerInterceptor {
     Semaphore places = free.computeIfAbsent(method.getFullMethodName(), _ -> new Semaphore(limit));
     if (!places.tryAcquire()) {
       String why =
-          "too many %s streams: the server has memory for %s; close some or give it more memory"
-              .formatted(method.getBareMethodName(), limit);
+          Texts.format(
+              "too many %s streams: the server has memory for %d; close some or give it more memory",
+              method.getBareMethodName(), limit);
       call.close(Status.RESOURCE_EXHAUSTED.withDescription(why), new Metadata());
       return new ServerCall.Listener<>() {};
     }
