@@ -256,6 +256,35 @@ class IngestTest {
     }
   }
 
+  /** To the sources on those two stores, the target looks as if the merge had failed. */
+  @Test
+  void aCommittedMergeIsNotRolledBackAfterAMajoritySkippedIt() {
+    try (SimCluster cluster = cluster(6)) {
+      SimClient client = splitInTwo(cluster);
+      var source = ReplicationTest.where(cluster, "a").getRegion();
+      ReplicationTest.transferLeader(cluster, source.getId(), source.getPeers(2));
+      cluster.runNanos(3 * SECOND);
+      SSTMeta file = file(cluster, "y");
+      send(file, "y", 0);
+      cluster.latency(1).stall("snap-install");
+      cluster.latency(2).stall("snap-install");
+      assertThat(ingest(cluster, file)).isCompleted();
+      MergeTest.merge(cluster, "a", "z");
+      client.put("a", "2");
+      var merged = ReplicationTest.where(cluster, "z").getRegion();
+      cluster
+          .store(0)
+          .splitRegion(merged.getId(), merged.getRegionEpoch(), List.of(SimClient.bytes("t")));
+      cluster.runNanos(SECOND);
+      cluster.latency(1).resume("snap-install");
+      cluster.latency(2).resume("snap-install");
+      cluster.runNanos(120 * SECOND);
+
+      assertThat(client.get("a")).isEqualTo("2");
+      ReplicationTest.awaitEqualReplicas(cluster);
+    }
+  }
+
   private static SimClient splitInTwo(SimCluster cluster) {
     SimClient client = new SimClient(cluster);
     client.put("a", "1");

@@ -44,7 +44,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>CommitMerge takes effect only at the target's epoch that PrepareMerge names. A peer of the
  * source that sees the target at a newer epoch knows that the merge cannot succeed any more; when a
- * majority knows, the leader proposes RollbackMerge and the source lives on.
+ * majority knows, the leader proposes RollbackMerge and the source lives on. But a target may also
+ * have skipped the merge and a later split by a snapshot. Unless one peer can rule that out, all
+ * must agree, which a peer that was absorbed never does.
  *
  * <p>A peer that missed its region's end learns from a store that applied it what became of the
  * region ({@code merge_target}). It keeps its data until the target's peer here has taken it, by
@@ -75,6 +77,7 @@ final class PeerMerge {
   private final Set<Long> rollbackWanted = new HashSet<>();
   private long ticks;
   private long checksWaited;
+  private boolean failureProven;
   private boolean handedOver;
   private @Nullable MergeState state;
   private StoreCommand.@Nullable CatchUp catchUp;
@@ -145,6 +148,7 @@ final class PeerMerge {
     replica.setState(PeerState.Merging);
     state = prepared.state();
     checksWaited = 0;
+    failureProven = false;
     rollbackWanted.clear();
     if (replica.node().isLeader()) {
       replica.node().ping(); // the others learn of the commit at once
@@ -272,12 +276,34 @@ final class PeerMerge {
     }
   }
 
+  /**
+   * Whether the changed target on this store cannot have skipped the merge. A snapshot leaves this
+   * peer in place only if a split followed the merge, so its version is above the merged one.
+   */
+  private boolean provesFailure(Region target) {
+    long expected = target.getRegionEpoch().getVersion();
+    long merged = Math.max(expected, replica.image().version()) + 1;
+    RegionHandle handle = replica.store().directory().handle(target.getId());
+    if (handle != null && handle.view() != null) {
+      return handle.startVersion() <= merged;
+    }
+    RegionLocalState buried = buried(target.getId());
+    if (buried == null) {
+      return false;
+    }
+    RegionEpoch last = buried.getRegion().getRegionEpoch();
+    return Epochs.isStale(target.getRegionEpoch(), last)
+        && last.getVersion() >= expected
+        && last.getVersion() <= merged;
+  }
+
   private void wantRollback(MergeState merging) {
+    boolean proven = provesFailure(merging.getTarget());
     if (replica.node().isLeader()) {
       if (++checksWaited % CHECKS_UNTIL_STUCK == 0) {
         askAll.run(); // the target may have skipped a successful merge by a snapshot
       }
-      onWantRollback(replica.image().self(), merging.getCommit());
+      onWantRollback(replica.image().self(), merging.getCommit(), proven);
       return;
     }
     Peer leader = replica.image().peer(replica.node().leaderId());
@@ -287,12 +313,13 @@ final class PeerMerge {
           ExtraMessage.newBuilder()
               .setType(ExtraMessageType.MsgWantRollbackMerge)
               .setIndex(merging.getCommit())
+              .setWaitData(!proven) // otherwise unused in this message
               .build());
     }
   }
 
-  /** A peer knows that the merge at {@code commit} cannot succeed any more. */
-  void onWantRollback(Peer from, long commit) {
+  /** A peer has seen the target of the merge at {@code commit} change. */
+  void onWantRollback(Peer from, long commit, boolean proven) {
     MergeState merging = state;
     if (merging == null
         || merging.getCommit() != commit
@@ -301,15 +328,18 @@ final class PeerMerge {
       return;
     }
     rollbackWanted.add(from.getId());
+    failureProven |= proven;
+    boolean unanimous = true;
     long voters = 0;
     long agreed = 0;
     for (Peer member : replica.image().region().getPeersList()) {
+      unanimous &= rollbackWanted.contains(member.getId());
       if (io.rutile.store.region.RegionImage.isVoter(member)) {
         voters++;
         agreed += rollbackWanted.contains(member.getId()) ? 1 : 0;
       }
     }
-    if (agreed > voters / 2 && !admin.epochChanging()) {
+    if (agreed > voters / 2 && (failureProven || unanimous) && !admin.epochChanging()) {
       LOG.atInfo()
           .addKeyValue("region_id", replica.regionId())
           .log("merge can no longer succeed, rolling back");

@@ -34,7 +34,8 @@ final class PeerMessages {
     ExtraMessage extra = message.getExtraMsg();
     long from = message.getFromPeer().getId();
     switch (extra.getType()) {
-      case MsgWantRollbackMerge -> merge.onWantRollback(message.getFromPeer(), extra.getIndex());
+      case MsgWantRollbackMerge ->
+          merge.onWantRollback(message.getFromPeer(), extra.getIndex(), !extra.getWaitData());
       case MsgCheckStalePeer -> leaderWatch.answer(message);
       case MsgCheckStalePeerResponse -> {
         hibernation.onSignOfLife(from);
