@@ -383,7 +383,6 @@ final class Elections {
       throw new RaftInvariantException("peer " + peer.id + " must not lead term " + peer.term());
     }
     restartElectionTimeout();
-    peer.requestedSnapshot = 0;
     peer.voteWithheldTicks = 0;
     replication.lead();
   }

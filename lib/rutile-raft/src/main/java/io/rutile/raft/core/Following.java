@@ -137,7 +137,8 @@ final class Following {
   }
 
   /**
-   * Asks the leader for a snapshot because this peer's data is unusable.
+   * Asks the leader for a snapshot because this peer's data is unusable. The request ends with the
+   * term.
    *
    * @throws RaftException when it cannot ask now
    */

@@ -104,6 +104,7 @@ final class PeerState {
     if (newTerm > term) {
       term = newTerm;
       vote = 0;
+      requestedSnapshot = 0; // the next leader's log may never reach that index
     }
   }
 

@@ -14,13 +14,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Snapshots travel apart from other messages, so they can arrive out of order. */
+/** A follower requests a snapshot while the end of its log is not known to be committed. */
 class RequestedSnapshotTest {
   private static final ConfState MEMBERS =
       ConfState.newBuilder().addAllVoters(List.of(1L, 2L, 3L)).build();
 
-  @Test
-  void anEarlierSnapshotDoesNotDiscardAcknowledgedEntries() {
+  private final RaftNode follower = requestingFollower();
+
+  private static RaftNode requestingFollower() {
     MemoryStorage storage = MemoryStorage.startingAt(5, 1, MEMBERS);
     storage.append(List.of(entry(6), entry(7)));
     storage.setHardState(HardState.newBuilder().setTerm(1).setCommit(5).build());
@@ -28,7 +29,26 @@ class RequestedSnapshotTest {
         new RaftNode(RaftConfig.builder(2, new SplittableRandom(1)).applied(5).build(), storage);
     follower.step(fromLeader(MessageType.MsgHeartbeat).build());
     follower.requestSnapshot();
+    return follower;
+  }
 
+  @Test
+  void aNewLeaderWithAShorterLogCanStillCommit() {
+    follower.step(
+        fromLeader(MessageType.MsgAppend)
+            .setFrom(3)
+            .setTerm(2)
+            .setIndex(5)
+            .setLogTerm(1)
+            .addEntries(entry(6).toBuilder().setTerm(2))
+            .setCommit(6)
+            .build());
+
+    assertThat(follower.commitIndex()).isEqualTo(6);
+  }
+
+  @Test
+  void anEarlierSnapshotDoesNotDiscardAcknowledgedEntries() {
     follower.step(snapshot(6));
     assertThat(follower.lastIndex()).isEqualTo(7);
 
