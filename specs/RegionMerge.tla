@@ -19,12 +19,15 @@ How it goes.
   4. If the target has left the named epoch first, the merge can never succeed. A peer of the source
      that sees so says it; when a majority does, the source's group commits "rollback" and lives on.
      One peer is not enough: the target may have merged, and then have left just that store.
+  5. A majority alone is not enough either. A snapshot can take the target past the merge and a later
+     split, which leaves the source's peer in place. So one peer must know that its target skipped
+     nothing, or else all must agree: the first store to apply "merge" never does.
 
-A peer of the source whose store the target has left is fetched by nobody. It goes by itself when it
-hears that the merge took place.
+Nobody absorbs a peer of the source if the target has left its store or skipped the merge there. It
+goes by itself when it hears that the merge took place.
 
 Time, votes and leases are not here (LeaderLease has them): whoever holds the whole log of a group may
-lead it.
+lead it. All peers are voters, and NeverStuck assumes that every store eventually runs.
 
 How to read this. A specification says which states there are (VARIABLES), how all begins (Init), and
 which steps may happen (Next). A step is a formula: x is a variable before it and x' after it; /\ is
@@ -44,9 +47,10 @@ VARIABLES
   at,      \* store -> how much of the source's log its peer has applied
   to,      \* store -> how much of the target's log its peer has applied
   peer,    \* store -> what became of the source's peer: "here", "taken", "left"
-  gone     \* stores from which the target's peer was removed
+  gone,    \* stores from which the target's peer was removed
+  unsure   \* stores that cannot tell whether the target's peer skipped a merge
 
-vars == <<source, target, at, to, peer, gone>>
+vars == <<source, target, at, to, peer, gone, unsure>>
 
 Holds(rule) == rule \notin Without
 Majority(S) == 2 * Cardinality(S) > Cardinality(Stores)
@@ -58,7 +62,7 @@ Init ==
   /\ source = <<>> /\ target = <<>>
   /\ at = [s \in Stores |-> 0] /\ to = [s \in Stores |-> 0]
   /\ peer = [s \in Stores |-> "here"]
-  /\ gone = {}
+  /\ gone = {} /\ unsure = {}
 
 -------------------------------------------------------------------------------
 (* The source *)
@@ -72,34 +76,40 @@ StandsStill(s) == peer[s] = "here" /\ at[s] > 0 /\ source[at[s]] = "prepare"
 Write ==
   /\ ~Prepared /\ Majority(Here)
   /\ source' = Append(source, "write")
-  /\ UNCHANGED <<target, at, to, peer, gone>>
+  /\ UNCHANGED <<target, at, to, peer, gone, unsure>>
 
 MayPrepare == ~Has(source, "prepare") /\ \E s \in Here \ gone : to[s] = 0
 
 Prepare ==
   /\ MayPrepare /\ Majority(Here)
   /\ source' = Append(source, "prepare")
-  /\ UNCHANGED <<target, at, to, peer, gone>>
+  /\ UNCHANGED <<target, at, to, peer, gone, unsure>>
 
 (* Entries come by Raft as long as a majority of peers lives, or else with the merge itself. *)
 ApplySource(s) ==
   /\ peer[s] = "here" /\ at[s] < Len(source)
   /\ (Majority(Here) \/ (Merged /\ s \notin gone /\ Holds("a merge brings the end of the log"))) = TRUE
   /\ at' = [at EXCEPT ![s] = @ + 1]
-  /\ UNCHANGED <<source, target, to, peer, gone>>
+  /\ UNCHANGED <<source, target, to, peer, gone, unsure>>
 
 (* The peer sees that the target has left the epoch behind, and was not taken in. *)
 GivesUp(s) == StandsStill(s) /\ (s \in gone \/ to[s] > 0)
 
+(* The target's peer left the named epoch by its log, if only by applying its own removal. *)
+ProvesFailure(s) == s \notin unsure /\ (to[s] > 0 \/ target[1] = "change")
+
+Certain(S) ==
+  Holds("a rollback needs proof or unanimity") => (S = Stores \/ \E s \in S : ProvesFailure(s))
+
 MayRollBack ==
   /\ Prepared
   /\ LET all == {s \in Stores : GivesUp(s)} IN
-     IF Holds("a majority gives a merge up") THEN Majority(all) ELSE all # {}
+     IF Holds("a majority gives a merge up") THEN Majority(all) /\ Certain(all) ELSE all # {}
 
 RollBack ==
   /\ MayRollBack /\ Majority(Here)
   /\ source' = Append(source, "rollback")
-  /\ UNCHANGED <<target, at, to, peer, gone>>
+  /\ UNCHANGED <<target, at, to, peer, gone, unsure>>
 
 -------------------------------------------------------------------------------
 (* The target *)
@@ -112,11 +122,11 @@ MayMerge ==
 Merge ==
   /\ MayMerge = TRUE
   /\ target' = Append(target, "merge")
-  /\ UNCHANGED <<source, at, to, peer, gone>>
+  /\ UNCHANGED <<source, at, to, peer, gone, unsure>>
 
 Change ==
   /\ target' = Append(target, "change")
-  /\ UNCHANGED <<source, at, to, peer, gone>>
+  /\ UNCHANGED <<source, at, to, peer, gone, unsure>>
 
 (* The peer of the target applies its log up to n, or gets a snapshot that is as far. *)
 Reach(s, n, whole) ==
@@ -134,19 +144,34 @@ ApplyTarget(s) ==
   /\ (target[to[s] + 1] = "merge" /\ peer[s] = "here" /\ Holds("the source completes its log first"))
        => StandsStill(s)
   /\ Reach(s, to[s] + 1, FALSE)
+  /\ UNCHANGED unsure
 
-Snapshot(s) == Len(target) > to[s] + 1 /\ Reach(s, Len(target), TRUE)
+Snapshot(s) == Len(target) > to[s] + 1 /\ Reach(s, Len(target), TRUE) /\ UNCHANGED unsure
+
+(* A snapshot at n follows a split and does not overlap the source, whose peer therefore stays. *)
+Skip(s, n) ==
+  /\ s \notin gone /\ to[s] < n /\ target[n] = "change"
+  /\ to' = [to EXCEPT ![s] = n]
+  /\ unsure' = IF peer[s] = "here" THEN unsure \cup {s} ELSE unsure
+  /\ UNCHANGED <<source, target, at, peer, gone>>
+
+(* After a restart a store no longer knows how the target's peer reached its epoch. *)
+Restart(s) ==
+  /\ peer[s] = "here" /\ to[s] > 0
+  /\ unsure' = unsure \cup {s}
+  /\ UNCHANGED <<source, target, at, to, peer, gone>>
 
 Remove(s) ==
   /\ Has(target, "change") /\ s \notin gone
   /\ gone' = gone \cup {s}
-  /\ UNCHANGED <<source, target, at, to, peer>>
+  /\ UNCHANGED <<source, target, at, to, peer, unsure>>
 
-(* Nobody will come for a peer whose target was removed here: it goes once it hears of the merge. *)
+(* Nobody will come for a peer whose target was removed here or skipped the merge. *)
 Leave(s) ==
-  /\ peer[s] = "here" /\ s \in gone /\ Merged
+  /\ peer[s] = "here" /\ Merged
+  /\ s \in gone \/ to[s] > Place(target, "merge")
   /\ peer' = [peer EXCEPT ![s] = "left"]
-  /\ UNCHANGED <<source, target, at, to, gone>>
+  /\ UNCHANGED <<source, target, at, to, gone, unsure>>
 
 -------------------------------------------------------------------------------
 Next ==
@@ -154,7 +179,8 @@ Next ==
   \/ Prepare \/ RollBack \/ Merge
   \/ Len(target) < TargetMax /\ Change
   \/ \E s \in Stores :
-       \/ ApplySource(s) \/ ApplyTarget(s) \/ Snapshot(s) \/ Leave(s)
+       \/ ApplySource(s) \/ ApplyTarget(s) \/ Snapshot(s) \/ Leave(s) \/ Restart(s)
+       \/ \E sender \in Stores : Skip(s, to[sender])
        \/ Majority(Stores \ (gone \cup {s})) /\ Remove(s)
 
 Fairness ==

@@ -11,12 +11,17 @@ CommitAndApply(s, entry) ==
      ELSE /\ IF entry = "prepare" THEN MayPrepare ELSE MayRollBack
           /\ source' = Append(source, entry)
   /\ at' = [at EXCEPT ![s] = Place(source', entry)]
-  /\ UNCHANGED <<target, to, peer, gone>>
+  /\ UNCHANGED <<target, to, peer, gone, unsure>>
+
+(* If a target jumps past the merge, the source's peer stays until the trace shows it leaving. *)
+Advance(s, n) ==
+  IF Merged /\ to[s] < Place(target, "merge") /\ Place(target, "merge") < n THEN Skip(s, n)
+  ELSE Reach(s, n, ~StandsStill(s)) /\ UNCHANGED unsure
 
 Does(e) ==
   CASE e.op = "source" -> CommitAndApply(e.store, e.entry)
     [] e.op = "grow" -> IF e.entry = "merge" THEN Merge ELSE Change
-    [] e.op = "target" -> Reach(e.store, e.place, ~StandsStill(e.store))
+    [] e.op = "target" -> Advance(e.store, e.place)
     [] e.op = "remove" -> Remove(e.store)
     [] e.op = "leave" -> IF peer[e.store] = "taken" THEN UNCHANGED vars ELSE Leave(e.store)
 

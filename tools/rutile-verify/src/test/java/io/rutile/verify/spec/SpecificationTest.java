@@ -62,6 +62,12 @@ class SpecificationTest {
   }
 
   @Test
+  void regionMergeNeedsMoreThanAMajorityToRollBack() {
+    assertThat(withoutRule("RegionMerge", "a rollback needs proof or unanimity"))
+        .contains("NoOverlap");
+  }
+
+  @Test
   void leaderLease() {
     holds("LeaderLease", "LeaderLease.cfg");
   }
