@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * source that sees the target at a newer epoch knows that the merge cannot succeed any more; when a
  * majority knows, the leader proposes RollbackMerge and the source lives on. But a target may also
  * have skipped the merge and a later split by a snapshot. Unless one peer can rule that out, all
- * must agree, which a peer that was absorbed never does.
+ * voters must agree: the target's leader absorbed one of them, and that one never does.
  *
  * <p>A peer that missed its region's end learns from a store that applied it what became of the
  * region ({@code merge_target}). It keeps its data until the target's peer here has taken it, by
@@ -329,17 +329,15 @@ final class PeerMerge {
     }
     rollbackWanted.add(from.getId());
     failureProven |= proven;
-    boolean unanimous = true;
     long voters = 0;
     long agreed = 0;
     for (Peer member : replica.image().region().getPeersList()) {
-      unanimous &= rollbackWanted.contains(member.getId());
       if (io.rutile.store.region.RegionImage.isVoter(member)) {
         voters++;
         agreed += rollbackWanted.contains(member.getId()) ? 1 : 0;
       }
     }
-    if (agreed > voters / 2 && (failureProven || unanimous) && !admin.epochChanging()) {
+    if (agreed > voters / 2 && (failureProven || agreed == voters) && !admin.epochChanging()) {
       LOG.atInfo()
           .addKeyValue("region_id", replica.regionId())
           .log("merge can no longer succeed, rolling back");

@@ -1,0 +1,88 @@
+package io.rutile.store;
+
+import static io.rutile.store.ReplicationTest.where;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** After a restart, no store can tell whether a target that split has skipped a merge. */
+class MergeRollbackTest {
+  private static final long SECOND = SimClient.SECOND;
+  private static final int APPLY_WORKERS = 11;
+  private static final RaftstoreConfig CONFIG =
+      RaftstoreConfig.defaults().with("raftstore.apply-pool-size", APPLY_WORKERS);
+  @TempDir Path directory;
+
+  @Test
+  void aLearnerThatIsDownDoesNotBlockTheRollback() {
+    try (SimCluster cluster = new SimCluster(65, 4, CONFIG, directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      Region region = where(cluster, "a").getRegion();
+      ReplicationTest.change(
+          cluster,
+          region.getId(),
+          ConfChangeType.AddLearnerNode,
+          region.getPeers(3).toBuilder().setRole(PeerRole.Learner).build());
+      cluster.runNanos(5 * SECOND);
+      assertThat(where(cluster, "a").getRegion().getPeers(3).getRole()).isEqualTo(PeerRole.Learner);
+      long source = failMerge(cluster);
+      for (int store = 0; store < 3; store++) {
+        cluster.start(store);
+      }
+
+      assertThat(cluster.runUntil(() -> !isMerging(cluster, 0, source), 120 * SECOND)).isTrue();
+      client.put("b", "2");
+      assertThat(client.get("a")).isEqualTo("1");
+    }
+  }
+
+  /**
+   * Splits the target in four while the source prepares to merge, and stops all stores before the
+   * rollback. Returns the source's ID.
+   */
+  private static long failMerge(SimCluster cluster) {
+    MergeTest.split(cluster, "a", "m");
+    cluster.runNanos(10 * SECOND);
+    long source = where(cluster, "a").getRegion().getId();
+    Region target = where(cluster, "z").getRegion();
+    String worker = "apply-" + source % APPLY_WORKERS;
+    cluster.latency(1).stall(worker);
+    cluster.latency(2).stall(worker);
+    MergeTest.orderMerge(cluster, "a", "z");
+    var split =
+        cluster
+            .store(0)
+            .splitRegion(
+                target.getId(),
+                target.getRegionEpoch(),
+                Stream.of("p", "r", "t").map(SimClient::bytes).toList())
+            .toCompletableFuture();
+    assertThat(cluster.runUntil(() -> isMerging(cluster, 0, source), SECOND)).isTrue();
+    cluster.runNanos(5 * SECOND);
+    assertThat(split).isCompleted();
+    assertThat(isMerging(cluster, 0, source)).isTrue();
+    for (int store = 0; store < cluster.size(); store++) {
+      cluster.latency(store).resume(worker);
+      cluster.stop(store);
+    }
+    return source;
+  }
+
+  private static boolean isMerging(SimCluster cluster, int store, long regionId) {
+    RegionLocalState state = LocalRecords.regionState(cluster.engine(store), regionId);
+    return state != null && state.getState() == PeerState.Merging;
+  }
+}
