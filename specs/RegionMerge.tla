@@ -155,12 +155,6 @@ Skip(s, n) ==
   /\ unsure' = IF peer[s] = "here" THEN unsure \cup {s} ELSE unsure
   /\ UNCHANGED <<source, target, at, peer, gone>>
 
-(* After a restart a store no longer knows how the target's peer reached its epoch. *)
-Restart(s) ==
-  /\ peer[s] = "here" /\ to[s] > 0
-  /\ unsure' = unsure \cup {s}
-  /\ UNCHANGED <<source, target, at, to, peer, gone>>
-
 Remove(s) ==
   /\ Has(target, "change") /\ s \notin gone
   /\ gone' = gone \cup {s}
@@ -179,7 +173,7 @@ Next ==
   \/ Prepare \/ RollBack \/ Merge
   \/ Len(target) < TargetMax /\ Change
   \/ \E s \in Stores :
-       \/ ApplySource(s) \/ ApplyTarget(s) \/ Snapshot(s) \/ Leave(s) \/ Restart(s)
+       \/ ApplySource(s) \/ ApplyTarget(s) \/ Snapshot(s) \/ Leave(s)
        \/ \E sender \in Stores : Skip(s, to[sender])
        \/ Majority(Stores \ (gone \cup {s})) /\ Remove(s)
 

@@ -3,11 +3,14 @@ package io.rutile.store;
 import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
@@ -16,7 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** After a restart, no store can tell whether a target that split has skipped a merge. */
+/** Rolling back a merge while some of the stores are down. */
 class MergeRollbackTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int APPLY_WORKERS = 11;
@@ -41,11 +44,43 @@ class MergeRollbackTest {
       long source = failMerge(cluster);
       for (int store = 0; store < 3; store++) {
         cluster.start(store);
+        recordTargetSnapshot(cluster, store);
       }
 
       assertThat(cluster.runUntil(() -> !isMerging(cluster, 0, source), 120 * SECOND)).isTrue();
       client.put("b", "2");
       assertThat(client.get("a")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void theProofOfFailureSurvivesARestart() {
+    try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
+      SimClient client = replicated(cluster);
+      long source = failMerge(cluster);
+      cluster.start(0);
+      cluster.start(1);
+
+      assertThat(cluster.runUntil(() -> !isMerging(cluster, 0, source), 120 * SECOND)).isTrue();
+      client.put("b", "2");
+      assertThat(client.get("a")).isEqualTo("1");
+    }
+  }
+
+  private static SimClient replicated(SimCluster cluster) {
+    SimClient client = new SimClient(cluster);
+    client.put("a", "1");
+    ReplicationTest.replicate(cluster, "a");
+    return client;
+  }
+
+  /** Leaves the store without proof, as if a snapshot had taken the target past its split. */
+  private static void recordTargetSnapshot(SimCluster cluster, int store) {
+    Region target = where(cluster, "z").getRegion();
+    try (WriteBatch batch = cluster.engine(store).newWriteBatch()) {
+      batch.put(
+          Cf.RAFT, LocalKeys.snapshotEpoch(target.getId()), target.getRegionEpoch().toByteArray());
+      cluster.engine(store).write(batch, true);
     }
   }
 

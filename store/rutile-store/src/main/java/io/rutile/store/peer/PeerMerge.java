@@ -283,9 +283,8 @@ final class PeerMerge {
   private boolean provesFailure(Region target) {
     long expected = target.getRegionEpoch().getVersion();
     long merged = Math.max(expected, replica.image().version()) + 1;
-    RegionHandle handle = replica.store().directory().handle(target.getId());
-    if (handle != null && handle.view() != null) {
-      return handle.startVersion() <= merged;
+    if (viewOf(target.getId()) != null) {
+      return LocalRecords.snapshotVersion(replica.store().engine(), target.getId()) <= merged;
     }
     RegionLocalState buried = buried(target.getId());
     if (buried == null) {

@@ -55,7 +55,6 @@ final class Replica {
     this.applyingIndex = appliedIndex;
     this.appliedTerm = appliedIndex == 0 ? 0 : storage.term(appliedIndex);
     this.node = start.newNode(store, storage, appliedIndex);
-    handle.publishStartVersion(image.version());
   }
 
   StoreContext store() {
@@ -278,7 +277,6 @@ final class Replica {
   void restart(RegionImage restored, long index, long term) {
     RegionImage previous = image.initialized() ? image : null;
     image = restored;
-    handle.publishStartVersion(restored.version());
     state = PeerState.Normal;
     setApplied(index, term);
     setApplying(index);

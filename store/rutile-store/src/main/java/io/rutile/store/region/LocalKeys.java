@@ -9,6 +9,7 @@ public final class LocalKeys {
   private static final byte LOCAL = 0x01;
   private static final byte RAFT_PREFIX = 0x02;
   private static final byte META_PREFIX = 0x03;
+  private static final byte SNAPSHOT_PREFIX = 0x7c;
   private static final byte APPLY_SUFFIX = 0x03;
   private static final byte STATE_SUFFIX = 0x01;
   private static final int REGION_KEY_LENGTH = 11;
@@ -40,6 +41,14 @@ public final class LocalKeys {
 
   public static byte[] regionState(long regionId) {
     return regionKey(META_PREFIX, regionId, STATE_SUFFIX);
+  }
+
+  /**
+   * The epoch of the region's last installed snapshot. Like a tombstone, it outlives the peer. TiKV
+   * uses no key with this second byte.
+   */
+  public static byte[] snapshotEpoch(long regionId) {
+    return regionKey(SNAPSHOT_PREFIX, regionId, STATE_SUFFIX);
   }
 
   /** Lower bound of all region state keys. */

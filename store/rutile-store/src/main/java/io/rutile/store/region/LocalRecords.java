@@ -8,6 +8,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
@@ -47,6 +48,15 @@ public final class LocalRecords {
     return stored == null
         ? null
         : parse(RaftApplyState.parser(), stored, "the apply state of region " + regionId);
+  }
+
+  /** The region's version in the last snapshot installed here; 0 if none is recorded. */
+  public static long snapshotVersion(EngineReader engine, long regionId) {
+    byte[] stored = engine.get(Cf.RAFT, LocalKeys.snapshotEpoch(regionId));
+    return stored == null
+        ? 0
+        : parse(RegionEpoch.parser(), stored, "the snapshot epoch of region " + regionId)
+            .getVersion();
   }
 
   private static RegionLocalState parseRegionState(long regionId, byte[] stored) {

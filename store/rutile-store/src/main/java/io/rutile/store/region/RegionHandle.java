@@ -16,7 +16,6 @@ public final class RegionHandle {
   private volatile long appliedIndex;
   private volatile long observedIndex;
   private volatile long mergedInto;
-  private volatile long startVersion;
   private volatile int events;
   private volatile boolean followed;
   private volatile boolean hibernating;
@@ -119,16 +118,6 @@ public final class RegionHandle {
   /** Owner only. */
   public void publishMergedInto(long targetId) {
     mergedInto = targetId;
-  }
-
-  /** The region's version at the peer's start or last snapshot. Later changes came by the log. */
-  public long startVersion() {
-    return startVersion;
-  }
-
-  /** Owner only, before it publishes a view of that version. */
-  public void publishStartVersion(long version) {
-    startVersion = version;
   }
 
   /** The region's parts, null while they are not known or not wanted. */

@@ -88,6 +88,8 @@ public final class SnapshotInstaller {
     });
     try (WriteBatch batch = engine.newWriteBatch()) {
       putState(batch, region, PeerState.Normal);
+      batch.put(
+          Cf.RAFT, LocalKeys.snapshotEpoch(region.getId()), region.getRegionEpoch().toByteArray());
       engine.write(batch, true);
     }
     SnapshotFiles.delete(directory, SnapshotFiles.Kind.INCOMING, key);
