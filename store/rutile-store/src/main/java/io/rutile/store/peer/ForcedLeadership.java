@@ -5,6 +5,7 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftcmdpb.ChangePeerRequest;
+import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.store.apply.PeerChanges;
 import io.rutile.store.region.RegionImage;
@@ -40,13 +41,15 @@ final class ForcedLeadership {
   private final Replica replica;
   private final AdminQueue admin;
   private final Membership membership;
+  private final PeerMerge merge;
   private final long maxTicks;
   private Set<Long> demoting = Set.of();
   private @Nullable Runnable waiting;
   private long ticks;
   private long idleTicks;
 
-  ForcedLeadership(Replica replica, AdminQueue admin, Membership membership) {
+  ForcedLeadership(Replica replica, AdminQueue admin, Membership membership, PeerMerge merge) {
+    this.merge = merge;
     this.admin = admin;
     this.membership = membership;
     this.replica = replica;
@@ -142,6 +145,11 @@ final class ForcedLeadership {
     }
     if (demoting.isEmpty()) {
       finish();
+      return;
+    }
+    if (replica.state() == PeerState.Merging) {
+      // An undecided merge fails once the target's own demotion has changed its epoch.
+      merge.rollBackIfFailed();
       return;
     }
     Region region = replica.image().region();

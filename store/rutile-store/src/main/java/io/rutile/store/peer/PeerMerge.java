@@ -337,16 +337,30 @@ final class PeerMerge {
       }
     }
     if (agreed > voters / 2 && (failureProven || agreed == voters) && !admin.epochChanging()) {
-      LOG.atInfo()
-          .addKeyValue("region_id", replica.regionId())
-          .log("merge can no longer succeed, rolling back");
-      proposer.propose(
-          AdminRequest.newBuilder()
-              .setCmdType(AdminCmdType.RollbackMerge)
-              .setRollbackMerge(RollbackMergeRequest.newBuilder().setCommit(commit))
-              .build(),
-          null);
+      rollBack(commit);
     }
+  }
+
+  /**
+   * Rolls back without a majority, for a forced leader that PD has chosen to keep. Agreement among
+   * the survivors is no substitute for proof, since the absorbed peer may be among the lost.
+   */
+  void rollBackIfFailed() {
+    if (state != null && failureProven && mergedInto == null && catchUp == null) {
+      rollBack(state.getCommit());
+    }
+  }
+
+  private void rollBack(long commit) {
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .log("merge can no longer succeed, rolling back");
+    proposer.propose(
+        AdminRequest.newBuilder()
+            .setCmdType(AdminCmdType.RollbackMerge)
+            .setRollbackMerge(RollbackMergeRequest.newBuilder().setCommit(commit))
+            .build(),
+        null);
   }
 
   /**
