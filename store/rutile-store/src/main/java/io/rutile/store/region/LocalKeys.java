@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 
 /**
  * Keys of the store's own records in the RAFT column family. They start with 0x01, below all data.
+ * The transaction layer owns the second bytes 0x7d (GC retention) and 0x7e (GC surveys).
  */
 public final class LocalKeys {
   private static final byte LOCAL = 0x01;
@@ -32,7 +33,7 @@ public final class LocalKeys {
 
   /** Progress of the scrub. TiKV uses no key with this second byte. */
   public static byte[] scrub() {
-    return new byte[] {LOCAL, 0x7d};
+    return new byte[] {LOCAL, 0x7b};
   }
 
   public static byte[] applyState(long regionId) {

@@ -46,7 +46,10 @@ public final class RetentionGuard {
     this.engine = engine;
     this.clock = clock;
     byte[] stored = engine.get(Cf.RAFT, RETENTION_KEY);
-    this.saved = Duration.ofMillis(stored == null ? 0 : Numbers.getLong(stored, 0));
+    // An older data directory may have the scrub's longer record under this key.
+    this.saved =
+        Duration.ofMillis(
+            stored != null && stored.length == Long.BYTES ? Numbers.getLong(stored, 0) : 0);
     this.known = new Known(SafePoints.ofCluster(0).withRetention(saved), -1);
   }
 
