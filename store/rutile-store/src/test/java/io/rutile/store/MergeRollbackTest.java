@@ -8,7 +8,6 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
-import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.region.LocalKeys;
@@ -66,74 +65,6 @@ class MergeRollbackTest {
       client.put("b", "2");
       assertThat(client.get("a")).isEqualTo("1");
     }
-  }
-
-  @Test
-  void unsafeRecoveryRollsBackAFailedMerge() {
-    try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
-      SimClient client = replicated(cluster);
-      long source = failMerge(cluster);
-      cluster.start(0);
-      recover(cluster, "a");
-
-      assertThat(isMerging(cluster, 0, source)).isFalse();
-      client.put("b", "2");
-      assertThat(client.get("a")).isEqualTo("1");
-    }
-  }
-
-  @Test
-  void unsafeRecoveryDoesNotRollBackAMergeThatTheTargetMayHaveSkipped() {
-    try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
-      replicated(cluster);
-      long source = failMerge(cluster);
-      cluster.start(0);
-      recordTargetSnapshot(cluster, 0);
-      recover(cluster, "a");
-
-      assertThat(isMerging(cluster, 0, source)).isTrue();
-    }
-  }
-
-  @Test
-  void unsafeRecoveryRollsBackAnUndecidedMergeOnlyAfterTheTargetHasChanged() {
-    try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
-      SimClient client = replicated(cluster);
-      MergeTest.split(cluster, "a", "m");
-      cluster.runNanos(5 * SECOND);
-      long source = where(cluster, "a").getRegion().getId();
-      Region target = where(cluster, "z").getRegion();
-      ReplicationTest.transferLeader(cluster, target.getId(), target.getPeers(2));
-      cluster.runNanos(5 * SECOND);
-      cluster.latency(2).stall("apply-" + source % APPLY_WORKERS);
-      MergeTest.orderMerge(cluster, "a", "z");
-      cluster.runNanos(2 * SECOND);
-      cluster.crash(1);
-      cluster.crash(2);
-      recover(cluster, "a");
-      assertThat(isMerging(cluster, 0, source)).isTrue();
-
-      recover(cluster, "a", "z");
-      assertThat(isMerging(cluster, 0, source)).isFalse();
-      client.put("b", "2");
-      client.put("z", "3");
-      assertThat(client.get("a")).isEqualTo("1");
-      assertThat(where(cluster, "a").getRegion().getId()).isEqualTo(source);
-    }
-  }
-
-  /** Recovers the regions of these keys on the first of three stores, in PD's order of steps. */
-  private static void recover(SimCluster cluster, String... keys) {
-    cluster.runNanos(60 * SECOND);
-    RecoveryPlan.Builder force = RecoveryPlan.newBuilder();
-    RecoveryPlan.Builder demote = RecoveryPlan.newBuilder();
-    for (String key : keys) {
-      Region region = where(cluster, key).getRegion();
-      force.mergeFrom(UnsafeRecoveryTest.force(cluster, region.getId(), 1, 2).build());
-      demote.mergeFrom(UnsafeRecoveryTest.demote(cluster, region, 1, 2).build());
-    }
-    UnsafeRecoveryTest.step(cluster, 0, force);
-    UnsafeRecoveryTest.step(cluster, 0, demote);
   }
 
   private static SimClient replicated(SimCluster cluster) {

@@ -102,7 +102,7 @@ final class AdminProposer {
     if (still != null) {
       return still;
     }
-    if (replica.isRecovering() && type != AdminCmdType.RollbackMerge) {
+    if (replica.isRecovering()) {
       return RegionErrors.recoveryInProgress(region.getId());
     }
     if ((rule.changesVersion() || rule.changesConfVer()) && admin.epochChanging()) {

@@ -5,7 +5,6 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftcmdpb.ChangePeerRequest;
-import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.store.apply.PeerChanges;
 import io.rutile.store.region.RegionImage;
@@ -41,15 +40,13 @@ final class ForcedLeadership {
   private final Replica replica;
   private final AdminQueue admin;
   private final Membership membership;
-  private final PeerMerge merge;
   private final long maxTicks;
   private Set<Long> demoting = Set.of();
   private @Nullable Runnable waiting;
   private long ticks;
   private long idleTicks;
 
-  ForcedLeadership(Replica replica, AdminQueue admin, Membership membership, PeerMerge merge) {
-    this.merge = merge;
+  ForcedLeadership(Replica replica, AdminQueue admin, Membership membership) {
     this.admin = admin;
     this.membership = membership;
     this.replica = replica;
@@ -145,11 +142,6 @@ final class ForcedLeadership {
     }
     if (demoting.isEmpty()) {
       finish();
-      return;
-    }
-    if (replica.state() == PeerState.Merging) {
-      // An undecided merge fails once the target's own demotion has changed its epoch.
-      merge.rollBackIfFailed();
       return;
     }
     Region region = replica.image().region();

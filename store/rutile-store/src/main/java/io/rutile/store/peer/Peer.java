@@ -153,7 +153,7 @@ public final class Peer {
     this.outcomes =
         new AdminOutcomes(
             replica, logGc, consistency, offers, membership, splits, merge, mergeTarget);
-    this.forced = new ForcedLeadership(replica, admin, membership, merge);
+    this.forced = new ForcedLeadership(replica, admin, membership);
     this.maintenance =
         new Maintenance(
             replica,

@@ -337,30 +337,16 @@ final class PeerMerge {
       }
     }
     if (agreed > voters / 2 && (failureProven || agreed == voters) && !admin.epochChanging()) {
-      rollBack(commit);
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .log("merge can no longer succeed, rolling back");
+      proposer.propose(
+          AdminRequest.newBuilder()
+              .setCmdType(AdminCmdType.RollbackMerge)
+              .setRollbackMerge(RollbackMergeRequest.newBuilder().setCommit(commit))
+              .build(),
+          null);
     }
-  }
-
-  /**
-   * Rolls back without a majority, for a forced leader that PD has chosen to keep. Agreement among
-   * the survivors is no substitute for proof, since the absorbed peer may be among the lost.
-   */
-  void rollBackIfFailed() {
-    if (state != null && failureProven && mergedInto == null && catchUp == null) {
-      rollBack(state.getCommit());
-    }
-  }
-
-  private void rollBack(long commit) {
-    LOG.atInfo()
-        .addKeyValue("region_id", replica.regionId())
-        .log("merge can no longer succeed, rolling back");
-    proposer.propose(
-        AdminRequest.newBuilder()
-            .setCmdType(AdminCmdType.RollbackMerge)
-            .setRollbackMerge(RollbackMergeRequest.newBuilder().setCommit(commit))
-            .build(),
-        null);
   }
 
   /**
