@@ -240,10 +240,15 @@ class DiskFullTest {
       Files.delete(filler);
       assertThatThrownBy(() -> put(engine, 1))
           .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
-      clock.advanceNanos(WriteGuard.RESUME_TIMEOUT.toNanos());
-      assertThatThrownBy(() -> put(engine, 1))
-          .hasFieldOrPropertyWithValue("kind", EngineException.Kind.IO)
-          .hasMessageContaining("restart the store");
+      // The timeout starts over while RocksDB's own attempt to recover is flushing.
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> {
+            clock.advanceNanos(WriteGuard.RESUME_TIMEOUT.toNanos());
+            assertThatThrownBy(() -> put(engine, 1))
+                .hasFieldOrPropertyWithValue("kind", EngineException.Kind.IO)
+                .hasMessageContaining("restart the store");
+          });
     }
     try (KvEngine engine = RocksKvEngine.open(db, tinyMemtables())) {
       assertThat(engine.get(Cf.DEFAULT, key(0))).isEqualTo(value(0));
