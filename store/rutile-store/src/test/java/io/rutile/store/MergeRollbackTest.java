@@ -41,7 +41,7 @@ class MergeRollbackTest {
           region.getPeers(3).toBuilder().setRole(PeerRole.Learner).build());
       cluster.runNanos(5 * SECOND);
       assertThat(where(cluster, "a").getRegion().getPeers(3).getRole()).isEqualTo(PeerRole.Learner);
-      long source = failMerge(cluster);
+      long source = failMerge(cluster, () -> {});
       for (int store = 0; store < 3; store++) {
         cluster.start(store);
         recordTargetSnapshot(cluster, store);
@@ -57,12 +57,53 @@ class MergeRollbackTest {
   void theProofOfFailureSurvivesARestart() {
     try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
       SimClient client = replicated(cluster);
-      long source = failMerge(cluster);
+      long source = failMerge(cluster, () -> {});
       cluster.start(0);
       cluster.start(1);
 
       assertThat(cluster.runUntil(() -> !isMerging(cluster, 0, source), 120 * SECOND)).isTrue();
       client.put("b", "2");
+      assertThat(client.get("a")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void theProofOfFailureOutlivesTheTarget() {
+    try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
+      SimClient client = replicated(cluster);
+      long source = failMerge(cluster, () -> MergeTest.merge(cluster, "z", "s"));
+
+      cluster.start(0);
+      cluster.start(1);
+
+      assertThat(cluster.runUntil(() -> !isMerging(cluster, 0, source), 120 * SECOND)).isTrue();
+      assertThat(client.get("a")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void aTargetThatIsAbsorbedAtTheExpectedEpochProvesTheFailure() {
+    try (SimCluster cluster = new SimCluster(65, 3, CONFIG, directory)) {
+      SimClient client = replicated(cluster);
+      MergeTest.split(cluster, "a", "m");
+      cluster.runNanos(10 * SECOND);
+      MergeTest.split(cluster, "a", "f");
+      cluster.runNanos(10 * SECOND);
+      long source = where(cluster, "a").getRegion().getId();
+      String worker = "apply-" + where(cluster, "z").getRegion().getId() % APPLY_WORKERS;
+      cluster.latency(0).stall(worker);
+      cluster.latency(1).stall(worker);
+      cluster.latency(2).stall(worker);
+      MergeTest.orderMerge(cluster, "h", "z");
+      cluster.runNanos(SECOND);
+      MergeTest.orderMerge(cluster, "a", "h");
+      assertThat(cluster.runUntil(() -> isMerging(cluster, 0, source), SECOND)).isTrue();
+
+      cluster.crash(2);
+      cluster.latency(0).resume(worker);
+      cluster.latency(1).resume(worker);
+
+      assertThat(cluster.runUntil(() -> !isMerging(cluster, 0, source), 120 * SECOND)).isTrue();
       assertThat(client.get("a")).isEqualTo("1");
     }
   }
@@ -88,7 +129,7 @@ class MergeRollbackTest {
    * Splits the target in four while the source prepares to merge, and stops all stores before the
    * rollback. Returns the source's ID.
    */
-  private static long failMerge(SimCluster cluster) {
+  private static long failMerge(SimCluster cluster, Runnable afterSplit) {
     MergeTest.split(cluster, "a", "m");
     cluster.runNanos(10 * SECOND);
     long source = where(cluster, "a").getRegion().getId();
@@ -108,6 +149,8 @@ class MergeRollbackTest {
     assertThat(cluster.runUntil(() -> isMerging(cluster, 0, source), SECOND)).isTrue();
     cluster.runNanos(5 * SECOND);
     assertThat(split).isCompleted();
+    afterSplit.run();
+    cluster.runNanos(5 * SECOND);
     assertThat(isMerging(cluster, 0, source)).isTrue();
     for (int store = 0; store < cluster.size(); store++) {
       cluster.latency(store).resume(worker);

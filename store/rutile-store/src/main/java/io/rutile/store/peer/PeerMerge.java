@@ -283,17 +283,21 @@ final class PeerMerge {
   private boolean provesFailure(Region target) {
     long expected = target.getRegionEpoch().getVersion();
     long merged = Math.max(expected, replica.image().version()) + 1;
-    if (viewOf(target.getId()) != null) {
-      return LocalRecords.snapshotVersion(replica.store().engine(), target.getId()) <= merged;
-    }
+    return (viewOf(target.getId()) != null || changedBeforeRemoval(target))
+        && LocalRecords.snapshotVersion(replica.store().engine(), target.getId()) <= merged;
+  }
+
+  private boolean changedBeforeRemoval(Region target) {
     RegionLocalState buried = buried(target.getId());
     if (buried == null) {
       return false;
     }
+    if (buried.getMergeState().getCommit() != 0) {
+      return true; // absorbed by a CommitMerge, so it had applied its whole log
+    }
     RegionEpoch last = buried.getRegion().getRegionEpoch();
     return Epochs.isStale(target.getRegionEpoch(), last)
-        && last.getVersion() >= expected
-        && last.getVersion() <= merged;
+        && last.getVersion() >= target.getRegionEpoch().getVersion();
   }
 
   private void wantRollback(MergeState merging) {
