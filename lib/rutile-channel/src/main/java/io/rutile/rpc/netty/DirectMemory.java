@@ -8,6 +8,9 @@ public final class DirectMemory {
   /** Netty reads it once, when the first of its classes is used. */
   public static final String PROPERTY = "io.netty.maxDirectMemory";
 
+  /** The largest buffer that a server pools. Netty's thread caches hold nothing larger. */
+  public static final int MAX_POOLED_BYTES = 32 << 10;
+
   private static volatile boolean serverProcess;
 
   private DirectMemory() {}

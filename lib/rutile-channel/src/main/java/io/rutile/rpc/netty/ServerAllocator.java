@@ -13,9 +13,6 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 final class ServerAllocator extends PooledByteBufAllocator {
   static final ServerAllocator INSTANCE = new ServerAllocator();
 
-  /** Netty's thread caches hold nothing larger, and the transport quota counts what is. */
-  private static final int MAX_POOLED_BYTES = 32 << 10;
-
   private static final int PAGE_BYTES = 8 << 10;
 
   /** Chunks are only 256 KB, because a single live or cached buffer pins its whole chunk. */
@@ -38,7 +35,7 @@ final class ServerAllocator extends PooledByteBufAllocator {
 
   @Override
   protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
-    return initialCapacity > MAX_POOLED_BYTES
+    return initialCapacity > DirectMemory.MAX_POOLED_BYTES
         ? UnpooledByteBufAllocator.DEFAULT.directBuffer(initialCapacity, maxCapacity)
         : super.newDirectBuffer(initialCapacity, maxCapacity);
   }

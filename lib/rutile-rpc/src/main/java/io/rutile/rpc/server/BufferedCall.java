@@ -8,14 +8,16 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.rutile.rpc.netty.DirectMemory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Reserves a large response from the {@link TransportQuota} before it is serialized. If it does not
- * fit, the stream is reset: the service sees a cancellation, and the client {@code
- * RESOURCE_EXHAUSTED} after an unbroken prefix of the responses. Used as gRPC's calls are.
+ * Reserves a large response from the {@link TransportQuota} before it is serialized, and checks
+ * that there is room for a small one. If a response does not fit, the stream is reset: the service
+ * sees a cancellation, and the client {@code RESOURCE_EXHAUSTED} after an unbroken prefix of the
+ * responses. Used as gRPC's calls are.
  */
 final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final StalledStreams.Call stream;
@@ -46,8 +48,12 @@ final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       return;
     }
     int bytes = sizeOf(message, getMethodDescriptor().getResponseMarshaller());
-    if (bytes <= TransportQuota.SMALL_BYTES) {
-      super.sendMessage(message);
+    if (bytes <= DirectMemory.MAX_POOLED_BYTES) {
+      if (stream.admitSmallOrReset(bytes)) {
+        super.sendMessage(message);
+      } else {
+        refused = true;
+      }
       return;
     }
     MethodType type = getMethodDescriptor().getType();

@@ -120,6 +120,13 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   }
 
   @Override
+  public void outboundMessageSent(int number, long wireBytes, long uncompressedBytes) {
+    if (stream != null) {
+      stream.onFramed(wireBytes, uncompressedBytes);
+    }
+  }
+
+  @Override
   public void streamClosed(Status status) {
     if (stream != null) {
       stream.onEnded();

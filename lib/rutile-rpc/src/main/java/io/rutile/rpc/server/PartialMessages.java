@@ -13,6 +13,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.rutile.rpc.netty.DirectMemory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -179,7 +180,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (growth == 0) {
       return true;
     }
-    if (growth < 0 || bytes <= TransportQuota.SMALL_BYTES || quota.isExempt(call.path)) {
+    if (growth < 0 || bytes <= DirectMemory.MAX_POOLED_BYTES || quota.isExempt(call.path)) {
       buffers.add(growth);
     } else if (!buffers.tryAdd(call.bufferedBytes, growth)) {
       return false;

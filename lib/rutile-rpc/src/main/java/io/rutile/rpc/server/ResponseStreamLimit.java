@@ -9,14 +9,15 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.netty.util.internal.PlatformDependent;
 import io.rutile.base.text.Texts;
+import io.rutile.rpc.netty.DirectMemory;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /**
- * Limits the open calls of each method that streams its responses, because no quota counts what a
- * stream buffers while it is still ready. The limit is per method so that, for example, CDC clients
- * cannot lock out {@code BatchCommands}. Thread-safe.
+ * Limits the open calls of each method that streams its responses, because each has state in its
+ * service that no quota counts. The limit is per method so that, for example, CDC clients cannot
+ * lock out {@code BatchCommands}. Thread-safe.
  */
 public final class ResponseStreamLimit implements ServerInterceptor {
   private final Map<String, Semaphore> free = new ConcurrentHashMap<>();
@@ -27,7 +28,7 @@ public final class ResponseStreamLimit implements ServerInterceptor {
   public ResponseStreamLimit() {
     this(
         Math.clamp(
-            PlatformDependent.maxDirectMemory() / 4 / TransportQuota.SMALL_BYTES,
+            PlatformDependent.maxDirectMemory() / 4 / DirectMemory.MAX_POOLED_BYTES,
             1,
             Integer.MAX_VALUE));
   }
@@ -40,14 +41,6 @@ public final class ResponseStreamLimit implements ServerInterceptor {
   public ResponseStreamLimit with(MethodDescriptor<?, ?> method, int streams) {
     limits.put(method.getFullMethodName(), streams);
     return this;
-  }
-
-  /**
-   * For a method whose small responses no quota covers. At the full limit, they could take all the
-   * buffers that the {@link TransportQuota} leaves for socket reads and outgoing calls.
-   */
-  public ResponseStreamLimit halvedFor(MethodDescriptor<?, ?> method) {
-    return with(method, Math.ceilDiv(streamsMax, 2));
   }
 
   @Override

@@ -54,6 +54,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     private long stalledChecks;
 
     // Guarded by the monitor.
+    private final SmallResponses small = new SmallResponses(transport);
     private long bufferedBytes;
     private long proxiedBytes;
     private boolean throttled;
@@ -98,11 +99,27 @@ final class StalledStreams extends ChannelDuplexHandler {
       }
     }
 
-    private boolean addOrReset(long bytes) {
-      if (ended || refused) {
-        return false;
+    synchronized boolean admitSmallOrReset(int bytes) {
+      // gRPC itself drops what is sent after the end.
+      return ended || (!refused && resetUnless(transport.admitsSmall(bytes, !small.isEmpty())));
+    }
+
+    synchronized void onFramed(long wireBytes, long uncompressedBytes) {
+      if (!ended) {
+        small.onFramed(wireBytes, uncompressedBytes);
       }
-      refused = !buffers.tryAddBeyondShare(bytes);
+    }
+
+    private synchronized void onWritten(int bytes) {
+      small.onWritten(bytes);
+    }
+
+    private boolean addOrReset(long bytes) {
+      return !ended && !refused && resetUnless(buffers.tryAddBeyondShare(bytes));
+    }
+
+    private boolean resetUnless(boolean fits) {
+      refused = !fits;
       if (refused) {
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
         ctx.executor().execute(() -> refuse(ctx, stream));
@@ -155,6 +172,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     synchronized void onEnded() {
       releaseProxied(proxiedBytes);
       ended = true;
+      small.onEnded();
       if (bufferedBytes > 0) {
         release();
       }
@@ -171,7 +189,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     private synchronized boolean holdsScarceMemory() {
       boolean requests = unsent.bytes() > 0 || (bufferedBytes > 0 && holdsRequestMemory);
       return (requests && quota.usedBytes() > quota.limitBytes() / 4)
-          || (bufferedBytes + proxiedBytes > 0 && transport.isHalfFull());
+          || ((bufferedBytes + proxiedBytes > 0 || !small.isEmpty()) && transport.isHalfFull());
     }
   }
 
@@ -240,6 +258,7 @@ final class StalledStreams extends ChannelDuplexHandler {
       Call call = stream == null ? null : stream.getProperty(callKey);
       if (call != null && outbound.type() == Http2FrameTypes.DATA && outbound.length() > 0) {
         call.stalledChecks = 0;
+        call.onWritten(outbound.length());
       }
     }
     var _ = ctx.write(message, promise);

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * Thread-safe.
  */
 final class TransportQuota {
-  /** gRPC's own threshold: a stream with this much unsent is not ready. */
-  static final int SMALL_BYTES = 32 << 10;
+  /** Covers a timestamp, and the response that ends a Raft, snapshot or liveness stream. */
+  private static final int TINY_BYTES = 256;
 
   /** The calls of each connection that are admitted without being counted. */
   static final int FREE_CALLS = 4;
@@ -28,7 +28,10 @@ final class TransportQuota {
   /** The unsent large responses of the streams that have a {@link SendThrottle}. */
   private final AtomicLong throttledBytes = new AtomicLong();
 
-  /** A quarter of the buffers is left for socket reads, outgoing calls and the allocator. */
+  /** What all {@link SmallResponses} hold. */
+  private final AtomicLong smallBytes = new AtomicLong();
+
+  /** Small responses may add a sixteenth. The rest is for sockets, outgoing calls and the pool. */
   TransportQuota(long directBytes, long heapBytes) {
     this.directBytes = directBytes;
     this.buffers = new MemoryQuota(directBytes / 4 * 3);
@@ -45,6 +48,26 @@ final class TransportQuota {
 
   long bufferedBytes() {
     return buffers.usedBytes();
+  }
+
+  /** Negative to release. */
+  void addSmall(long bytes) {
+    smallBytes.addAndGet(bytes);
+    buffers.charge(bytes);
+  }
+
+  /**
+   * Small responses may exceed the limit a little, so that large ones cannot starve them. Half of
+   * that margin is kept for calls whose clients keep up. A tiny response to such a call always
+   * fits, because the number of calls is limited.
+   *
+   * @param backlogged whether the call has unsent responses
+   */
+  boolean admitsSmall(int bytes, boolean backlogged) {
+    long excess = Math.min(smallBytes.get(), buffers.usedBytes() - buffers.limitBytes());
+    return backlogged
+        ? excess < directBytes / 32
+        : (bytes <= TINY_BYTES || excess < directBytes / 16);
   }
 
   void addThrottled(long bytes) {

@@ -187,13 +187,44 @@ class TransportQuotaTest {
   }
 
   @Test
-  void aHalvedLimitAdmitsHalfOfTheStreams() throws Exception {
-    var limit = new ResponseStreamLimit(2).halvedFor(STREAM);
-    try (OnePortServer limited = throttled().interceptor(limit).start()) {
-      ManagedChannel channel = connect(limited);
-      new Call(channel, 0).accepted.get();
-      assertThat(new Call(channel, 0).status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+  void unreadSmallResponsesShareTheLimit() {
+    try (OnePortServer echo = echoing()) {
+      ManagedChannel stalled = connect(echo);
+      new Call(connect(), 11);
+      await().until(() -> quota.bufferedBytes() == 11 * MB);
+      Call unread = new Call(stalled, 0);
+      for (int i = 0; i < 100; i++) {
+        unread.grpc.sendMessage(new byte[30_000]);
+      }
+      await().until(cancelled::tryAcquire);
+      await().until(() -> quota.bufferedBytes() == 11 * MB);
     }
+  }
+
+  @Test
+  void tinyResponsesCountWithTheirOverheadUntilTheyAreRead() {
+    try (OnePortServer echo = echoing()) {
+      Call slow = new Call(connect(echo), 70_000); // fills the window
+      for (int i = 0; i < 1000; i++) {
+        slow.grpc.sendMessage(new byte[1]);
+      }
+      await().until(() -> quota.bufferedBytes() > MB);
+      slow.grpc.request(Integer.MAX_VALUE);
+      await().until(() -> quota.bufferedBytes() == 0);
+      assertThat(slow.status).isNotDone();
+    }
+  }
+
+  @Test
+  void clientsThatKeepUpAreRefusedLast() {
+    quota.newBufferAccount().add(14 * MB);
+    assertThat(quota.admitsSmall(1000, true)).isTrue();
+    quota.addSmall(MB / 2);
+    assertThat(quota.admitsSmall(1, true)).isFalse();
+    assertThat(quota.admitsSmall(1000, false)).isTrue();
+    quota.addSmall(MB / 2);
+    assertThat(quota.admitsSmall(1000, false)).isFalse();
+    assertThat(quota.admitsSmall(1, false)).isTrue();
   }
 
   @Test
@@ -225,6 +256,33 @@ class TransportQuotaTest {
       stalled.grpc.request(1);
       assertThat(stalled.status.get()).isEqualTo(Status.Code.CANCELLED);
     }
+  }
+
+  private OnePortServer echoing() {
+    return OnePortServer.builder()
+        .transportQuota(quota)
+        .onEventLoop()
+        .service(
+            ServerServiceDefinition.builder("rutile.test.Echo")
+                .addMethod(STREAM, (call, _) -> echo(call))
+                .build())
+        .start();
+  }
+
+  private ServerCall.Listener<byte[]> echo(ServerCall<byte[], byte[]> call) {
+    call.request(Integer.MAX_VALUE);
+    call.sendHeaders(new Metadata());
+    return new ServerCall.Listener<>() {
+      @Override
+      public void onMessage(byte[] request) {
+        call.sendMessage(request);
+      }
+
+      @Override
+      public void onCancel() {
+        cancelled.release();
+      }
+    };
   }
 
   private OnePortServer.Builder throttled() {

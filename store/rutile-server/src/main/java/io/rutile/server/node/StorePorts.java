@@ -7,7 +7,6 @@ import io.rutile.base.release.Build;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.pd.PdClient;
 import io.rutile.coprocessor.request.Coprocessor;
-import io.rutile.proto.cdcpb.ChangeDataGrpc;
 import io.rutile.proto.livenesspb.LivenessGrpc;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.access.AccessControl;
@@ -109,10 +108,7 @@ final class StorePorts {
         .onEventLoop()
         .notServingYet()
         .interceptor(new IdentityCheck(this::clusterId, this::storeId))
-        .interceptor(
-            new ResponseStreamLimit()
-                .halvedFor(ChangeDataGrpc.getEventFeedMethod())
-                .halvedFor(ChangeDataGrpc.getEventFeedV2Method()))
+        .interceptor(new ResponseStreamLimit())
         .interceptor(
             StoreServices.forwarding(
                 endpoint.advertisedAt(endpoint.port()),
