@@ -50,7 +50,11 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
     public void onMessage(Q message) {
       Status refusal = MemoryQuotaTracer.currentRefusal();
       if (refusal == null) {
-        super.onMessage(message);
+        try {
+          super.onMessage(message);
+        } finally {
+          MemoryQuotaTracer.releaseStreamed();
+        }
       } else if (!refused) {
         refused = true;
         StalledStreams.Call stream = MemoryQuotaTracer.currentStream();

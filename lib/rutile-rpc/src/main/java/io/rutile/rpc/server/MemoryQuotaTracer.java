@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Counts the bytes of one unary call: the request's from its arrival, as a {@link
  * RequestReservation}, and the response's from when it is written until the transport has passed it
  * on. Sizes come from the framing, so no message is measured twice. A service with a long-lived
- * stream accounts for its messages itself. Owned by the call; gRPC may end the call from another
- * thread.
+ * stream accounts for what it keeps after handling a message. Owned by the call; gRPC may end the
+ * call from another thread.
  */
 final class MemoryQuotaTracer extends ServerStreamTracer {
   private static final Context.Key<MemoryQuotaTracer> KEY = Context.key("rutile-memory-quota");
@@ -26,6 +26,9 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
   private volatile boolean unary;
   private volatile boolean oneRequest;
   private volatile @Nullable Status refusal;
+
+  /** Owned by the thread that decodes and handles the stream's current message. */
+  private long streamedBytes;
 
   private MemoryQuotaTracer(MemoryQuota quota) {
     this.quota = quota;
@@ -68,24 +71,43 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     return tracer.refusal == null;
   }
 
-  /** A stream's messages are handled one at a time, so each is only held to the size limit. */
-  static boolean admitStreamed(long decodedBytes) {
+  /** Reserves a stream's large message until {@link #releaseStreamed}, or refuses the call. */
+  static boolean reserveStreamed(int encodedBytes, long decodedBytes) {
     MemoryQuotaTracer tracer = KEY.get();
-    if (tracer != null && decodedBytes > tracer.quota.messageLimitBytes()) {
-      tracer.refusePermanently(decodedBytes);
-      return false;
+    if (tracer == null || encodedBytes < DecodedSize.SCANNED_FROM_BYTES) {
+      return true;
     }
-    return true;
+    long bytes = tracer.quota.messageBytes(encodedBytes, decodedBytes);
+    if (decodedBytes > tracer.quota.messageLimitBytes()) {
+      tracer.refusePermanently(decodedBytes);
+    } else if (tracer.acquireOrRefuse(bytes)) {
+      tracer.streamedBytes += bytes;
+    }
+    return tracer.refusal == null;
+  }
+
+  static void releaseStreamed() {
+    MemoryQuotaTracer tracer = KEY.get();
+    if (tracer != null && tracer.streamedBytes > 0) {
+      tracer.quota.release(tracer.streamedBytes);
+      tracer.streamedBytes = 0;
+    }
   }
 
   private void reserve(long bytes) {
     if (bytes > quota.limitBytes()) {
       refusePermanently(bytes);
-    } else if (quota.tryAcquire(bytes)) {
+    } else if (acquireOrRefuse(bytes)) {
       request.add(bytes);
-    } else {
+    }
+  }
+
+  private boolean acquireOrRefuse(long bytes) {
+    boolean acquired = quota.tryAcquire(bytes);
+    if (!acquired) {
       refusal = Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal());
     }
+    return acquired;
   }
 
   /** Not RESOURCE_EXHAUSTED, which clients retry. */

@@ -17,7 +17,7 @@ import java.util.Objects;
  * Reserves the {@link DecodedSize} of a request before decoding it. If that fails the request is
  * left empty, and {@link MemoryQuotaInterceptor} ends the call.
  *
- * @param streamed whether the call has many requests, which are limited in size but not reserved
+ * @param streamed whether the call has many requests, of which only large ones are reserved
  */
 record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
     implements PrototypeMarshaller<Q> {
@@ -65,6 +65,7 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
       }
       return parse(encoded);
     } catch (IOException e) {
+      MemoryQuotaTracer.releaseStreamed();
       throw Status.INTERNAL
           .withDescription("Invalid protobuf byte sequence")
           .withCause(e)
@@ -77,7 +78,7 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
     long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
     boolean admitted =
         streamed
-            ? MemoryQuotaTracer.admitStreamed(size)
+            ? MemoryQuotaTracer.reserveStreamed(encoded.length, size)
             : MemoryQuotaTracer.reserveForCurrentCall(size);
     if (!admitted) {
       return getMessagePrototype();

@@ -1,16 +1,23 @@
 package io.rutile.rpc.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Context;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
+import java.util.Arrays;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
@@ -23,12 +30,26 @@ class ReservingMarshallerTest {
           .build();
 
   private final MemoryQuota quota = new MemoryQuota(64 << 20);
+  private volatile long usedInHandler;
 
   @Test
-  void aStreamedMessageIsLimitedByItsDecodedSizeButNotReserved() throws Exception {
-    assertThat(receive(keys(1))).isEqualTo(keys(1));
-    assertThat(receive(keys(10_000))).isEqualTo(keys(10_000));
-    assertThat(receive(keys(300_000))).as("left undecoded").isEqualTo(keys(0));
+  void aLargeStreamedMessageIsReservedWhileItIsHandled() throws Exception {
+    assertThat(send(keys(10_000).toByteArray())).isEqualTo(Status.Code.OK);
+    assertThat(usedInHandler).isGreaterThan(1_000_000);
+    await().until(() -> quota.usedBytes() == 0);
+  }
+
+  @Test
+  void onlyALargeMessageNeedsRoom() throws Exception {
+    quota.charge(quota.limitBytes() - 1);
+    assertThat(send(keys(10_000).toByteArray())).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    assertThat(send(keys(1).toByteArray())).isEqualTo(Status.Code.OK);
+  }
+
+  @Test
+  void anOversizedOrMalformedMessageLeavesNothingReserved() throws Exception {
+    assertThat(send(keys(300_000).toByteArray())).isEqualTo(Status.Code.INVALID_ARGUMENT);
+    assertThat(send(Arrays.copyOf(keys(10_000).toByteArray(), 9_999))).isNotEqualTo(Status.Code.OK);
     assertThat(quota.usedBytes()).isZero();
   }
 
@@ -38,16 +59,36 @@ class ReservingMarshallerTest {
         .build();
   }
 
-  private Object receive(BatchGetRequest request) throws Exception {
+  private ServerCall.Listener<BatchGetRequest> serve(ServerCall<BatchGetRequest, byte[]> call) {
+    call.request(1);
+    return new ServerCall.Listener<>() {
+      @Override
+      public void onMessage(BatchGetRequest request) {
+        usedInHandler = quota.usedBytes();
+        call.close(Status.OK, new Metadata());
+      }
+    };
+  }
+
+  private Status.Code send(byte[] request) throws InterruptedException {
     ServerServiceDefinition service =
         ServerServiceDefinition.builder("rutile.test.Echo")
-            .addMethod(STREAM, (_, _) -> new ServerCall.Listener<BatchGetRequest>() {})
+            .addMethod(STREAM, (call, _) -> serve(call))
             .build();
-    MethodDescriptor<?, ?> installed =
-        ReservingMarshaller.install(service).getMethods().iterator().next().getMethodDescriptor();
-    return MemoryQuotaTracer.factory(quota)
-        .newServerStreamTracer(STREAM.getFullMethodName(), new Metadata())
-        .filterContext(Context.ROOT)
-        .call(() -> installed.parseRequest(STREAM.streamRequest(request)));
+    try (OnePortServer server =
+        OnePortServer.builder().memoryQuota(quota).service(service).start()) {
+      ManagedChannel channel =
+          NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();
+      try {
+        ClientCalls.blockingV2ServerStreamingCall(
+                channel, EchoService.ECHO, CallOptions.DEFAULT, request)
+            .read();
+        return Status.Code.OK;
+      } catch (StatusException e) {
+        return e.getStatus().getCode();
+      } finally {
+        channel.shutdownNow();
+      }
+    }
   }
 }

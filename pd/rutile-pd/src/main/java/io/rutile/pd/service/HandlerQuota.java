@@ -1,6 +1,5 @@
 package io.rutile.pd.service;
 
-import com.google.protobuf.Message;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -13,7 +12,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryQuota;
-import io.rutile.rpc.server.DecodedSize;
 import io.rutile.rpc.server.RequestReservation;
 import io.rutile.rpc.server.ServiceMethods;
 import java.util.ArrayList;
@@ -21,36 +19,39 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SequencedSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Charges the request quota while a handler runs, since PD's handlers may wait for a commit or the
- * cluster loop. The server itself charges neither a stream's messages nor a cancelled call.
+ * cluster loop. The server itself does not charge a cancelled call.
  *
- * <p>It also limits the streams that are paused for unread responses. Their tiny messages take
- * heap, which the transport does not count. Thread-safe.
+ * <p>It also limits the streams that are paused for unread responses. Their tiny requests pin read
+ * buffers, which the transport does not count. Thread-safe.
  */
 public final class HandlerQuota implements ServerInterceptor {
   /** The objects of a call and its waiting thread. */
   private static final long HANDLER_BYTES = 4 << 10;
 
-  private static final int LARGE_MESSAGE_BYTES = 4 << 10;
+  /**
+   * When a method's streams pause.
+   *
+   * @param unsentBytes a few dozen of its smallest responses
+   * @param paced whether requests pile up meanwhile; a watch's events wait in a counted queue
+   *     instead
+   */
+  private record Pause(int unsentBytes, boolean paced) {}
 
-  /** The unsent bytes at which a stream pauses: a few dozen of its smallest responses. */
-  private static final Map<String, Integer> PAUSE_BYTES =
+  private static final Map<String, Pause> PAUSES =
       Map.of(
-          "Tso",
-          1 << 10,
-          "LeaseKeepAlive",
-          1 << 10,
-          "QueryRegion",
-          4 << 10,
-          "AcquireTokenBuckets",
-          4 << 10);
-
-  /** Further events wait in the watch's own queue, which counts their heap. */
-  private static final int WATCH_PAUSE_BYTES = 4 << 10;
+          "Tso", new Pause(1 << 10, true),
+          "LeaseKeepAlive", new Pause(1 << 10, true),
+          "QueryRegion", new Pause(4 << 10, true),
+          "AcquireTokenBuckets", new Pause(4 << 10, true),
+          "Watch", new Pause(4 << 10, false),
+          "WatchGCSafePointV2", new Pause(4 << 10, false),
+          "WatchGlobalConfig", new Pause(4 << 10, false),
+          "WatchKeyspaces", new Pause(4 << 10, false));
 
   /** A window of requests, and a margin for the read buffers that they pin. */
   private static final long PAUSED_STREAM_BYTES = 8L * RequestLimits.WINDOW_BYTES;
@@ -61,18 +62,14 @@ public final class HandlerQuota implements ServerInterceptor {
   private static final Status UNREAD =
       Status.UNAVAILABLE.withDescription("too many responses are unread; retry later");
 
-  private static final Status NO_ROOM =
-      Status.RESOURCE_EXHAUSTED.withDescription(
-          "the message does not fit PD's memory quota; retry later or send smaller batches");
-
   private final MemoryQuota quota;
   private final Timers timers;
 
-  /** Oldest first. Guarded by itself. */
-  private final SequencedSet<RefusableCall<?, ?>> paused = new LinkedHashSet<>();
+  /** Oldest first, which is the order in which they are ended. Guarded by itself. */
+  private final Set<RefusableCall<?, ?>> paused = new LinkedHashSet<>();
 
   /** Paused ever since the pending check was scheduled. Guarded by {@link #paused}. */
-  private final SequencedSet<RefusableCall<?, ?>> suspects = new LinkedHashSet<>();
+  private final Set<RefusableCall<?, ?>> suspects = new LinkedHashSet<>();
 
   private boolean checkScheduled;
 
@@ -86,7 +83,7 @@ public final class HandlerQuota implements ServerInterceptor {
 
   /**
    * Declares a service's client streams as bidirectional. That is the same on the wire, and makes
-   * the server measure their messages before it decodes them.
+   * the server reserve their messages before it decodes them.
    */
   public static ServerServiceDefinition measuringUploads(ServerServiceDefinition service) {
     return ServiceMethods.replace(
@@ -107,18 +104,15 @@ public final class HandlerQuota implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    if (call.getMethodDescriptor().getFullMethodName().contains("/Watch")) {
-      call.setOnReadyThreshold(WATCH_PAUSE_BYTES);
+    Pause pause =
+        PAUSES.get(Objects.requireNonNullElse(call.getMethodDescriptor().getBareMethodName(), ""));
+    if (pause != null) {
+      call.setOnReadyThreshold(pause.unsentBytes());
     }
     if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
       return new SingleRequest<>(next.startCall(call, headers));
     }
-    Integer pauseBytes =
-        PAUSE_BYTES.get(Objects.requireNonNull(call.getMethodDescriptor().getBareMethodName()));
-    if (pauseBytes != null) {
-      call.setOnReadyThreshold(pauseBytes);
-    }
-    RefusableCall<Q, R> stream = new RefusableCall<>(call, pauseBytes != null);
+    RefusableCall<Q, R> stream = new RefusableCall<>(call, pause != null && pause.paced());
     return new StreamedRequests<>(next.startCall(stream, headers), stream);
   }
 
@@ -217,24 +211,8 @@ public final class HandlerQuota implements ServerInterceptor {
 
     @Override
     public void onMessage(Q message) {
-      if (call.closed) {
-        return;
-      }
-      Message request = (Message) message;
-      int length = request.getSerializedSize();
-      if (length < LARGE_MESSAGE_BYTES) {
+      if (!call.closed) {
         super.onMessage(message);
-        return;
-      }
-      long bytes = DecodedSize.of(request.getDescriptorForType(), request.toByteArray(), 0, length);
-      if (!quota.tryAcquire(bytes)) {
-        call.refuse(NO_ROOM);
-        return;
-      }
-      try {
-        super.onMessage(message);
-      } finally {
-        quota.release(bytes);
       }
     }
 

@@ -12,7 +12,6 @@ import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.QueryRegionRequest;
 import io.rutile.proto.pdpb.QueryRegionResponse;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -36,7 +35,7 @@ class HandlerQuotaTest {
 
   @Test
   void streamsThatWaitForABusyEventLoopSurvive() {
-    List<UnreadCall> calls = List.of(send(1), send(1), send(1));
+    List<UnreadCall> calls = List.of(send(), send(), send());
     checks.removeFirst().run();
     calls.forEach(call -> call.listener.onReady()); // drained late, and already full again
     check();
@@ -45,7 +44,7 @@ class HandlerQuotaTest {
 
   @Test
   void streamsThatPauseTogetherForAMomentSurvive() {
-    List<UnreadCall> calls = List.of(send(1), send(1), send(1));
+    List<UnreadCall> calls = List.of(send(), send(), send());
     for (UnreadCall call : calls) {
       call.ready = true;
       call.listener.onReady();
@@ -60,22 +59,13 @@ class HandlerQuotaTest {
 
   @Test
   void theLongestPausedStreamMakesRoom() {
-    List<UnreadCall> calls = List.of(send(1), send(1), send(1));
+    List<UnreadCall> calls = List.of(send(), send(), send());
     calls.getLast().listener.onCancel();
-    assertThat(send(1).status).isEqualTo(Status.Code.OK);
+    assertThat(send().status).isEqualTo(Status.Code.OK);
     check();
     assertThat(calls)
         .extracting(call -> call.status)
         .containsExactly(Status.Code.UNAVAILABLE, Status.Code.OK, Status.Code.OK);
-  }
-
-  @Test
-  void onlyALargeMessageNeedsRoom() {
-    assertThat(send(10_000).status).isEqualTo(Status.Code.OK);
-    assertThat(quota.usedBytes()).isZero();
-    quota.charge(quota.limitBytes());
-    assertThat(send(10_000).status).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-    assertThat(send(1).status).isEqualTo(Status.Code.OK);
   }
 
   @Test
@@ -100,10 +90,9 @@ class HandlerQuotaTest {
     assertThat(thresholds).containsExactly(4 << 10);
   }
 
-  private UnreadCall send(int ids) {
+  private UnreadCall send() {
     UnreadCall call = new UnreadCall();
-    call.listener.onMessage(
-        QueryRegionRequest.newBuilder().addAllIds(Collections.nCopies(ids, 1L)).build());
+    call.listener.onMessage(QueryRegionRequest.getDefaultInstance());
     return call;
   }
 
