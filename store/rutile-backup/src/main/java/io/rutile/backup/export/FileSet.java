@@ -32,6 +32,10 @@ final class FileSet implements AutoCloseable {
     return files.values().stream().mapToLong(TableFile::bytes).sum();
   }
 
+  void finish() {
+    files.values().forEach(TableFile::finish);
+  }
+
   /** Values come before the records that name them, as BR expects. */
   List<File> save(String name) throws IOException {
     List<File> saved = new ArrayList<>();

@@ -25,6 +25,7 @@ import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.record.LockCodec;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -147,27 +148,33 @@ final class RegionExport {
     }
   }
 
+  /**
+   * Writes all files before it uploads any, because cursors pin memtables and the storage may be
+   * slow. Reopening them after each upload would expose the remaining versions to GC.
+   */
   private void save(Rows rows, long storeId, long nowMillis) throws IOException {
-    byte[] start = part.range().start();
-    List<Row> batch = rows.next();
-    while (true) {
-      try (FileSet files = new FileSet(task)) {
+    List<FileSet> sets = new ArrayList<>();
+    List<byte[]> bounds = new ArrayList<>();
+    bounds.add(part.range().start());
+    try {
+      List<Row> batch = rows.next();
+      do {
+        FileSet files = new FileSet(task);
+        sets.add(files);
         while (!batch.isEmpty() && files.bytes() < task.fileBytesMax()) {
           batch.forEach(files::add);
           batch = rows.next();
         }
-        if (batch.isEmpty()) {
-          // Cursors pin memtables, and the upload may be slow. Before the last row they stay open,
-          // since nothing else in the store protects the remaining versions from GC.
-          rows.close();
-        }
-        byte[] end = batch.isEmpty() ? part.range().end() : format.boundary(batch.getFirst());
-        answers.accept(response(start, end, files.save(name(start, storeId, nowMillis))));
-        start = end;
+        files.finish();
+        bounds.add(batch.isEmpty() ? part.range().end() : format.boundary(batch.getFirst()));
+      } while (!batch.isEmpty());
+      rows.close();
+      for (int i = 0; i < sets.size(); i++) {
+        List<File> saved = sets.get(i).save(name(bounds.get(i), storeId, nowMillis));
+        answers.accept(response(bounds.get(i), bounds.get(i + 1), saved));
       }
-      if (batch.isEmpty()) {
-        return;
-      }
+    } finally {
+      sets.forEach(FileSet::close);
     }
   }
 

@@ -32,6 +32,7 @@ final class TableFile implements AutoCloseable {
   private final Path path;
   private final SstWriter writer;
   private final RowChecksum checksum = new RowChecksum();
+  private long size;
 
   TableFile(BackupTask task, Cf cf) {
     this.task = task;
@@ -53,13 +54,18 @@ final class TableFile implements AutoCloseable {
     return checksum.bytes();
   }
 
+  /** Completes the file and frees its writer's memory. */
+  void finish() {
+    size = writer.finish();
+    writer.close();
+  }
+
   /**
-   * Completes the file and puts it into the storage.
+   * Uploads the finished file.
    *
    * @param name without the family and the ending
    */
   File save(String name) throws IOException {
-    long size = writer.finish();
     byte[] iv = new byte[FileCipher.IV_BYTES];
     Randoms.secure().nextBytes(iv);
     Cipher cipher = FileCipher.of(task.request().getCipherInfo(), iv).orElse(null);
