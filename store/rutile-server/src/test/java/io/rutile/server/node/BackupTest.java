@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import com.sun.net.httpserver.HttpServer;
 import io.grpc.StatusRuntimeException;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.backup.BackupGrpc;
@@ -34,6 +35,8 @@ import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionResponse;
 import io.rutile.proto.metapb.Region;
 import io.rutile.txn.raw.Crc64;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,6 +47,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -431,7 +436,7 @@ class BackupTest {
   }
 
   @Test
-  void aRawBackupResumesAfterEachUpload() throws Exception {
+  void aRawBackupContinuesInFurtherFiles() throws Exception {
     long expected = 0;
     for (int i = 0; i < 12; i++) {
       String key = "\3raw" + i;
@@ -451,6 +456,43 @@ class BackupTest {
     assertThat(files).hasSizeGreaterThan(2);
     assertThat(files.stream().mapToLong(File::getCrc64Xor).reduce(0, (a, b) -> a ^ b))
         .isEqualTo(expected);
+  }
+
+  @Test
+  void aRegionIsReadToItsEndBeforeTheFirstUpload() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      put("\5slow" + i, "v".repeat(110_000));
+    }
+    CompletableFuture<Long> drafts = new CompletableFuture<>();
+    HttpServer bucket = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    bucket.createContext(
+        "/",
+        upload -> {
+          try (upload;
+              Stream<Path> files =
+                  Files.find(directory, 4, (file, _) -> file.getParent().endsWith("backup"))) {
+            drafts.complete(files.count());
+            upload.getRequestBody().transferTo(OutputStream.nullOutputStream());
+            upload.sendResponseHeaders(200, -1);
+          }
+        });
+    bucket.start();
+    try {
+      BackupRequest.Builder request = request("\5", "\6", stores.pd.timestamp(), "slow");
+      request
+          .getStorageBackendBuilder()
+          .getS3Builder()
+          .setEndpoint("http://127.0.0.1:" + bucket.getAddress().getPort())
+          .setRegion("test")
+          .setBucket("test")
+          .setForcePathStyle(true)
+          .setAccessKey("test")
+          .setSecretAccessKey("test");
+      assertThat(files(askAll(request.build()))).hasSize(6);
+      assertThat(drafts).isCompletedWithValue(6L);
+    } finally {
+      bucket.stop(0);
+    }
   }
 
   @Test
