@@ -6,7 +6,6 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -34,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop.
  */
 final class PartialMessages extends Http2FrameListenerDecorator {
-  private static final int BACKLOG_BYTES = 2 * Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
   private static final String NO_ROOM =
       "memory quota exceeded: too many large requests are being received"
           + " (server.grpc-memory-pool-quota); retry later";
@@ -149,13 +147,16 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (stream == null || call == null) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
-    if ((advance(call, data) && !last && !reserve(stream, call)) || !recount(ctx, stream, call)) {
+    // Earlier frames are unread, so gRPC will queue this one too.
+    int unread = unreadBytes(stream);
+    int backlog = unread > data.readableBytes() + padding ? unread : 0;
+    if ((advance(call, data) && !last && !reserve(stream, call)) || !recount(ctx, call, backlog)) {
       CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
       return 0; // closing the stream has returned its bytes to the connection's window
     }
     if (call.reservedBytes > 0) {
       progressed |= data.isReadable();
-    } else if (last || !hasBacklog(stream)) {
+    } else if (last || backlog == 0) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
     // gRPC keeps the frame, which would pin a read buffer many times its size.
@@ -171,16 +172,17 @@ final class PartialMessages extends Http2FrameListenerDecorator {
    * Updates what the call holds in buffers; false if that no longer fits. A backlog that its
    * service has read is released at the next frame or check.
    */
-  private boolean recount(ChannelHandlerContext ctx, Http2Stream stream, Call call) {
-    int unread = connection.local().flowController().unconsumedBytes(stream);
+  private boolean recount(ChannelHandlerContext ctx, Call call, int backlogBytes) {
     long received =
         call.missingBytes == 0 ? 0 : Integer.toUnsignedLong(call.length) - call.missingBytes;
-    long bytes = Math.max(call.reservedBytes, received) + (unread > BACKLOG_BYTES ? unread : 0);
+    long bytes = Math.max(call.reservedBytes, received) + backlogBytes;
     long growth = bytes - call.bufferedBytes;
     if (growth == 0) {
       return true;
     }
-    if (growth < 0 || bytes <= DirectMemory.MAX_POOLED_BYTES || quota.isExempt(call.path)) {
+    if (growth < 0
+        || (bytes <= DirectMemory.MAX_POOLED_BYTES && buffers.isWithinMargin())
+        || quota.isExempt(call.path)) {
       buffers.add(growth);
     } else if (!buffers.tryAdd(call.bufferedBytes, growth)) {
       return false;
@@ -202,9 +204,8 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     }
   }
 
-  /** Whether the service has stopped reading, so that gRPC will queue the stream's frames. */
-  private boolean hasBacklog(Http2Stream stream) {
-    return connection.local().flowController().unconsumedBytes(stream) > BACKLOG_BYTES;
+  private int unreadBytes(Http2Stream stream) {
+    return connection.local().flowController().unconsumedBytes(stream);
   }
 
   /** Follows the message boundaries; returns whether a message starts but does not end here. */
@@ -271,10 +272,10 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       connection.forEachActiveStream(stream -> {
         Call call = stream.getProperty(callKey);
         if (call != null) {
-          var _ = recount(ctx, stream, call);
+          var _ = recount(ctx, call, unreadBytes(stream));
         }
         if (call != null && call.reservedBytes > 0) {
-          boolean paused = connection.local().flowController().unconsumedBytes(stream) > 0;
+          boolean paused = unreadBytes(stream) > 0;
           if (idle && !paused && !call.wasPaused) {
             stalled.add(stream);
           }

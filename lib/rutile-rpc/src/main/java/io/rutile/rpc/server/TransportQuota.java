@@ -31,7 +31,7 @@ final class TransportQuota {
   /** What all {@link SmallResponses} hold. */
   private final AtomicLong smallBytes = new AtomicLong();
 
-  /** Small responses may add a sixteenth. The rest is for sockets, outgoing calls and the pool. */
+  /** Small messages may add an eighth. The rest is for sockets, outgoing calls and the pool. */
   TransportQuota(long directBytes, long heapBytes) {
     this.directBytes = directBytes;
     this.buffers = new MemoryQuota(directBytes / 4 * 3);
@@ -116,6 +116,11 @@ final class TransportQuota {
       synchronized (pool) {
         return tryAdd(held, amount);
       }
+    }
+
+    /** Whether small requests may still exceed the limit: by a sixteenth of all buffers. */
+    boolean isWithinMargin() {
+      return pool.usedBytes() - pool.limitBytes() < pool.limitBytes() / 12;
     }
 
     /** Past the limit if need be; negative to release. */

@@ -108,6 +108,21 @@ class TransportQuotaTest {
   }
 
   @Test
+  void aSmallBacklogCountsAndHasALimitedMargin() throws Exception {
+    Call paused = new Call(connect(), 0);
+    paused.grpc.request(1);
+    quota.newBufferAccount().add(12 * MB);
+    paused.grpc.sendMessage(new byte[10_000]);
+    paused.grpc.sendMessage(new byte[10_000]);
+    await().until(() -> quota.bufferedBytes() >= 12 * MB + 20_000);
+    assertThat(paused.status).isNotDone();
+
+    quota.newBufferAccount().add(MB);
+    paused.grpc.sendMessage(new byte[10_000]);
+    assertThat(paused.status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+  }
+
+  @Test
   void aConnectionGetsHalfOfTheCalls() throws Exception {
     ManagedChannel greedy = connect();
     List<Call> open = new ArrayList<>();
