@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the connection's event loop.
  */
 final class PartialMessages extends Http2FrameListenerDecorator {
+  /** Several times the heap that a queued frame takes, so that the quota also bounds that. */
+  private static final int FRAME_BYTES = 1 << 10;
+
   private static final String NO_ROOM =
       "memory quota exceeded: too many large requests are being received"
           + " (server.grpc-memory-pool-quota); retry later";
@@ -50,6 +53,8 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     long missingBytes;
     long reservedBytes;
     long bufferedBytes;
+    int unreadBytes;
+    long frameOverheadBytes;
     boolean counted;
     boolean hasDelivered;
 
@@ -58,6 +63,26 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
     Call(@Nullable CharSequence path) {
       this.path = path;
+    }
+
+    /** What the unread frames count as. Their overhead shrinks in step with their bytes. */
+    long backlog(int stillUnread) {
+      if (stillUnread < unreadBytes) {
+        frameOverheadBytes = frameOverheadBytes * stillUnread / unreadBytes;
+      }
+      unreadBytes = stillUnread;
+      return unreadBytes + frameOverheadBytes;
+    }
+
+    /** The backlog with a new frame, or 0 if the service has read all earlier ones. */
+    long backlogWith(int frameBytes, int unreadWithFrame) {
+      boolean queued = backlog(Math.max(0, unreadWithFrame - frameBytes)) > 0;
+      unreadBytes = unreadWithFrame;
+      if (!queued) {
+        return 0;
+      }
+      frameOverheadBytes += FRAME_BYTES;
+      return unreadBytes + frameOverheadBytes;
     }
   }
 
@@ -147,9 +172,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (stream == null || call == null) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
-    // Earlier frames are unread, so gRPC will queue this one too.
-    int unread = unreadBytes(stream);
-    int backlog = unread > data.readableBytes() + padding ? unread : 0;
+    long backlog = call.backlogWith(data.readableBytes() + padding, unreadBytes(stream));
     if ((advance(call, data) && !last && !reserve(stream, call)) || !recount(ctx, call, backlog)) {
       CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
       return 0; // closing the stream has returned its bytes to the connection's window
@@ -172,7 +195,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
    * Updates what the call holds in buffers; false if that no longer fits. A backlog that its
    * service has read is released at the next frame or check.
    */
-  private boolean recount(ChannelHandlerContext ctx, Call call, int backlogBytes) {
+  private boolean recount(ChannelHandlerContext ctx, Call call, long backlogBytes) {
     long received =
         call.missingBytes == 0 ? 0 : Integer.toUnsignedLong(call.length) - call.missingBytes;
     long bytes = Math.max(call.reservedBytes, received) + backlogBytes;
@@ -272,7 +295,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       connection.forEachActiveStream(stream -> {
         Call call = stream.getProperty(callKey);
         if (call != null) {
-          var _ = recount(ctx, call, unreadBytes(stream));
+          var _ = recount(ctx, call, call.backlog(unreadBytes(stream)));
         }
         if (call != null && call.reservedBytes > 0) {
           boolean paused = unreadBytes(stream) > 0;

@@ -123,6 +123,20 @@ class TransportQuotaTest {
   }
 
   @Test
+  void tinyQueuedRequestsCountWithTheirOverhead() throws Exception {
+    Call paused = new Call(connect(), 0);
+    paused.accepted.get();
+    await()
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> {
+          paused.grpc.sendMessage(new byte[1]);
+          return quota.bufferedBytes() > 20_000;
+        });
+    paused.grpc.cancel("done", null);
+    await().until(() -> quota.bufferedBytes() == 0);
+  }
+
+  @Test
   void aConnectionGetsHalfOfTheCalls() throws Exception {
     ManagedChannel greedy = connect();
     List<Call> open = new ArrayList<>();
