@@ -32,6 +32,10 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
     if (stream == null) {
       return next.startCall(call, headers);
     }
+    if (call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+      SingleResponseCall<Q, R> single = new SingleResponseCall<>(call);
+      return single.closingOnCancel(next.startCall(new BufferedCall<>(single, stream), headers));
+    }
     BufferedCall<Q, R> buffered = new BufferedCall<>(call, stream);
     return buffered.releasing(next.startCall(buffered, headers));
   }
