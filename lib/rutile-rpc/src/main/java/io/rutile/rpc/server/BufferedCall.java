@@ -22,6 +22,7 @@ import java.io.UncheckedIOException;
 final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private final StalledStreams.Call stream;
   private volatile boolean refused;
+  private boolean compressing;
 
   BufferedCall(ServerCall<Q, R> call, StalledStreams.Call stream) {
     super(call);
@@ -30,9 +31,6 @@ final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   /** The listener that releases a stream's buffers as its client reads. */
   Listener<Q> releasing(Listener<Q> listener) {
-    if (getMethodDescriptor().getType().serverSendsOneMessage()) {
-      return listener;
-    }
     return new SimpleForwardingServerCallListener<>(listener) {
       @Override
       public void onReady() {
@@ -40,6 +38,12 @@ final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         super.onReady();
       }
     };
+  }
+
+  @Override
+  public void setMessageCompression(boolean enabled) {
+    compressing = enabled;
+    super.setMessageCompression(enabled);
   }
 
   @Override
@@ -58,7 +62,8 @@ final class BufferedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     }
     MethodType type = getMethodDescriptor().getType();
     stream.releaseIfSent(this);
-    if (!stream.reserveOrReset(bytes, type.clientSendsOneMessage())) {
+    long capacity = compressing ? GzipBuffers.maxCapacity(bytes) : bytes;
+    if (!stream.reserveOrReset(capacity, type.clientSendsOneMessage())) {
       refused = true;
       return;
     }

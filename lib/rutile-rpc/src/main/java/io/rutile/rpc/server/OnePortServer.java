@@ -369,10 +369,10 @@ public final class OnePortServer implements AutoCloseable {
       if (tls != null) {
         checkCallers(builder, tls);
       }
-      builder.intercept(new MemoryQuotaInterceptor(limit));
       if (config.gzip() != null) {
-        builder.intercept(config.gzip());
+        builder.intercept(config.gzip()); // after the quota, which must see what is compressed
       }
+      builder.intercept(new MemoryQuotaInterceptor(limit));
       services.forEach(service -> builder.addService(ReservingMarshaller.install(service)));
       builder.addService(ReservingMarshaller.install(health.getHealthService().bindService()));
       builder.addService(

@@ -15,15 +15,17 @@ final class SmallResponses {
   /** Several times the heap that a queued message takes, so that the quota also bounds that. */
   private static final int MESSAGE_BYTES = 2 << 10;
 
-  /** gRPC compresses into buffers of at least this size. */
-  private static final int COMPRESSED_BYTES = 4 << 10;
-
   private record Unsent(long endOffset, long chargedBytes) {}
+
+  private static final Unsent NO_TAIL = new Unsent(0, 0);
 
   private final TransportQuota quota;
   private final Queue<Unsent> unsent = new ArrayDeque<>(1);
   private long framedBytes;
   private long writtenBytes;
+
+  /** Where the latest large response ends, and the most that its last buffer can take. */
+  private Unsent largeTail = NO_TAIL;
 
   SmallResponses(TransportQuota quota) {
     this.quota = quota;
@@ -32,15 +34,28 @@ final class SmallResponses {
   /** Called for every response, large or small, before its last byte is written. */
   void onFramed(long wireBytes, long uncompressedBytes) {
     framedBytes += PREFIX_BYTES + wireBytes;
+    long pooled = Math.min(wireBytes, DirectMemory.MAX_POOLED_BYTES);
+    long capacity =
+        wireBytes == uncompressedBytes
+            ? pooled + pooled / 4 // the pool rounds up by at most a quarter
+            : Math.min(GzipBuffers.capacity(wireBytes), GzipBuffers.LARGEST_BYTES);
     if (uncompressedBytes <= DirectMemory.MAX_POOLED_BYTES) {
-      // The pool rounds up by at most a quarter.
-      long bytes =
-          wireBytes
-              + wireBytes / 4
-              + (wireBytes == uncompressedBytes ? MESSAGE_BYTES : COMPRESSED_BYTES);
-      unsent.add(new Unsent(framedBytes, bytes));
-      quota.addSmall(bytes);
+      charge(capacity + MESSAGE_BYTES);
+    } else {
+      largeTail = new Unsent(framedBytes, capacity + MESSAGE_BYTES);
     }
+  }
+
+  /** Takes over what is left of a large response: a stream is ready with up to 32 KB unsent. */
+  void onLargeReleased() {
+    if (largeTail.endOffset() > writtenBytes) {
+      charge(largeTail.chargedBytes());
+    }
+  }
+
+  private void charge(long bytes) {
+    unsent.add(new Unsent(framedBytes, bytes));
+    quota.addSmall(bytes);
   }
 
   void onWritten(int bytes) {

@@ -6,6 +6,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2Error;
@@ -44,6 +45,9 @@ final class StalledStreams extends ChannelDuplexHandler {
   private static final int CHECKS_PER_TIMEOUT = 3;
   private static final long THROTTLE_MILLIS = 100;
 
+  /** Flow control stops filling a socket's queue before this size. */
+  private static final long MAX_SOCKET_BYTES = 128 << 10;
+
   /** The handler whose frames gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable StalledStreams> READING = new FastThreadLocal<>();
 
@@ -70,7 +74,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     /**
      * @param oneRequest whether a handler holds request memory while it waits for the client
      */
-    synchronized boolean reserveOrReset(int bytes, boolean oneRequest) {
+    synchronized boolean reserveOrReset(long bytes, boolean oneRequest) {
       if (!addOrReset(bytes)) {
         return false;
       }
@@ -165,6 +169,7 @@ final class StalledStreams extends ChannelDuplexHandler {
 
     synchronized void releaseIfSent(ServerCall<?, ?> call) {
       if (bufferedBytes > 0 && !serializing && call.isReady()) {
+        small.onLargeReleased();
         release();
       }
     }
@@ -203,6 +208,7 @@ final class StalledStreams extends ChannelDuplexHandler {
   private final TransportQuota transport;
   private final TransportQuota.Account buffers;
   private volatile @Nullable ChannelHandlerContext context;
+  private long socketBytes;
 
   StalledStreams(
       GrpcHttp2ConnectionHandler grpc,
@@ -236,7 +242,12 @@ final class StalledStreams extends ChannelDuplexHandler {
     Future<?> checks =
         ctx.executor()
             .scheduleWithFixedDelay(() -> check(ctx), checkNanos, checkNanos, TimeUnit.NANOSECONDS);
-    ctx.channel().closeFuture().addListener(_ -> checks.cancel(false));
+    ctx.channel()
+        .closeFuture()
+        .addListener(_ -> {
+          checks.cancel(false);
+          recountSocket(ctx);
+        });
   }
 
   @Override
@@ -264,7 +275,24 @@ final class StalledStreams extends ChannelDuplexHandler {
     var _ = ctx.write(message, promise);
   }
 
+  @Override
+  public void flush(ChannelHandlerContext ctx) {
+    ctx.flush();
+    recountSocket(ctx);
+  }
+
+  /** Counts what a full socket has left queued, until the next flush or check. */
+  private void recountSocket(ChannelHandlerContext ctx) {
+    ChannelOutboundBuffer queue = ctx.channel().unsafe().outboundBuffer(); // null once closed
+    long bytes = queue == null ? 0 : Math.min(queue.totalPendingWriteBytes(), MAX_SOCKET_BYTES);
+    if (bytes != socketBytes) {
+      transport.addSmall(bytes - socketBytes);
+      socketBytes = bytes;
+    }
+  }
+
   private void check(ChannelHandlerContext ctx) {
+    recountSocket(ctx);
     List<Http2Stream> stalled = new ArrayList<>();
     try {
       connection.forEachActiveStream(stream -> {

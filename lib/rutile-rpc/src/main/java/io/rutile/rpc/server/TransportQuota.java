@@ -28,10 +28,10 @@ final class TransportQuota {
   /** The unsent large responses of the streams that have a {@link SendThrottle}. */
   private final AtomicLong throttledBytes = new AtomicLong();
 
-  /** What all {@link SmallResponses} hold. */
+  /** What all {@link SmallResponses} and the queues of full sockets hold. */
   private final AtomicLong smallBytes = new AtomicLong();
 
-  /** Small messages may add an eighth. The rest is for sockets, outgoing calls and the pool. */
+  /** Small messages may add an eighth. The rest is for reads, outgoing calls and the pool. */
   TransportQuota(long directBytes, long heapBytes) {
     this.directBytes = directBytes;
     this.buffers = new MemoryQuota(directBytes / 4 * 3);
