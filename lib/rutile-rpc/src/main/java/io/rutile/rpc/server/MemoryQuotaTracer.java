@@ -86,6 +86,18 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     return tracer.refusal == null;
   }
 
+  /**
+   * Reserves a part of a compressed message until {@link #releaseStreamed}, or refuses the call.
+   */
+  static boolean reserveInflated(int bytes) {
+    MemoryQuotaTracer tracer = KEY.get();
+    // A single request is reserved as gRPC reports its size.
+    if (tracer != null && !tracer.oneRequest && tracer.acquireOrRefuse(bytes)) {
+      tracer.streamedBytes += bytes;
+    }
+    return currentRefusal() == null;
+  }
+
   static void releaseStreamed() {
     MemoryQuotaTracer tracer = KEY.get();
     if (tracer != null && tracer.streamedBytes > 0) {

@@ -1,5 +1,6 @@
 package io.rutile.rpc.server;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.KnownLength;
@@ -12,6 +13,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reserves the {@link DecodedSize} of a request before decoding it. If that fails the request is
@@ -21,6 +23,8 @@ import java.util.Objects;
  */
 record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
     implements PrototypeMarshaller<Q> {
+  private static final int INFLATE_BYTES = 64 << 10;
+
   /** The service, with this marshaller for each method that is not just an upload. */
   static ServerServiceDefinition install(ServerServiceDefinition service) {
     return ServiceMethods.replace(
@@ -59,10 +63,12 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
       if (MemoryQuotaTracer.currentRefusal() != null) {
         return getMessagePrototype();
       }
-      byte[] encoded = knownLength ? new byte[stream.available()] : stream.readAllBytes();
-      if (knownLength) {
-        new DataInputStream(stream).readFully(encoded);
+      if (!knownLength) {
+        byte[] inflated = inflate(stream);
+        return inflated == null ? getMessagePrototype() : parse(inflated);
       }
+      byte[] encoded = new byte[stream.available()];
+      new DataInputStream(stream).readFully(encoded);
       return parse(encoded);
     } catch (IOException e) {
       MemoryQuotaTracer.releaseStreamed();
@@ -70,6 +76,25 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
           .withDescription("Invalid protobuf byte sequence")
           .withCause(e)
           .asRuntimeException();
+    }
+  }
+
+  /**
+   * Null as soon as the message no longer fits: it may be a thousand times its size on the wire.
+   */
+  private static byte @Nullable [] inflate(InputStream stream) throws IOException {
+    try {
+      ByteString message = ByteString.EMPTY;
+      do {
+        byte[] part = stream.readNBytes(INFLATE_BYTES);
+        message = message.concat(ByteString.copyFrom(part));
+        if (part.length < INFLATE_BYTES) {
+          return message.toByteArray();
+        }
+      } while (MemoryQuotaTracer.reserveInflated(INFLATE_BYTES));
+      return null;
+    } finally {
+      MemoryQuotaTracer.releaseStreamed();
     }
   }
 

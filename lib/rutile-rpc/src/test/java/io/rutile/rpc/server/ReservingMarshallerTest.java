@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
 import io.grpc.CallOptions;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -17,6 +20,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
+import java.io.ByteArrayInputStream;
 import java.util.Arrays;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
@@ -31,6 +35,20 @@ class ReservingMarshallerTest {
 
   private final MemoryQuota quota = new MemoryQuota(64 << 20);
   private volatile long usedInHandler;
+
+  @Test
+  void stopsInflatingAMessageThatDoesNotFit() throws Exception {
+    MemoryQuota small = new MemoryQuota(1 << 20);
+    var plain =
+        (PrototypeMarshaller<BytesValue>) ProtoUtils.marshaller(BytesValue.getDefaultInstance());
+    var unknownLength = new ByteArrayInputStream(new byte[8 << 20]);
+    MemoryQuotaTracer.factory(small)
+        .newServerStreamTracer("test", new Metadata())
+        .filterContext(Context.ROOT)
+        .call(() -> new ReservingMarshaller<>(plain, true).parse(unknownLength));
+    assertThat(unknownLength.available()).isGreaterThan(6 << 20);
+    assertThat(small.usedBytes()).isZero();
+  }
 
   @Test
   void aLargeStreamedMessageIsReservedWhileItIsHandled() throws Exception {
