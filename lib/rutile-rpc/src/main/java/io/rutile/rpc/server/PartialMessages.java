@@ -36,6 +36,11 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   /** Several times the heap that a queued frame takes, so that the quota also bounds that. */
   private static final int FRAME_BYTES = 1 << 10;
 
+  /** gRPC merges a run of this many small frames into one array on the heap. */
+  private static final int MERGED_FRAMES = 1000;
+
+  private static final int SMALL_FRAME_BYTES = 1 << 10;
+
   private static final String NO_ROOM =
       "memory quota exceeded: too many large requests are being received"
           + " (server.grpc-memory-pool-quota); retry later";
@@ -55,6 +60,10 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     long bufferedBytes;
     int unreadBytes;
     long frameOverheadBytes;
+
+    /** The small frames of the incomplete message. */
+    long fragments;
+
     boolean counted;
     boolean hasDelivered;
 
@@ -81,7 +90,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       if (!queued) {
         return 0;
       }
-      frameOverheadBytes += FRAME_BYTES;
+      frameOverheadBytes = capOverhead(frameOverheadBytes + FRAME_BYTES, unreadBytes);
       return unreadBytes + frameOverheadBytes;
     }
   }
@@ -172,17 +181,21 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (stream == null || call == null) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
-    long backlog = call.backlogWith(data.readableBytes() + padding, unreadBytes(stream));
+    if (!data.isReadable() && !last) {
+      return padding; // gRPC would queue it, and no window limits empty frames
+    }
+    // gRPC consumes padding at once.
+    long backlog = call.backlogWith(data.readableBytes(), unreadBytes(stream) - padding);
     if ((advance(call, data) && !last && !reserve(stream, call)) || !recount(ctx, call, backlog)) {
       CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
       return 0; // closing the stream has returned its bytes to the connection's window
     }
     if (call.reservedBytes > 0) {
       progressed |= data.isReadable();
-    } else if (last || backlog == 0) {
+    } else if (backlog == 0 && call.fragments == 0 && quota.isExempt(call.path)) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
-    // gRPC keeps the frame, which would pin a read buffer many times its size.
+    // gRPC may keep the frame, which would pin a read buffer many times its size.
     ByteBuf copy = data.copy();
     try {
       return super.onDataRead(ctx, streamId, copy, padding, last);
@@ -198,7 +211,10 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   private boolean recount(ChannelHandlerContext ctx, Call call, long backlogBytes) {
     long received =
         call.missingBytes == 0 ? 0 : Integer.toUnsignedLong(call.length) - call.missingBytes;
-    long bytes = Math.max(call.reservedBytes, received) + backlogBytes;
+    long bytes =
+        Math.max(call.reservedBytes, received)
+            + capOverhead(call.fragments * FRAME_BYTES, received)
+            + backlogBytes;
     long growth = bytes - call.bufferedBytes;
     if (growth == 0) {
       return true;
@@ -214,6 +230,11 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     bufferedBytes += growth;
     scheduleCheck(ctx);
     return true;
+  }
+
+  /** Merged frames have no overhead, but their bytes count three times because they take heap. */
+  private static long capOverhead(long overheadBytes, long payloadBytes) {
+    return Math.min(overheadBytes, (long) MERGED_FRAMES * FRAME_BYTES + 2 * payloadBytes);
   }
 
   private void onClosed(Call call) {
@@ -249,10 +270,14 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       call.missingBytes -= taken;
       if (call.missingBytes == 0) {
         call.prefixBytes = 0;
+        call.fragments = 0;
         call.hasDelivered = true;
         started = false;
         release(call);
       }
+    }
+    if (call.prefixBytes > 0 && data.readableBytes() < SMALL_FRAME_BYTES) {
+      call.fragments++;
     }
     return started;
   }

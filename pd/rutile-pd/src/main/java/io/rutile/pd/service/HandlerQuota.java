@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Charges the request quota while a handler runs, since PD's handlers may wait for a commit or the
  * cluster loop. The server itself does not charge a cancelled call.
  *
- * <p>It also limits the streams that are paused for unread responses. Their tiny requests take
- * heap, which the transport does not count. Thread-safe.
+ * <p>It also limits the streams that are paused for unread responses, so that their queued requests
+ * do not keep the transport's quota from other calls. Thread-safe.
  */
 public final class HandlerQuota implements ServerInterceptor {
   /** The objects of a call and its waiting thread. */
