@@ -2,8 +2,13 @@ package io.rutile.rpc.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
@@ -18,7 +23,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,6 +36,11 @@ class PartialMessagesTest {
   private static final String OK = "0";
   private static final String RESOURCE_EXHAUSTED = "8";
   private static final String UNAVAILABLE = "14";
+
+  private static final int PADDED = 8;
+
+  private final Semaphore sent = new Semaphore(0);
+  private final TransportQuota transport = new TransportQuota(256 * MB, 256 * MB);
 
   /** Leaves 48 MB for partial messages, 36 MB of them for new calls. */
   private static OnePortServer.Builder server() {
@@ -94,6 +107,121 @@ class PartialMessagesTest {
     }
   }
 
+  @Test
+  void countsTheFramesOfAnIncompleteMessage() throws Exception {
+    try (OnePortServer server = server().transportQuota(transport).start();
+        Client client = new Client(server)) {
+      int stream = client.announce(901);
+      client.repeat(900, 0, stream, new byte[1]);
+      awaitBuffered(900_000, 2 * MB);
+      client.send(Http2FrameTypes.DATA, 1, stream, new byte[1]);
+      assertThat(client.status(stream)).isEqualTo(OK);
+      awaitBuffered(0, 0);
+    }
+  }
+
+  @Test
+  void capsTheOverheadOfABacklog() throws Exception {
+    assertThat(backlogOf(10_000, 0, new byte[5])).isBetween(1_000_000L, 1_300_000L);
+  }
+
+  @Test
+  void paddingDoesNotHideFrames() throws Exception {
+    byte[] frame = new byte[1 + 5 + 100];
+    frame[0] = 100;
+    assertThat(backlogOf(500, PADDED, frame)).isGreaterThan(500_000);
+  }
+
+  @Test
+  void dropsEmptyFrames() throws Exception {
+    assertThat(backlogOf(500, 0, new byte[0])).isLessThan(10_000);
+  }
+
+  @Test
+  void freesTheResponseOfACallThatItsServiceNeverCloses() throws Exception {
+    var allocated = UnpooledByteBufAllocator.DEFAULT.metric();
+    long held;
+    try (OnePortServer server = sending(MethodType.UNARY, 1_000_000, "none")) {
+      try (Client client = new Client(server)) {
+        client.announce(0);
+        sent.acquire();
+        held = allocated.usedDirectMemory();
+      }
+      Awaitility.await().until(() -> allocated.usedDirectMemory() < held - MB / 2);
+    }
+  }
+
+  @Test
+  void countsTheBuffersOfCompressedResponses() throws Exception {
+    for (int bytes : new int[] {29_000, 530_000}) {
+      try (OnePortServer server = sending(MethodType.UNARY, bytes, "gzip");
+          Client client = new Client(server)) {
+        client.announce(0);
+        awaitBuffered(bytes * 19L / 10, bytes * 3L);
+      }
+    }
+  }
+
+  @Test
+  void countsTheLastBufferOfALargeResponse() throws Exception {
+    // The window takes all but 5 KB, so the stream is ready again.
+    try (OnePortServer server = sending(MethodType.BIDI_STREAMING, MB + 5000, "none");
+        Client client = new Client(server)) {
+      client.widenWindow(client.announce(0), MB - 65_000);
+      client.socket.getInputStream().skipNBytes(MB);
+      client.send(Http2FrameTypes.PING, 0, 0, new byte[8]); // recounts the socket
+      awaitBuffered(30_000, 50_000);
+    }
+  }
+
+  @Test
+  void countsTheQueueOfAFullSocket() throws Exception {
+    try (OnePortServer server = sending(MethodType.BIDI_STREAMING, 32 * MB, "none")) {
+      try (Client client = new Client(server)) {
+        client.widenWindow(client.announce(0), 32 * MB);
+        awaitBuffered(32 * MB + 30_000, 33 * MB);
+      }
+      awaitBuffered(0, 0);
+    }
+  }
+
+  private long backlogOf(int frames, int flags, byte[] payload) throws Exception {
+    try (OnePortServer server = sending(MethodType.BIDI_STREAMING, 0, "none");
+        Client client = new Client(server)) {
+      client.repeat(frames, flags, client.announce(0), payload);
+      client.announce(1);
+      await(() -> server.receivingBytes() == 1); // all earlier frames have been read
+      return transport.bufferedBytes();
+    }
+  }
+
+  /** Its calls send one incompressible response, read nothing and never close. */
+  private OnePortServer sending(MethodType type, int bytes, String compression) {
+    byte[] response = new byte[bytes];
+    new Random(1).nextBytes(response);
+    Duration ping = Duration.ofMinutes(1);
+    return OnePortServer.builder()
+        .config(new GrpcServerConfig(16, MB, 64 * MB, ping, ping, compression, 0))
+        .transportQuota(transport)
+        .service(
+            ServerServiceDefinition.builder("rutile.test.Echo")
+                .addMethod(
+                    EchoService.ECHO.toBuilder().setType(type).build(),
+                    (call, _) -> {
+                      call.sendHeaders(new Metadata());
+                      call.sendMessage(response);
+                      sent.release();
+                      return new ServerCall.Listener<byte[]>() {};
+                    })
+                .build())
+        .start();
+  }
+
+  private void awaitBuffered(long min, long max) {
+    Awaitility.await()
+        .untilAsserted(() -> assertThat(transport.bufferedBytes()).isBetween(min, max));
+  }
+
   private static void await(BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
       assertThat(Thread.currentThread().isInterrupted()).isFalse();
@@ -126,7 +254,8 @@ class PartialMessagesTest {
               .authority("test")
               .path("/" + EchoService.ECHO.getFullMethodName())
               .set("content-type", "application/grpc")
-              .set("te", "trailers");
+              .set("te", "trailers")
+              .set("grpc-accept-encoding", "gzip");
       ByteBuf block = Unpooled.buffer();
       encoder.encodeHeaders(lastStream, headers, block);
       byte[] encoded = new byte[block.readableBytes()];
@@ -161,6 +290,18 @@ class PartialMessagesTest {
           }
         }
       }
+    }
+
+    void repeat(int frames, int flags, int stream, byte[] payload) throws IOException {
+      for (int i = 0; i < frames; i++) {
+        send(Http2FrameTypes.DATA, flags, stream, payload);
+      }
+    }
+
+    void widenWindow(int stream, int bytes) throws IOException {
+      byte[] increment = ByteBuffer.allocate(4).putInt(bytes).array();
+      send(Http2FrameTypes.WINDOW_UPDATE, 0, 0, increment);
+      send(Http2FrameTypes.WINDOW_UPDATE, 0, stream, increment);
     }
 
     private void send(byte type, int flags, int stream, byte[] payload) throws IOException {
