@@ -109,7 +109,7 @@ class PartialMessagesTest {
 
   @Test
   void countsTheFramesOfAnIncompleteMessage() throws Exception {
-    try (OnePortServer server = server().transportQuota(transport).start();
+    try (OnePortServer server = server().onEventLoop().transportQuota(transport).start();
         Client client = new Client(server)) {
       int stream = client.announce(901);
       client.repeat(900, 0, stream, new byte[1]);
