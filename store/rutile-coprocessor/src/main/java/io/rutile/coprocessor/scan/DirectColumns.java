@@ -61,9 +61,6 @@ public final class DirectColumns implements RowSink {
   /** For a row that does not come from the engine's memory. */
   private final RowsInPlace one = new RowsInPlace();
 
-  private final OffHeapBuffer oneKey = new OffHeapBuffer();
-  private final OffHeapBuffer oneValue = new OffHeapBuffer();
-
   /**
    * @param reader reads the same columns of rows of any kind; used by nobody else
    * @param packed finds the columns by their places here
@@ -123,9 +120,12 @@ public final class DirectColumns implements RowSink {
   @Override
   public void add(byte[] key, byte[] value, long timestamp) {
     byte[] encoded = KeyCodec.encode(key);
-    one.clear(1);
-    one.add(oneKey.set(encoded), encoded.length, oneValue.set(value), value.length, timestamp);
-    add(one);
+    try (OffHeapBuffer keyCopy = new OffHeapBuffer();
+        OffHeapBuffer valueCopy = new OffHeapBuffer()) {
+      one.clear(1);
+      one.add(keyCopy.set(encoded), encoded.length, valueCopy.set(value), value.length, timestamp);
+      add(one);
+    }
   }
 
   @Override
