@@ -78,7 +78,7 @@ final class ForegroundProcess {
       process.stopLimit.interrupt(); // nothing hangs, and the caller decides how to exit
       throw e;
     }
-    HeapTrimmer.installIfEnabled();
+
     new CountDownLatch(1).await();
     return 0;
   }
