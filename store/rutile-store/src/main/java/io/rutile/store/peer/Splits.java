@@ -293,8 +293,12 @@ final class Splits {
 
   /** A split is applied: the parts other than this region begin to live. */
   void onApplied(AdminOutcome.Split split) {
-    FlightEvents.split(replica.regionId(), split.plan().regions().size());
     int parts = split.plan().regions().size();
+    FlightEvents.split(replica.regionId(), parts);
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("regions", parts)
+        .log("region split");
     RegionImage previous = replica.image();
     replica.changeImage(split.image());
     reporter.onSplit(parts);

@@ -20,10 +20,16 @@ import org.jspecify.annotations.Nullable;
 final class Measurement {
   private static final long LATENCY_NANOS_MAX = 3_600_000_000_000L;
   private static final int DIGITS = 3;
+  private static final long SLOW_NANOS = 10_000_000;
+  private static final long INTERVAL_MILLIS = 100;
 
   private final String name;
   private final ConcurrentHistogram latencies = new ConcurrentHistogram(LATENCY_NANOS_MAX, DIGITS);
   private final Map<Operation, ConcurrentHistogram> latenciesByType = new ConcurrentSkipListMap<>();
+
+  /** Slow operations, by the Unix time at which the interval of their completion starts. */
+  private final Map<Long, LongAdder> slowIntervals = new ConcurrentSkipListMap<>();
+
   private final LongAdder operations = new LongAdder();
   private final LongAdder errors = new LongAdder();
   private final LongAdder retries = new LongAdder();
@@ -82,6 +88,12 @@ final class Measurement {
     if (running) {
       operations.increment();
       latencies.recordValue(Math.min(latencyNanos, LATENCY_NANOS_MAX));
+      if (latencyNanos > SLOW_NANOS) {
+        long now = System.currentTimeMillis();
+        slowIntervals
+            .computeIfAbsent(now - now % INTERVAL_MILLIS, _ -> new LongAdder())
+            .increment();
+      }
     }
   }
 
@@ -162,6 +174,7 @@ final class Measurement {
     map.put("errors", errors());
     map.put("retries", retries.sum());
     byType().forEach((type, histogram) -> map.put(type, percentiles(histogram)));
+    map.put("slowIntervals", slowIntervals);
     return map;
   }
 

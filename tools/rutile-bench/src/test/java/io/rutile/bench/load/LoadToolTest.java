@@ -79,6 +79,27 @@ class LoadToolTest {
   }
 
   @Test
+  void onlySlowOperationsAreListedByInterval() {
+    Measurement cluster = new Measurement("cluster");
+    long before = System.currentTimeMillis();
+    cluster.start();
+    cluster.done(9_000_000);
+    cluster.done(11_000_000);
+    cluster.stop();
+
+    Report report = new Report(config(Mode.RAW, Workload.GET), List.of(cluster));
+    JsonNode slow =
+        JsonMapper.shared().readTree(report.toJson()).at("/results/cluster/slowIntervals");
+    assertThat(slow.properties())
+        .singleElement()
+        .satisfies(interval -> {
+          assertThat(Long.parseLong(interval.getKey()))
+              .isBetween(before - 100, System.currentTimeMillis());
+          assertThat(interval.getValue().asLong()).isOne();
+        });
+  }
+
+  @Test
   void anotherClusterIsComparedByRateLatencyAndProcessorTime() {
     double[] used = {0, 0};
     Measurement cluster = measured(new Measurement("cluster", () -> used[0]++));
