@@ -61,6 +61,9 @@ public final class DirectColumns implements RowSink {
   /** For a row that does not come from the engine's memory. */
   private final RowsInPlace one = new RowsInPlace();
 
+  /** Never returns to its pool, so only a scan that needs it takes one. */
+  private @Nullable OffHeapBuffer oneRow;
+
   /**
    * @param reader reads the same columns of rows of any kind; used by nobody else
    * @param packed finds the columns by their places here
@@ -120,12 +123,15 @@ public final class DirectColumns implements RowSink {
   @Override
   public void add(byte[] key, byte[] value, long timestamp) {
     byte[] encoded = KeyCodec.encode(key);
-    try (OffHeapBuffer keyCopy = new OffHeapBuffer();
-        OffHeapBuffer valueCopy = new OffHeapBuffer()) {
-      one.clear(1);
-      one.add(keyCopy.set(encoded), encoded.length, valueCopy.set(value), value.length, timestamp);
-      add(one);
+    if (oneRow == null) {
+      oneRow = new OffHeapBuffer();
     }
+    long address = oneRow.reserve(encoded.length + value.length);
+    OffHeap.copyFrom(encoded, address);
+    OffHeap.copyFrom(value, address + encoded.length);
+    one.clear(1);
+    one.add(address, encoded.length, address + encoded.length, value.length, timestamp);
+    add(one);
   }
 
   @Override
