@@ -2,7 +2,6 @@ package io.rutile.rpc.server;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
@@ -14,7 +13,6 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.base.error.Async;
 import io.rutile.base.memory.MemoryQuota;
 import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
@@ -110,12 +108,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     @Override
     public byte[] parse(InputStream message) {
       try {
-        if (!(message instanceof KnownLength)) {
-          return message.readAllBytes();
-        }
-        byte[] encoded = new byte[message.available()];
-        new DataInputStream(message).readFully(encoded);
-        return encoded;
+        return DecodeLimit.SHARED.read(message, encoded -> encoded);
       } catch (IOException e) {
         throw Status.INTERNAL
             .withDescription("failed to read a chunk")

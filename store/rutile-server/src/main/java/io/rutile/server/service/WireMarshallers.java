@@ -4,12 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.server.DecodeLimit;
 import io.rutile.txn.read.Encoded;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,8 @@ final class WireMarshallers {
       @Override
       public BatchFrame parse(InputStream stream) {
         try {
-          return BatchFrame.decode(bytes(stream), memory.messageLimitBytes(), contexts);
+          return DecodeLimit.SHARED.read(
+              stream, encoded -> BatchFrame.decode(encoded, memory.messageLimitBytes(), contexts));
         } catch (IOException e) {
           throw Status.INTERNAL
               .withDescription("Invalid protobuf byte sequence")
@@ -73,19 +73,10 @@ final class WireMarshallers {
 
   private static byte[] passedOn(InputStream stream) {
     try {
-      return bytes(stream);
+      return DecodeLimit.SHARED.read(stream, encoded -> encoded);
     } catch (IOException e) {
       throw Status.INTERNAL.withCause(e).asRuntimeException();
     }
-  }
-
-  private static byte[] bytes(InputStream stream) throws IOException {
-    if (!(stream instanceof KnownLength)) {
-      return stream.readAllBytes();
-    }
-    byte[] message = new byte[stream.available()];
-    new DataInputStream(stream).readFully(message);
-    return message;
   }
 
   private static InputStream outgoing(ByteString encoded) {
