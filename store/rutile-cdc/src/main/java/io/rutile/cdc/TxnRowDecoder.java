@@ -178,6 +178,9 @@ final class TxnRowDecoder implements RowDecoder {
     private final OldValueHints hints;
     private final Map<ByteString, byte[]> longValues = new HashMap<>();
 
+    /** The unsent write records. A request may repeat a key, and only its last record is stored. */
+    private final Map<ByteString, byte[]> writes = new HashMap<>();
+
     Entry(AppliedBatch batch) {
       this.modifies = batch.modifies().iterator();
       this.onePc = batch.onePc();
@@ -185,6 +188,8 @@ final class TxnRowDecoder implements RowDecoder {
       for (Modify modify : batch.modifies()) {
         if (modify instanceof Modify.Put put && put.cf() == Cf.DEFAULT) {
           longValues.put(unsafeWrap(put.key()), put.value());
+        } else if (modify instanceof Modify.Put put && put.cf() == Cf.WRITE) {
+          writes.put(unsafeWrap(put.key()), put.value());
         }
       }
     }
@@ -197,7 +202,10 @@ final class TxnRowDecoder implements RowDecoder {
           row =
               switch (put.cf()) {
                 case LOCK -> ofLock(put.key(), put.value());
-                case WRITE -> ofWrite(put.key(), put.value());
+                case WRITE -> {
+                  byte[] record = writes.remove(unsafeWrap(put.key()));
+                  yield record == null ? null : ofWrite(put.key(), record);
+                }
                 case DEFAULT, RAFT -> null;
               };
         }

@@ -24,6 +24,7 @@ import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -66,6 +67,29 @@ class SubscriptionTest {
 
     assertThat(client.read().types()).hasSize(102).endsWith(PREWRITE, COMMIT, INITIALIZED);
     assertThat(client.resolved).as("no resolved ts before INITIALIZED").isEmpty();
+  }
+
+  @Test
+  void aKeyThatARequestRepeatsIsCommittedOnce() {
+    Client client = cdc.subscribe(1);
+    cdc.apply(prewrite("k", 1, 5, 0), false);
+    List<Modify> twice = new ArrayList<>(unlock("k", 6, new Write(WriteType.PUT, 5, new byte[1])));
+    twice.addAll(unlock("k", 6, new Write(WriteType.PUT, 5, new byte[1])));
+    cdc.apply(twice, false);
+
+    assertThat(client.read().types()).containsExactly(INITIALIZED, PREWRITE, COMMIT);
+  }
+
+  @Test
+  void ofTwoOnePhaseWritesToAKeyOnlyTheStoredOneIsSent() {
+    Client client = cdc.subscribe(1);
+    List<Modify> twice = new ArrayList<>(unlock("k", 6, new Write(WriteType.PUT, 5, new byte[1])));
+    twice.addAll(unlock("k", 6, new Write(WriteType.PUT, 5, new byte[2])));
+    cdc.apply(twice, true);
+
+    assertThat(client.read().rows(COMMITTED))
+        .extracting(row -> row.getValue().size())
+        .containsExactly(2);
   }
 
   @Test

@@ -170,6 +170,7 @@ public final class LockResolver {
     List<ByteString> keys =
         locks.stream()
             .map(LockInfo::getKey)
+            .distinct()
             .sorted(ByteString.unsignedLexicographicalComparator())
             .toList();
     if (!isPessimistic(first)) {
