@@ -53,8 +53,7 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
   @Override
   public Q parse(InputStream stream) {
     try {
-      boolean knownLength = stream instanceof KnownLength;
-      if (knownLength && stream.available() < DecodedSize.SCANNED_FROM_BYTES) {
+      if (stream instanceof KnownLength && stream.available() < DecodedSize.SCANNED_FROM_BYTES) {
         return streamed
                 || MemoryQuotaTracer.reserveForCurrentCall(DecodedSize.ofSmall(stream.available()))
             ? plain.parse(stream)
@@ -63,19 +62,30 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
       if (MemoryQuotaTracer.currentRefusal() != null) {
         return getMessagePrototype();
       }
-      if (!knownLength) {
-        byte[] inflated = inflate(stream);
-        return inflated == null ? getMessagePrototype() : parse(inflated);
-      }
-      byte[] encoded = new byte[stream.available()];
-      new DataInputStream(stream).readFully(encoded);
-      return parse(encoded);
+      return parseLarge(stream);
     } catch (IOException e) {
       MemoryQuotaTracer.releaseStreamed();
       throw Status.INTERNAL
           .withDescription("Invalid protobuf byte sequence")
           .withCause(e)
           .asRuntimeException();
+    }
+  }
+
+  /** Holds the reservation meanwhile, which a cancellation would otherwise release. */
+  private Q parseLarge(InputStream stream) throws IOException {
+    RequestReservation reservation = RequestReservation.ofCurrentCall();
+    reservation.retain();
+    try {
+      if (!(stream instanceof KnownLength)) {
+        byte[] inflated = inflate(stream);
+        return inflated == null ? getMessagePrototype() : parse(inflated);
+      }
+      byte[] encoded = new byte[stream.available()];
+      new DataInputStream(stream).readFully(encoded);
+      return parse(encoded);
+    } finally {
+      reservation.release();
     }
   }
 

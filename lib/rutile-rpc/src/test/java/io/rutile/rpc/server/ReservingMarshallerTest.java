@@ -13,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -21,8 +22,11 @@ import io.grpc.stub.ClientCalls;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ReservingMarshallerTest {
@@ -35,6 +39,31 @@ class ReservingMarshallerTest {
 
   private final MemoryQuota quota = new MemoryQuota(64 << 20);
   private volatile long usedInHandler;
+
+  @Test
+  void aCancelledCallsMessageStillCountsWhileItInflates() throws Exception {
+    MemoryQuota small = new MemoryQuota(1 << 20);
+    var plain =
+        (PrototypeMarshaller<BytesValue>) ProtoUtils.marshaller(BytesValue.getDefaultInstance());
+    ServerStreamTracer tracer =
+        MemoryQuotaTracer.factory(small).newServerStreamTracer("test", new Metadata());
+    List<Long> used = new ArrayList<>();
+    InputStream message =
+        new InputStream() {
+          @Override
+          public int read() {
+            MemoryQuotaTracer.reserveForCurrentCall(1000);
+            used.add(small.usedBytes());
+            return -1;
+          }
+        };
+    tracer.streamClosed(Status.CANCELLED);
+    tracer
+        .filterContext(Context.ROOT)
+        .call(() -> new ReservingMarshaller<>(plain, false).parse(message));
+    assertThat(used).containsOnly(1000L);
+    assertThat(small.usedBytes()).isZero();
+  }
 
   @Test
   void stopsInflatingAMessageThatDoesNotFit() throws Exception {

@@ -74,6 +74,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
   private static final long DELAY_MILLIS_MAX = 60_000;
 
+  /** What a queued refusal counts as. */
+  private static final long REFUSAL_BYTES = 512;
+
   private final ServerCallStreamObserver<BatchAnswer> call;
   private final Storage storage;
   private final Commands commands;
@@ -149,19 +152,41 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     int count = frame.count();
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
-    if (context.memory().tryAcquire(work.memoryBytes)) {
-      work.admitted = true;
+    MemoryQuota memory = context.memory();
+    work.admitted = memory.tryAcquire(work.memoryBytes);
+    int refusals = work.admitted ? frame.skippedCount() : count;
+    if (refusals == 0) {
+      answer(work, count);
+      return;
+    }
+    // Refusals take memory too. They are charged first, so that other event loops see them.
+    memory.charge(refusals * REFUSAL_BYTES);
+    try {
+      if (mayQueue(refusals)) {
+        answer(work, count);
+      } else {
+        refused = true;
+        writer.fail(Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
+        memory.release(work.admitted ? work.memoryBytes : 0);
+      }
+    } finally {
+      memory.release(refusals * REFUSAL_BYTES);
+    }
+  }
+
+  /** Beyond 1.5 times the quota, only a usual batch of a client that reads is still answered. */
+  private boolean mayQueue(int refusals) {
+    return context.memory().usedBytes() / 3 <= context.memory().limitBytes() / 2
+        || (refusals <= BatchWriter.FRAME_ITEMS_MAX && (call.isReady() || !writer.isOverShare()));
+  }
+
+  private void answer(Frame work, int count) {
+    if (work.admitted) {
       RequestScope.run(
           call::isCancelled,
           writer::isOverShare,
           context.inline() ? writer.eventLoop() : null,
           () -> serve(work, count));
-    } else if (!call.isReady()
-        && writer.isOverShare()
-        && context.memory().usedBytes() / 3 > context.memory().limitBytes() / 2) {
-      // Refusals take memory too, and this client is not reading its responses.
-      refused = true;
-      writer.fail(Status.RESOURCE_EXHAUSTED.withDescription(context.memory().refusal()));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }

@@ -127,6 +127,10 @@ final class BatchFrame {
     return skipped.isEmpty() ? null : skipped.get(index);
   }
 
+  int skippedCount() {
+    return skipped.size();
+  }
+
   /** Items that have an id, which are those that can be answered. */
   int count() {
     return Math.min(points.size(), idCount);

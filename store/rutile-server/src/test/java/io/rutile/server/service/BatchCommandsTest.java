@@ -45,6 +45,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -336,6 +337,17 @@ class BatchCommandsTest {
     await().until(() -> stream.answers.size() == 6);
     assertThat(stream.answers.get(5L).getRawPut()).isEqualTo(RawPutResponse.getDefaultInstance());
     await().until(() -> memory.usedBytes() == 0);
+  }
+
+  @Test
+  void aStreamEndsIfEvenItsRefusalsDoNotFit() {
+    memory.charge(memory.limitBytes());
+    stream.send(Map.of(1L, rawGet("k")), Collections.nCopies(10_000, 1L));
+
+    await().until(() -> stream.failure != null);
+    assertThat(stream.failure).hasMessageStartingWith("RESOURCE_EXHAUSTED");
+    assertThat(stream.answers).isEmpty();
+    await().until(() -> memory.usedBytes() == memory.limitBytes());
   }
 
   @Test
