@@ -187,18 +187,12 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       return;
     }
     receivedChunk = true;
-    long decoded = DecodedSize.of(prototype().getDescriptorForType(), encoded, 0, length);
-    long bytes = memory.messageBytes(length, decoded);
-    if (decoded > memory.messageLimitBytes()) {
-      refuse(Status.INVALID_ARGUMENT.withDescription(memory.tooLarge(decoded)));
-    } else if (!memory.tryAcquire(bytes)) {
-      refuse(Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
+    // Measuring a large message takes long enough for other event loops to inflate more.
+    long held = memory.messageBytes(length, 0);
+    if (memory.tryAcquire(held)) {
+      enqueue(encoded, held);
     } else {
-      onQueueChanged(1, length);
-      work =
-          work.thenRunAsync(() -> take(decode(encoded)), executor)
-              .whenComplete((done, failure) -> memory.release(bytes))
-              .thenRun(() -> onQueueChanged(-1, -length));
+      refuse(Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
     }
     Async.whenComplete(
         work,
@@ -207,6 +201,27 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
             fail(failure);
           }
         });
+  }
+
+  /** Raises the {@code held} bytes to the chunk's decoded size, or releases them and refuses it. */
+  private void enqueue(byte[] encoded, long held) {
+    int length = encoded.length;
+    long decoded = DecodedSize.of(prototype().getDescriptorForType(), encoded, 0, length);
+    long bytes = Math.max(held, memory.messageBytes(length, decoded));
+    boolean tooLarge = decoded > memory.messageLimitBytes();
+    if (tooLarge || !memory.tryAcquire(bytes - held)) {
+      memory.release(held);
+      refuse(
+          tooLarge
+              ? Status.INVALID_ARGUMENT.withDescription(memory.tooLarge(decoded))
+              : Status.RESOURCE_EXHAUSTED.withDescription(memory.refusal()));
+      return;
+    }
+    onQueueChanged(1, length);
+    work =
+        work.thenRunAsync(() -> take(decode(encoded)), executor)
+            .whenComplete((done, failure) -> memory.release(bytes))
+            .thenRun(() -> onQueueChanged(-1, -length));
   }
 
   private void take(Q chunk) {

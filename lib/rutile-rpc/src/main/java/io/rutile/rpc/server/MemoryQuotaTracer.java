@@ -77,7 +77,8 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     if (tracer == null || encodedBytes < DecodedSize.SCANNED_FROM_BYTES) {
       return true;
     }
-    long bytes = tracer.quota.messageBytes(encodedBytes, decodedBytes);
+    long bytes =
+        Math.max(0, tracer.quota.messageBytes(encodedBytes, decodedBytes) - tracer.streamedBytes);
     if (decodedBytes > tracer.quota.messageLimitBytes()) {
       tracer.refusePermanently(decodedBytes);
     } else if (tracer.acquireOrRefuse(bytes)) {
@@ -86,10 +87,8 @@ final class MemoryQuotaTracer extends ServerStreamTracer {
     return tracer.refusal == null;
   }
 
-  /**
-   * Reserves a part of a compressed message until {@link #releaseStreamed}, or refuses the call.
-   */
-  static boolean reserveInflated(int bytes) {
+  /** Reserves undecoded bytes of a message until {@link #releaseStreamed}, or refuses the call. */
+  static boolean reserveEncoded(int bytes) {
     MemoryQuotaTracer tracer = KEY.get();
     // A single request is reserved as gRPC reports its size.
     if (tracer != null && !tracer.oneRequest && tracer.acquireOrRefuse(bytes)) {

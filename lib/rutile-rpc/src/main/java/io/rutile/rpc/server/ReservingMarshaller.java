@@ -64,7 +64,6 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
       }
       return parseLarge(stream);
     } catch (IOException e) {
-      MemoryQuotaTracer.releaseStreamed();
       throw Status.INTERNAL
           .withDescription("Invalid protobuf byte sequence")
           .withCause(e)
@@ -76,39 +75,45 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
   private Q parseLarge(InputStream stream) throws IOException {
     RequestReservation reservation = RequestReservation.ofCurrentCall();
     reservation.retain();
+    Q request = null;
     try {
-      if (!(stream instanceof KnownLength)) {
-        byte[] inflated = inflate(stream);
-        return inflated == null ? getMessagePrototype() : parse(inflated);
-      }
-      byte[] encoded = new byte[stream.available()];
-      new DataInputStream(stream).readFully(encoded);
-      return parse(encoded);
+      byte[] encoded = stream instanceof KnownLength ? read(stream) : inflate(stream);
+      request = encoded == null ? null : decode(encoded);
+      return request == null ? getMessagePrototype() : request;
     } finally {
+      if (request == null) {
+        MemoryQuotaTracer.releaseStreamed();
+      }
       reservation.release();
     }
+  }
+
+  /** Null if the message does not fit. */
+  private static byte @Nullable [] read(InputStream stream) throws IOException {
+    if (!MemoryQuotaTracer.reserveEncoded(stream.available())) {
+      return null;
+    }
+    byte[] encoded = new byte[stream.available()];
+    new DataInputStream(stream).readFully(encoded);
+    return encoded;
   }
 
   /**
    * Null as soon as the message no longer fits: it may be a thousand times its size on the wire.
    */
   private static byte @Nullable [] inflate(InputStream stream) throws IOException {
-    try {
-      ByteString message = ByteString.EMPTY;
-      do {
-        byte[] part = stream.readNBytes(INFLATE_BYTES);
-        message = message.concat(ByteString.copyFrom(part));
-        if (part.length < INFLATE_BYTES) {
-          return message.toByteArray();
-        }
-      } while (MemoryQuotaTracer.reserveInflated(INFLATE_BYTES));
-      return null;
-    } finally {
-      MemoryQuotaTracer.releaseStreamed();
-    }
+    ByteString message = ByteString.EMPTY;
+    do {
+      byte[] part = stream.readNBytes(INFLATE_BYTES);
+      message = message.concat(ByteString.copyFrom(part));
+      if (part.length < INFLATE_BYTES) {
+        return message.toByteArray();
+      }
+    } while (MemoryQuotaTracer.reserveEncoded(INFLATE_BYTES));
+    return null;
   }
 
-  private Q parse(byte[] encoded) throws InvalidProtocolBufferException {
+  private @Nullable Q decode(byte[] encoded) throws InvalidProtocolBufferException {
     Message prototype = (Message) getMessagePrototype();
     long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
     boolean admitted =
@@ -116,7 +121,7 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
             ? MemoryQuotaTracer.reserveStreamed(encoded.length, size)
             : MemoryQuotaTracer.reserveForCurrentCall(size);
     if (!admitted) {
-      return getMessagePrototype();
+      return null;
     }
     return getMessageClass().cast(prototype.getParserForType().parseFrom(encoded));
   }

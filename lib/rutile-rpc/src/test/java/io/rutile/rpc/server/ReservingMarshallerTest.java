@@ -66,6 +66,47 @@ class ReservingMarshallerTest {
   }
 
   @Test
+  void anInflatedMessageCountsWhileItIsMeasured() throws Exception {
+    MemoryQuota roomy = new MemoryQuota(64 << 20);
+    var plain =
+        (PrototypeMarshaller<BytesValue>) ProtoUtils.marshaller(BytesValue.getDefaultInstance());
+    List<Long> used = new ArrayList<>();
+    PrototypeMarshaller<BytesValue> watched =
+        new PrototypeMarshaller<>() {
+          @Override
+          public BytesValue getMessagePrototype() {
+            used.add(roomy.usedBytes());
+            return plain.getMessagePrototype();
+          }
+
+          @Override
+          public Class<BytesValue> getMessageClass() {
+            return BytesValue.class;
+          }
+
+          @Override
+          public InputStream stream(BytesValue value) {
+            return plain.stream(value);
+          }
+
+          @Override
+          public BytesValue parse(InputStream stream) {
+            return plain.parse(stream);
+          }
+        };
+    byte[] message = BytesValue.of(ByteString.copyFrom(new byte[1 << 20])).toByteArray();
+    MemoryQuotaTracer.factory(roomy)
+        .newServerStreamTracer("test", new Metadata())
+        .filterContext(Context.ROOT)
+        .run(() -> {
+          new ReservingMarshaller<>(watched, true).parse(new ByteArrayInputStream(message));
+          MemoryQuotaTracer.releaseStreamed();
+        });
+    assertThat(used).containsExactly(1L << 20);
+    assertThat(roomy.usedBytes()).isZero();
+  }
+
+  @Test
   void stopsInflatingAMessageThatDoesNotFit() throws Exception {
     MemoryQuota small = new MemoryQuota(1 << 20);
     var plain =
