@@ -1,11 +1,11 @@
 package io.rutile.rpc.server;
 
-import io.grpc.BindableService;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.util.MutableHandlerRegistry;
 import java.io.ByteArrayInputStream;
@@ -35,8 +35,8 @@ final class LateServices extends HandlerRegistry {
     serving = changed;
   }
 
-  void add(BindableService service) {
-    services.addService(ReservingMarshaller.install(service.bindService()));
+  void add(ServerServiceDefinition service) {
+    services.addService(ReservingMarshaller.install(service));
   }
 
   @Override

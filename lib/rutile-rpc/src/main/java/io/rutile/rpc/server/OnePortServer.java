@@ -112,7 +112,9 @@ public final class OnePortServer implements AutoCloseable {
 
   /** Adds a service to the running server. */
   public void addService(BindableService service) {
-    lateServices.add(service);
+    ServerServiceDefinition bound = service.bindService();
+    receiving.addService(bound);
+    lateServices.add(bound);
   }
 
   /** Names of all methods that are served, {@code package.Service/Method}. */
@@ -395,6 +397,7 @@ public final class OnePortServer implements AutoCloseable {
         MemoryQuota limit,
         ReceiveQuota receiving,
         LateServices late) {
+      server.getImmutableServices().forEach(receiving::addService);
       try {
         server.start();
       } catch (IOException e) {

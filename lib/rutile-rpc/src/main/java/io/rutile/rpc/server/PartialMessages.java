@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A message that does not end in the DATA frame of its length prefix reserves its whole length
  * there, or its call ends with {@code RESOURCE_EXHAUSTED}. An admitted message thus never competes
- * for buffers again. It loses them only if its client stops sending it.
+ * for buffers again. It loses them only if its client stops sending it. gRPC keeps a call's single
+ * request until the half-close, so only that completes it.
  *
  * <p>These messages, the frames of streams that their service has paused, and the calls themselves
  * also count against the {@link TransportQuota}.
@@ -50,6 +51,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
   private static final class Call {
     final @Nullable CharSequence path;
+    final boolean singleRequest;
     int prefixBytes;
 
     /** The last four bytes of the prefix, unsigned. */
@@ -66,12 +68,18 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
     boolean counted;
     boolean hasDelivered;
+    boolean hasSecondRequest;
 
     /** Whether the service was not reading the stream at the last check. */
     boolean wasPaused;
 
-    Call(@Nullable CharSequence path) {
+    Call(@Nullable CharSequence path, boolean singleRequest) {
       this.path = path;
+      this.singleRequest = singleRequest;
+    }
+
+    long receivedBytes() {
+      return prefixBytes < PREFIX_BYTES ? 0 : Integer.toUnsignedLong(length) - missingBytes;
     }
 
     /** What the unread frames count as. Their overhead shrinks in step with their bytes. */
@@ -159,7 +167,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       throws Http2Exception {
     Http2Stream stream = connection.stream(streamId);
     if (stream != null && stream.getProperty(callKey) == null) {
-      Call call = new Call(headers.path());
+      Call call = new Call(headers.path(), quota.isSingleRequest(headers.path()));
       stream.setProperty(callKey, call);
       if (connection.numActiveStreams() > TransportQuota.FREE_CALLS) {
         call.counted = calls.tryAdd(0, 1);
@@ -186,7 +194,15 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     }
     // gRPC consumes padding at once.
     long backlog = call.backlogWith(data.readableBytes(), unreadBytes(stream) - padding);
-    if ((advance(call, data) && !last && !reserve(stream, call)) || !recount(ctx, call, backlog)) {
+    boolean started = advance(call, data);
+    if (call.hasSecondRequest) {
+      CallRefusal.send(grpc, ctx, stream, Status.Code.INTERNAL, "Too many requests");
+      return 0;
+    }
+    if (last && call.missingBytes == 0) {
+      complete(call);
+    }
+    if ((started && !last && !reserve(stream, call)) || !recount(ctx, call, backlog)) {
       CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, NO_ROOM);
       return 0; // closing the stream has returned its bytes to the connection's window
     }
@@ -209,8 +225,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
    * service has read is released at the next frame or check.
    */
   private boolean recount(ChannelHandlerContext ctx, Call call, long backlogBytes) {
-    long received =
-        call.missingBytes == 0 ? 0 : Integer.toUnsignedLong(call.length) - call.missingBytes;
+    long received = call.receivedBytes();
     long bytes =
         Math.max(call.reservedBytes, received)
             + capOverhead(call.fragments * FRAME_BYTES, received)
@@ -268,18 +283,25 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       int taken = (int) Math.min(call.missingBytes, data.writerIndex() - at);
       at += taken;
       call.missingBytes -= taken;
-      if (call.missingBytes == 0) {
-        call.prefixBytes = 0;
-        call.fragments = 0;
-        call.hasDelivered = true;
+      if (call.missingBytes == 0 && call.singleRequest) {
+        call.hasSecondRequest = at < data.writerIndex();
+        break;
+      } else if (call.missingBytes == 0) {
         started = false;
-        release(call);
+        complete(call);
       }
     }
     if (call.prefixBytes > 0 && data.readableBytes() < SMALL_FRAME_BYTES) {
       call.fragments++;
     }
     return started;
+  }
+
+  private void complete(Call call) {
+    call.prefixBytes = 0;
+    call.fragments = 0;
+    call.hasDelivered = true;
+    release(call);
   }
 
   private boolean reserve(Http2Stream stream, Call call) {

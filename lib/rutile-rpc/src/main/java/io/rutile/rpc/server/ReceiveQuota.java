@@ -1,9 +1,12 @@
 package io.rutile.rpc.server;
 
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.util.internal.PlatformDependent;
 import io.rutile.base.memory.MemoryQuota;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -19,12 +22,25 @@ final class ReceiveQuota {
   private final MemoryQuota requests;
   private final int maxMessageBytes;
   private final Set<String> exemptPaths;
+  private final Set<String> singleRequestPaths = ConcurrentHashMap.newKeySet();
   private final AtomicLong used = new AtomicLong();
 
   ReceiveQuota(MemoryQuota requests, int maxMessageBytes, Set<String> exemptPaths) {
     this.requests = requests;
     this.maxMessageBytes = maxMessageBytes;
     this.exemptPaths = Set.copyOf(exemptPaths);
+  }
+
+  void addService(ServerServiceDefinition service) {
+    for (MethodDescriptor<?, ?> method : service.getServiceDescriptor().getMethods()) {
+      if (method.getType().clientSendsOneMessage()) {
+        singleRequestPaths.add("/" + method.getFullMethodName());
+      }
+    }
+  }
+
+  boolean isSingleRequest(@Nullable CharSequence path) {
+    return path != null && singleRequestPaths.contains(path.toString());
   }
 
   /** gRPC itself refuses an oversized message at its prefix, with a more precise error. */

@@ -35,6 +35,7 @@ class PartialMessagesTest {
   private static final int MB = 1 << 20;
   private static final String OK = "0";
   private static final String RESOURCE_EXHAUSTED = "8";
+  private static final String INTERNAL = "13";
   private static final String UNAVAILABLE = "14";
 
   private static final int PADDED = 8;
@@ -117,6 +118,32 @@ class PartialMessagesTest {
       client.send(Http2FrameTypes.DATA, 1, stream, new byte[1]);
       assertThat(client.status(stream)).isEqualTo(OK);
       awaitBuffered(0, 0);
+    }
+  }
+
+  @Test
+  void aSingleRequestCountsUntilItsHalfClose() throws Exception {
+    try (OnePortServer server = server().start();
+        Client client = new Client(server)) {
+      int stream = client.announce(10_000);
+      client.send(Http2FrameTypes.DATA, 0, stream, new byte[10_000]);
+      assertThat(client.echo(10)).isEqualTo(OK);
+      assertThat(server.receivingBytes()).isEqualTo(10_000);
+
+      client.send(Http2FrameTypes.DATA, 1, stream, new byte[0]);
+      assertThat(client.status(stream)).isEqualTo(OK);
+      assertThat(server.receivingBytes()).isZero();
+    }
+  }
+
+  @Test
+  void refusesASecondRequestAtItsFirstByte() throws Exception {
+    try (OnePortServer server = server().start();
+        Client client = new Client(server)) {
+      int stream = client.announce(10);
+      client.send(Http2FrameTypes.DATA, 0, stream, new byte[11]);
+      assertThat(client.status(stream)).isEqualTo(INTERNAL);
+      await(() -> server.receivingBytes() == 0);
     }
   }
 
