@@ -307,9 +307,11 @@ public final class OnePortServer implements AutoCloseable {
       PartialMessages.install(
           grpc, receiving, transport.newBufferAccount(), transport.newCallAccount(), stallTimeout);
       ChannelHandler stalls = new StalledStreams(grpc, limit, transport, stallTimeout);
+      ChannelHandler frames = new PartialFrames(transport);
       return direct.isEmpty()
-          ? List.of(stalls)
-          : List.of(stalls, new DirectStreams(grpc.connection(), config.streamWindowBytes()));
+          ? List.of(stalls, frames)
+          : List.of(
+              stalls, frames, new DirectStreams(grpc.connection(), config.streamWindowBytes()));
     }
 
     private <Q, R> @Nullable Executor executorOf(ServerCall<Q, R> call, Metadata headers) {

@@ -16,6 +16,7 @@ import io.rutile.rpc.netty.DirectMemory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,11 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
   private static final int SMALL_FRAME_BYTES = 1 << 10;
 
+  /** A call keeps its headers, and counts once more for each this many bytes of them. */
+  private static final int HEADER_BYTES_PER_CALL = 2 << 10;
+
+  private static final int HEADER_OVERHEAD_BYTES = 64;
+
   private static final String NO_ROOM =
       "memory quota exceeded: too many large requests are being received"
           + " (server.grpc-memory-pool-quota); retry later";
@@ -66,7 +72,9 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     /** The small frames of the incomplete message. */
     long fragments;
 
-    boolean counted;
+    /** How many calls this one counts as. */
+    long weight;
+
     boolean hasDelivered;
     boolean hasSecondRequest;
 
@@ -169,15 +177,28 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (stream != null && stream.getProperty(callKey) == null) {
       Call call = new Call(headers.path(), quota.isSingleRequest(headers.path()));
       stream.setProperty(callKey, call);
-      if (connection.numActiveStreams() > TransportQuota.FREE_CALLS) {
-        call.counted = calls.tryAdd(0, 1);
-        if (!call.counted && !quota.isExempt(call.path)) {
-          CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, TOO_MANY_CALLS);
-          return;
-        }
+      long extra = sizeOf(headers) / HEADER_BYTES_PER_CALL;
+      long units = extra + (connection.numActiveStreams() > TransportQuota.FREE_CALLS ? 1 : 0);
+      if (units == 0 || calls.tryAdd(0, units)) {
+        call.weight = units;
+      } else if (extra > 0 || !quota.isExempt(call.path)) {
+        CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, TOO_MANY_CALLS);
+        return;
       }
     }
     super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, last);
+  }
+
+  private static long sizeOf(Http2Headers headers) {
+    long bytes = 0;
+    try {
+      for (Map.Entry<CharSequence, CharSequence> header : headers) {
+        bytes += HEADER_OVERHEAD_BYTES + header.getKey().length() + header.getValue().length();
+      }
+    } catch (UnsupportedOperationException e) {
+      return 0; // an embedding program has brought an older gRPC
+    }
+    return bytes;
   }
 
   @Override
@@ -258,8 +279,8 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       buffers.add(-call.bufferedBytes);
       bufferedBytes -= call.bufferedBytes;
     }
-    if (call.counted) {
-      calls.add(-1);
+    if (call.weight > 0) {
+      calls.add(-call.weight);
     }
   }
 

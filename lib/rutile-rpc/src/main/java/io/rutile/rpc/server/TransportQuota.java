@@ -31,6 +31,8 @@ final class TransportQuota {
   /** What all {@link SmallResponses} and the queues of full sockets hold. */
   private final AtomicLong smallBytes = new AtomicLong();
 
+  private final AtomicLong partialFrameBytes = new AtomicLong();
+
   /** Small messages may add an eighth. The rest is for reads, outgoing calls and the pool. */
   TransportQuota(long directBytes, long heapBytes) {
     this.directBytes = directBytes;
@@ -68,6 +70,15 @@ final class TransportQuota {
     return backlogged
         ? excess < directBytes / 32
         : (bytes <= TINY_BYTES || excess < directBytes / 16);
+  }
+
+  /**
+   * Negative to release. Returns whether the bytes fit. {@link PartialFrames} may always hold a
+   * sixteenth, so that other traffic cannot get connections closed.
+   */
+  boolean addPartialFrames(long bytes) {
+    buffers.charge(bytes);
+    return partialFrameBytes.addAndGet(bytes) <= directBytes / 16 || !buffers.isUsedUp();
   }
 
   void addThrottled(long bytes) {

@@ -148,6 +148,43 @@ class PartialMessagesTest {
   }
 
   @Test
+  void largeHeadersCountAsSeveralCalls() throws Exception {
+    TransportQuota fourCalls = new TransportQuota(256 * MB, 128 << 10);
+    try (OnePortServer server = server().transportQuota(fourCalls).start();
+        Client client = new Client(server)) {
+      client.authority = "a".repeat(7_000);
+      assertThat(client.echo(10)).isEqualTo(OK);
+      assertThat(client.echo(10)).isEqualTo(OK);
+      client.announce(10);
+      assertThat(client.status(client.announce(10))).isEqualTo(RESOURCE_EXHAUSTED);
+    }
+  }
+
+  @Test
+  void countsAFrameUntilItsLastByte() throws Exception {
+    try (OnePortServer server = server().transportQuota(transport).start();
+        Client client = new Client(server)) {
+      byte[] ping = ByteBuffer.allocate(17).putInt(8 << 8 | Http2FrameTypes.PING).array();
+      client.socket.getOutputStream().write(ping, 0, 16);
+      awaitBuffered(100_000, 200_000);
+      client.socket.getOutputStream().write(ping, 16, 1);
+      awaitBuffered(0, 0);
+    }
+  }
+
+  @Test
+  void closesAConnectionWhoseUnfinishedHeadersDoNotFit() throws Exception {
+    TransportQuota tiny = new TransportQuota(100_000, 256 * MB);
+    try (OnePortServer server = server().transportQuota(tiny).start();
+        Client client = new Client(server)) {
+      client.socket.setSoTimeout(10_000); // before the keepalive would close it
+      client.send(Http2FrameTypes.HEADERS, 0, 1, new byte[100]);
+      client.socket.getInputStream().readAllBytes();
+      await(() -> tiny.bufferedBytes() == 0);
+    }
+  }
+
+  @Test
   void capsTheOverheadOfABacklog() throws Exception {
     assertThat(backlogOf(10_000, 0, new byte[5])).isBetween(1_000_000L, 1_300_000L);
   }
@@ -262,6 +299,7 @@ class PartialMessagesTest {
     private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
     private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
     private int lastStream = -1;
+    private String authority = "test";
 
     Client(OnePortServer server) throws IOException {
       socket = new Socket("127.0.0.1", server.port());
@@ -278,7 +316,7 @@ class PartialMessagesTest {
           new DefaultHttp2Headers()
               .method("POST")
               .scheme("http")
-              .authority("test")
+              .authority(authority)
               .path("/" + EchoService.ECHO.getFullMethodName())
               .set("content-type", "application/grpc")
               .set("te", "trailers")
