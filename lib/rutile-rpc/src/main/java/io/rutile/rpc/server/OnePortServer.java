@@ -307,6 +307,7 @@ public final class OnePortServer implements AutoCloseable {
       PartialMessages.install(
           grpc, receiving, transport.newBufferAccount(), transport.newCallAccount(), stallTimeout);
       ChannelHandler stalls = new StalledStreams(grpc, limit, transport, stallTimeout);
+      grpc.setCumulator(PartialFrames::cumulate);
       ChannelHandler frames = new PartialFrames(transport);
       return direct.isEmpty()
           ? List.of(stalls, frames)

@@ -1,8 +1,10 @@
 package io.rutile.rpc.server;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 
@@ -12,7 +14,7 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
  * connection's event loop.
  */
 final class PartialFrames extends ChannelInboundHandlerAdapter {
-  /** A partial frame pins its read buffer, which may have been merged with the previous one. */
+  /** A partial frame pins its read buffer, or the result of {@link #cumulate}. */
   private static final long FRAME_BYTES = 128 << 10;
 
   /** The largest header block, in a buffer that doubles. */
@@ -26,6 +28,22 @@ final class PartialFrames extends ChannelInboundHandlerAdapter {
 
   PartialFrames(TransportQuota quota) {
     this.quota = quota;
+  }
+
+  /** Netty's cumulator keeps growing its buffer, to a megabyte, while reads end within frames. */
+  static ByteBuf cumulate(ByteBufAllocator allocator, ByteBuf rest, ByteBuf read) {
+    if (!rest.isReadable() || (rest.refCnt() == 1 && rest.isWritable(read.readableBytes()))) {
+      return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, rest, read);
+    }
+    try {
+      // The spare room keeps a trickle from copying the frame at every byte.
+      ByteBuf merged = allocator.buffer(2 * rest.readableBytes() + read.readableBytes());
+      merged.writeBytes(rest).writeBytes(read);
+      rest.release();
+      return merged;
+    } finally {
+      read.release();
+    }
   }
 
   @Override

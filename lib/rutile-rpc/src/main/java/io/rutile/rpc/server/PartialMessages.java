@@ -8,6 +8,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -47,6 +48,9 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   private static final int HEADER_BYTES_PER_CALL = 2 << 10;
 
   private static final int HEADER_OVERHEAD_BYTES = 64;
+
+  /** Netty sizes the headers of a connection's later calls by the number in earlier ones. */
+  private static final int MAX_HEADERS = 128;
 
   private static final String NO_ROOM =
       "memory quota exceeded: too many large requests are being received"
@@ -173,6 +177,10 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       int padding,
       boolean last)
       throws Http2Exception {
+    if (headers.size() > MAX_HEADERS) {
+      throw Http2Exception.connectionError(
+          Http2Error.ENHANCE_YOUR_CALM, "a call may have at most %d headers", MAX_HEADERS);
+    }
     Http2Stream stream = connection.stream(streamId);
     if (stream != null && stream.getProperty(callKey) == null) {
       Call call = new Call(headers.path(), quota.isSingleRequest(headers.path()));

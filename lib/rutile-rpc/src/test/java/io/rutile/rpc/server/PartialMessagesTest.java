@@ -185,6 +185,31 @@ class PartialMessagesTest {
   }
 
   @Test
+  void closesAConnectionThatSendsTooManyHeaders() throws Exception {
+    try (OnePortServer server = server().start();
+        Client client = new Client(server)) {
+      client.binaryValues = 1_000;
+      client.open();
+      assertThat(client.socket.getInputStream().readAllBytes())
+          .asString(StandardCharsets.ISO_8859_1)
+          .contains("at most 128 headers");
+    }
+  }
+
+  @Test
+  void readsThatEndWithinFramesDoNotGrowTheBuffer() {
+    ByteBuf rest = Unpooled.buffer().writeInt(0);
+    for (int i = 0; i < 20; i++) {
+      ByteBuf read = Unpooled.buffer().writeZero(60_000).writeInt(i + 1);
+      rest = PartialFrames.cumulate(UnpooledByteBufAllocator.DEFAULT, rest, read);
+      assertThat(rest.readInt()).isEqualTo(i);
+      assertThat(rest.skipBytes(60_000).capacity()).isLessThan(128 << 10);
+      assertThat(read.refCnt()).isZero();
+    }
+    assertThat(rest.release()).isTrue();
+  }
+
+  @Test
   void capsTheOverheadOfABacklog() throws Exception {
     assertThat(backlogOf(10_000, 0, new byte[5])).isBetween(1_000_000L, 1_300_000L);
   }
@@ -299,6 +324,7 @@ class PartialMessagesTest {
     private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
     private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
     private int lastStream = -1;
+    private int binaryValues = 1;
     private String authority = "test";
 
     Client(OnePortServer server) throws IOException {
@@ -309,8 +335,7 @@ class PartialMessagesTest {
       send(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
     }
 
-    /** Starts a call and sends only its length prefix, split over two frames. */
-    int announce(int length) throws Exception {
+    void open() throws Exception {
       lastStream += 2;
       Http2Headers headers =
           new DefaultHttp2Headers()
@@ -320,12 +345,18 @@ class PartialMessagesTest {
               .path("/" + EchoService.ECHO.getFullMethodName())
               .set("content-type", "application/grpc")
               .set("te", "trailers")
+              .set("x-bin", ",".repeat(binaryValues - 1))
               .set("grpc-accept-encoding", "gzip");
       ByteBuf block = Unpooled.buffer();
       encoder.encodeHeaders(lastStream, headers, block);
       byte[] encoded = new byte[block.readableBytes()];
       block.readBytes(encoded);
       send(Http2FrameTypes.HEADERS, 4, lastStream, encoded);
+    }
+
+    /** Starts a call and sends only its length prefix, split over two frames. */
+    int announce(int length) throws Exception {
+      open();
       send(Http2FrameTypes.DATA, 0, lastStream, new byte[1]);
       send(Http2FrameTypes.DATA, 0, lastStream, ByteBuffer.allocate(4).putInt(length).array());
       return lastStream;
