@@ -23,6 +23,9 @@ import java.util.TreeSet;
  * What applications can rely on in a set of classes: for each public type, one signature per
  * supertype and per accessible member, inherited members included. A later API is compatible if it
  * has every signature, and asks no more of the types that applications can implement.
+ *
+ * <p>japicmp 0.27 is no substitute: it accepts a type that becomes sealed, an annotation element
+ * that loses its default, and a change to a nested or array type argument.
  */
 record PublicApi(SortedMap<String, SortedSet<String>> types) {
   private static final String EXTENSIBLE = "extensible";
