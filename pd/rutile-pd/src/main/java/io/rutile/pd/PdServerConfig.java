@@ -147,22 +147,4 @@ public record PdServerConfig(
         quotaBytes,
         config);
   }
-
-  public PdServerConfig withConfig(PdConfig changed) {
-    return new PdServerConfig(
-        name,
-        dataDir,
-        clientUrl,
-        advertiseClientUrl,
-        peerUrl,
-        advertisePeerUrl,
-        initialCluster,
-        clusterToken,
-        join,
-        founds,
-        forceNewCluster,
-        tls,
-        quotaBytes,
-        changed);
-  }
 }

@@ -67,11 +67,6 @@ public final class ByteReader {
     return value;
   }
 
-  /** Eight bytes written by {@link ByteWriter#writeLongDescending}. */
-  public long readLongDescending() {
-    return ~readLong();
-  }
-
   /** A signed number written so that unsigned byte order is numeric order. */
   public long readComparableLong() {
     return readLong() ^ Long.MIN_VALUE;

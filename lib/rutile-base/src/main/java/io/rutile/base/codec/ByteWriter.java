@@ -49,11 +49,6 @@ public final class ByteWriter {
     return this;
   }
 
-  /** The inverted number, so that a larger unsigned number sorts first. */
-  public ByteWriter writeLongDescending(long value) {
-    return writeLong(~value);
-  }
-
   /** A signed number whose unsigned byte order is its numeric order. */
   public ByteWriter writeComparableLong(long value) {
     return writeLong(value ^ Long.MIN_VALUE);

@@ -26,22 +26,6 @@ public record ReadableDuration(Duration duration) implements Comparable<Readable
     }
   }
 
-  public static ReadableDuration millis(long millis) {
-    return new ReadableDuration(Duration.ofMillis(millis));
-  }
-
-  public static ReadableDuration seconds(long seconds) {
-    return new ReadableDuration(Duration.ofSeconds(seconds));
-  }
-
-  public static ReadableDuration minutes(long minutes) {
-    return new ReadableDuration(Duration.ofMinutes(minutes));
-  }
-
-  public static ReadableDuration hours(long hours) {
-    return new ReadableDuration(Duration.ofHours(hours));
-  }
-
   /**
    * Reads numbers with units.
    *

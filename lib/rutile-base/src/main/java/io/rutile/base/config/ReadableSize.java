@@ -24,18 +24,6 @@ public record ReadableSize(long bytes) implements Comparable<ReadableSize> {
     return new ReadableSize(bytes);
   }
 
-  public static ReadableSize kib(long kib) {
-    return new ReadableSize(Math.multiplyExact(kib, 1L << 10));
-  }
-
-  public static ReadableSize mib(long mib) {
-    return new ReadableSize(Math.multiplyExact(mib, 1L << 20));
-  }
-
-  public static ReadableSize gib(long gib) {
-    return new ReadableSize(Math.multiplyExact(gib, 1L << 30));
-  }
-
   /**
    * Reads a number with an optional unit.
    *

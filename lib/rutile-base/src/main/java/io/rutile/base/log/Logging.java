@@ -152,11 +152,6 @@ public final class Logging {
     return Optional.empty();
   }
 
-  /** Writes out everything and closes the file. Events that come later are lost. */
-  public static void stop() {
-    context().stop();
-  }
-
   private static Level parse(String name) {
     return switch (name.toLowerCase(Locale.ROOT)) {
       case "trace" -> Level.TRACE;

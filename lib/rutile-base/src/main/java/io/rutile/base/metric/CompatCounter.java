@@ -19,11 +19,6 @@ public final class CompatCounter extends MetricFamily<CompatCounter.Child> {
     }
   }
 
-  /** Adds one to a counter without labels. */
-  public void increment() {
-    labels().increment();
-  }
-
   /** Adds to a counter without labels. */
   public void add(long amount) {
     labels().add(amount);

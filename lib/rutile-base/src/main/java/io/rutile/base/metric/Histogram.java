@@ -53,11 +53,6 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
     return counts;
   }
 
-  /** Observes on a histogram without labels. */
-  public void observe(double value) {
-    labels().observe(value);
-  }
-
   @Override
   Child newChild() {
     return new Child(bounds);
@@ -120,10 +115,6 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
     /** Observes the same time span {@code times} times. */
     public void observeNanos(long nanos, int times) {
       observe(nanos / NANOS_PER_SECOND, times);
-    }
-
-    public long count() {
-      return Arrays.stream(counts()).sum();
     }
 
     private long[] counts() {

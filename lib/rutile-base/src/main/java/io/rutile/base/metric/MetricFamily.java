@@ -48,11 +48,6 @@ abstract class MetricFamily<C> implements Collector {
     children.put(List.of(values), child);
   }
 
-  /** Forgets the child with these label values, for things that cease to exist. */
-  public final void remove(String... values) {
-    children.remove(List.of(values));
-  }
-
   final Map<List<String>, C> children() {
     return children;
   }

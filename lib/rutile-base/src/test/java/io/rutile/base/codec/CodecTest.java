@@ -30,12 +30,6 @@ class CodecTest {
   void memComparableVectors(String plain, String encoded) {
     assertThat(MemComparable.encode(hex(plain))).isEqualTo(hex(encoded));
     assertThat(MemComparable.decode(hex(encoded))).isEqualTo(hex(plain));
-    byte[] inverted = hex(encoded);
-    for (int i = 0; i < inverted.length; i++) {
-      inverted[i] ^= (byte) 0xFF;
-    }
-    assertThat(MemComparable.encodeDescending(hex(plain))).isEqualTo(inverted);
-    assertThat(MemComparable.decodeDescending(inverted)).isEqualTo(hex(plain));
   }
 
   @ParameterizedTest
@@ -65,11 +59,6 @@ class CodecTest {
       assertThat(MemComparable.decode(encoded)).isEqualTo(a);
       int order = Integer.signum(Bytes.compare(a, b));
       assertThat(Integer.signum(Bytes.compare(encoded, MemComparable.encode(b)))).isEqualTo(order);
-      assertThat(
-              Integer.signum(
-                  Bytes.compare(
-                      MemComparable.encodeDescending(a), MemComparable.encodeDescending(b))))
-          .isEqualTo(-order);
     }
   }
 
@@ -141,8 +130,6 @@ class CodecTest {
   @Test
   void numberVectors() {
     assertThat(new ByteWriter().writeLong(1).toByteArray()).isEqualTo(hex("0000000000000001"));
-    assertThat(new ByteWriter().writeLongDescending(1).toByteArray())
-        .isEqualTo(hex("fffffffffffffffe"));
     assertThat(new ByteWriter().writeComparableLong(-1).toByteArray())
         .isEqualTo(hex("7fffffffffffffff"));
     assertThat(new ByteWriter().writeComparableLong(1).toByteArray())
@@ -173,13 +160,12 @@ class CodecTest {
       assertThat(Integer.signum(Bytes.compare(inA, inB))).isEqualTo(Long.compare(a, b));
 
       ByteWriter writer = new ByteWriter(1);
-      writer.writeVarint(a).writeSignedVarint(b).writeLongDescending(a).writeComparableLong(b);
+      writer.writeVarint(a).writeSignedVarint(b).writeComparableLong(b);
       writer.writeInt((int) a).writeByte((int) b);
       assertThat(Numbers.varintLength(a)).isEqualTo(new ByteWriter().writeVarint(a).size());
       ByteReader reader = new ByteReader(writer.toByteArray());
       assertThat(reader.readVarint()).isEqualTo(a);
       assertThat(reader.readSignedVarint()).isEqualTo(b);
-      assertThat(reader.readLongDescending()).isEqualTo(a);
       assertThat(reader.readComparableLong()).isEqualTo(b);
       assertThat(reader.readInt()).isEqualTo((int) a);
       assertThat(reader.readByte()).isEqualTo((byte) b);

@@ -75,8 +75,8 @@ class ConfigMapperTest {
             new SampleConfig(
                 "/data",
                 new SampleConfig.Net(
-                    ReadableSize.mib(1),
-                    ReadableDuration.seconds(90),
+                    new ReadableSize(1 << 20),
+                    new ReadableDuration(Duration.ofSeconds(90)),
                     "gzip",
                     new SampleConfig.Limits(3, 8, 10, 1, false),
                     Map.of("zone", "z1", "host.name", "h"),
@@ -136,7 +136,7 @@ class ConfigMapperTest {
         catchThrowableOfType(
             ConfigException.class,
             () -> mapper.parse("x.toml", "counter = 0\n\n[net]\nkeep-alive = 'soon'\nx = 1\n"));
-    assertThat(refused.problems())
+    assertThat(refused.getMessage().lines())
         .containsExactly(
             "x.toml:1: counter = 0: expected an integer from 1 to 100",
             "x.toml:4: net.keep-alive = \"soon\": expected a duration such as \"10s\", at most 1h",
@@ -214,7 +214,7 @@ class ConfigMapperTest {
     SampleConfig changed =
         mapper.change(SampleConfig.defaults(), Map.of("counter", "8", "net.max-message", "2MB"));
     assertThat(changed.counter()).isEqualTo(8);
-    assertThat(changed.net().maxMessage()).isEqualTo(ReadableSize.mib(2));
+    assertThat(changed.net().maxMessage()).isEqualTo(new ReadableSize(2 << 20));
     assertThat(mapper.differences(SampleConfig.defaults(), changed))
         .containsExactlyInAnyOrder("counter", "net.max-message");
 

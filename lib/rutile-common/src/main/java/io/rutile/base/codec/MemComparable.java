@@ -10,7 +10,7 @@ import java.util.Arrays;
  *
  * <p>The string is cut into groups of eight bytes, the last one filled up with zeros. Each group is
  * followed by a marker: 0xFF less the number of filled-up bytes. A full group has the marker 0xFF
- * and is always followed by another one. The descending form has every byte inverted.
+ * and is always followed by another one.
  *
  * <p>Stateless. Bad input fails with {@link CorruptionException}.
  */
@@ -50,12 +50,6 @@ public final class MemComparable {
     return target + STEP;
   }
 
-  public static byte[] encodeDescending(byte[] plain) {
-    byte[] out = encode(plain);
-    invert(out, 0, out.length);
-    return out;
-  }
-
   /** Decodes a whole array that holds nothing but one encoded string. */
   public static byte[] decode(byte[] encoded) {
     return decode(encoded, 0, encoded.length);
@@ -76,13 +70,6 @@ public final class MemComparable {
       target += count;
     }
     return out;
-  }
-
-  /** Decodes the whole of a descending form. */
-  public static byte[] decodeDescending(byte[] encoded) {
-    byte[] ascending = encoded.clone();
-    invert(ascending, 0, ascending.length);
-    return decode(ascending);
   }
 
   /**
@@ -135,12 +122,6 @@ public final class MemComparable {
       used = Math.max(used, more ? wanted + 1 : wanted);
     }
     return Arrays.copyOf(out, length + used);
-  }
-
-  private static void invert(byte[] bytes, int from, int to) {
-    for (int i = from; i < to; i++) {
-      bytes[i] = (byte) ~bytes[i];
-    }
   }
 
   static CorruptionException bad(String what, int offset) {

@@ -358,14 +358,6 @@ public final class RaftNode {
         List.copyOf(progress));
   }
 
-  public long id() {
-    return peer.id;
-  }
-
-  public RaftRole role() {
-    return peer.role.kind();
-  }
-
   public boolean isLeader() {
     return peer.role instanceof Leader;
   }

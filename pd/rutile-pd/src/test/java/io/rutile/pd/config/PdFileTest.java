@@ -82,8 +82,9 @@ class PdFileTest {
                 Path.of("/key"),
                 new AllowedNames(Set.of("tikv"), Set.of(), AllowedNames.Match.WHOLE)));
     PdConfig config = server.config();
-    assertThat(config.tsoSaveInterval()).isEqualTo(ReadableDuration.seconds(3));
-    assertThat(config.schedule().maxStoreDownTime()).isEqualTo(ReadableDuration.hours(1));
+    assertThat(config.tsoSaveInterval()).isEqualTo(new ReadableDuration(Duration.ofSeconds(3)));
+    assertThat(config.schedule().maxStoreDownTime())
+        .isEqualTo(new ReadableDuration(Duration.ofHours(1)));
     assertThat(config.schedule().leaderScheduleLimit()).isEqualTo(8);
     assertThat(config.replication().locationLabels()).isEqualTo(List.of("zone", "host"));
   }

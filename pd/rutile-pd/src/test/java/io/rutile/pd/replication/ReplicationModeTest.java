@@ -24,6 +24,7 @@ import io.rutile.proto.replicationmodepb.RegionReplicationState;
 import io.rutile.proto.replicationmodepb.RegionReplicationStatus;
 import io.rutile.proto.replicationmodepb.StoreDRAutoSyncStatus;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -39,8 +40,8 @@ class ReplicationModeTest {
           "west",
           2,
           1,
-          ReadableDuration.minutes(1),
-          ReadableDuration.minutes(5),
+          new ReadableDuration(Duration.ofMinutes(1)),
+          new ReadableDuration(Duration.ofMinutes(5)),
           true);
   private static final ReplicationModeConfig ON = new ReplicationModeConfig("dr-auto-sync", DR);
 

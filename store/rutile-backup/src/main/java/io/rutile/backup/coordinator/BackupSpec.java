@@ -29,9 +29,6 @@ public record BackupSpec(
    * @param bytesPerSecond for each store; 0 for no limit
    */
   public record FileOptions(CompressionType compression, CipherInfo cipher, long bytesPerSecond) {
-    public static final FileOptions DEFAULT =
-        new FileOptions(CompressionType.ZSTD, CipherInfo.getDefaultInstance(), 0);
-
     public FileOptions {
       if (bytesPerSecond < 0) {
         throw new BackupException("--ratelimit must not be negative");
@@ -56,17 +53,6 @@ public record BackupSpec(
     if (backupTs.isPresent() && backupTs.getAsLong() <= 0) {
       throw new BackupException("--at must be a positive timestamp");
     }
-  }
-
-  /** A full backup of all transactional data as of now. */
-  public static BackupSpec full(StorageBackend storage) {
-    return new BackupSpec(
-        storage, KeyRange.ALL, false, OptionalLong.empty(), Optional.empty(), FileOptions.DEFAULT);
-  }
-
-  /** The same, but only the changes since another backup. */
-  public BackupSpec since(StorageBackend previous) {
-    return new BackupSpec(storage, span, raw, backupTs, Optional.of(previous), files);
   }
 
   /** Without credentials. */

@@ -47,17 +47,6 @@ public record RestoreSpec(
     }
   }
 
-  /** Unencrypted backups, one file at a time. */
-  public static RestoreSpec of(List<StorageBackend> backups) {
-    return new RestoreSpec(backups, CipherInfo.getDefaultInstance(), Optional.empty(), 1, true);
-  }
-
-  /** The same, followed by an unencrypted log. */
-  public RestoreSpec withLog(StorageBackend storage, OptionalLong restoreTs) {
-    Log plain = new Log(storage, CipherInfo.getDefaultInstance(), restoreTs);
-    return new RestoreSpec(backups, cipher, Optional.of(plain), concurrency, readFiles);
-  }
-
   /** Without credentials. */
   @Override
   public String toString() {

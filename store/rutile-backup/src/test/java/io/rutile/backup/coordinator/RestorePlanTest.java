@@ -10,6 +10,7 @@ import io.rutile.backup.storage.StorageOpener;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
 import io.rutile.proto.backup.BackupMeta;
+import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.RawRange;
 import io.rutile.proto.backup.StorageBackend;
 import java.nio.ByteBuffer;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -76,7 +78,16 @@ class RestorePlanTest {
   }
 
   private RestoreSpec chain(BackupMeta.Builder... backups) {
-    return RestoreSpec.of(Stream.of(backups).map(this::store).toList());
+    return spec(Stream.of(backups).map(this::store).toList());
+  }
+
+  private static RestoreSpec spec(List<StorageBackend> backups) {
+    return new RestoreSpec(backups, CipherInfo.getDefaultInstance(), Optional.empty(), 1, true);
+  }
+
+  private static RestoreSpec withLog(RestoreSpec base, StorageBackend storage, OptionalLong ts) {
+    var log = new RestoreSpec.Log(storage, base.cipher(), ts);
+    return new RestoreSpec(base.backups(), base.cipher(), Optional.of(log), 1, true);
   }
 
   private static RestorePlan plan(RestoreSpec spec) {
@@ -110,7 +121,7 @@ class RestorePlanTest {
     assertRefused(chain(raw("a", "c"), raw("b", "")), Kind.INCOMPATIBLE, "overlap");
     assertRefused(chain(raw("a", "b"), txn(0, 10)), Kind.INCOMPATIBLE, "raw and transactional");
     assertRefused(
-        chain(raw("a", "b")).withLog(log(CLUSTER, 1, 30), OptionalLong.empty()),
+        withLog(chain(raw("a", "b")), log(CLUSTER, 1, 30), OptionalLong.empty()),
         Kind.INCOMPATIBLE,
         "is a raw backup");
   }
@@ -120,23 +131,22 @@ class RestorePlanTest {
     RestoreSpec base = chain(txn(0, 10));
     OptionalLong latest = OptionalLong.empty();
     StorageBackend log = log(CLUSTER, 5, 30);
-    assertThat(plan(base.withLog(log, latest)).restoreTs()).isEqualTo(30);
-    assertThat(plan(base.withLog(log, OptionalLong.of(10))).restoreTs()).isEqualTo(10);
-    assertRefused(base.withLog(log, OptionalLong.of(31)), Kind.BEYOND_CHECKPOINT, "only up to");
-    assertRefused(base.withLog(log, OptionalLong.of(9)), Kind.INCOMPATIBLE, "is before");
-    assertRefused(base.withLog(log(CLUSTER, 5, 9), latest), Kind.BEYOND_CHECKPOINT, "only up to");
-    assertRefused(base.withLog(log(CLUSTER, 11, 30), latest), Kind.LOG_TRUNCATED, "starts at");
-    assertRefused(base.withLog(log(8, 5, 30), latest), Kind.INCOMPATIBLE, "cluster 8");
+    assertThat(plan(withLog(base, log, latest)).restoreTs()).isEqualTo(30);
+    assertThat(plan(withLog(base, log, OptionalLong.of(10))).restoreTs()).isEqualTo(10);
+    assertRefused(withLog(base, log, OptionalLong.of(31)), Kind.BEYOND_CHECKPOINT, "only up to");
+    assertRefused(withLog(base, log, OptionalLong.of(9)), Kind.INCOMPATIBLE, "is before");
+    assertRefused(withLog(base, log(CLUSTER, 5, 9), latest), Kind.BEYOND_CHECKPOINT, "only up to");
+    assertRefused(withLog(base, log(CLUSTER, 11, 30), latest), Kind.LOG_TRUNCATED, "starts at");
+    assertRefused(withLog(base, log(8, 5, 30), latest), Kind.INCOMPATIBLE, "cluster 8");
     put(log, "v1_stream_trancate_safepoint.txt", "11".getBytes(StandardCharsets.UTF_8));
-    assertRefused(base.withLog(log, latest), Kind.LOG_TRUNCATED, "is truncated until");
+    assertRefused(withLog(base, log, latest), Kind.LOG_TRUNCATED, "is truncated until");
   }
 
   @Test
   void aLogAndABackupCannotBeSwapped() {
+    assertRefused(spec(List.of(log(CLUSTER, 5, 30))), Kind.INVALID_ARGUMENT, "log backup");
     assertRefused(
-        RestoreSpec.of(List.of(log(CLUSTER, 5, 30))), Kind.INVALID_ARGUMENT, "log backup");
-    assertRefused(
-        chain(txn(0, 10)).withLog(store(txn(0, 5)), OptionalLong.empty()),
+        withLog(chain(txn(0, 10)), store(txn(0, 5)), OptionalLong.empty()),
         Kind.INVALID_ARGUMENT,
         "not a log");
   }

@@ -70,10 +70,6 @@ final class KeyChooser {
     };
   }
 
-  byte[] key() {
-    return key(index());
-  }
-
   /** Neighbouring keys from a chosen one on; fewer when there are not as many. */
   byte[][] keys(int count) {
     int found = (int) Math.min(count, config.keys());

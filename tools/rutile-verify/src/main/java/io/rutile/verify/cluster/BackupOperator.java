@@ -11,11 +11,15 @@ import io.rutile.backup.log.LogAdmin;
 import io.rutile.backup.log.LogTask;
 import io.rutile.backup.log.LogTruncation;
 import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
@@ -116,8 +120,10 @@ final class BackupOperator {
         new ArrayList<>(incremental ? chains.getLast().backups() : List.of());
     String folder = "backup-" + locations++;
     StorageBackend location = SimBucket.backend(folder);
-    BackupSpec full = BackupSpec.full(location);
-    BackupSpec spec = incremental ? full.since(backups.getLast()) : full;
+    Optional<StorageBackend> base = incremental ? Optional.of(backups.getLast()) : Optional.empty();
+    var files =
+        new BackupSpec.FileOptions(CompressionType.ZSTD, CipherInfo.getDefaultInstance(), 0);
+    var spec = new BackupSpec(location, KeyRange.ALL, false, OptionalLong.empty(), base, files);
     backups.add(location);
     SimClusterClient client = new SimClusterClient(source);
     BackupCoordinator coordinator =

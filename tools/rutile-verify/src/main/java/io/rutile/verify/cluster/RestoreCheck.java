@@ -99,14 +99,15 @@ final class RestoreCheck {
    * @param point empty for the backups alone
    */
   private void restore(Chain chain, OptionalLong point) {
-    RestoreSpec plain =
+    CipherInfo plain = CipherInfo.getDefaultInstance();
+    var log = new RestoreSpec.Log(BackupOperator.LOG, plain, point);
+    RestoreSpec spec =
         new RestoreSpec(
             chain.backups(),
-            CipherInfo.getDefaultInstance(),
-            Optional.empty(),
+            plain,
+            point.isPresent() ? Optional.of(log) : Optional.empty(),
             1 + random.nextInt(CONCURRENCY_MAX),
             random.nextBoolean());
-    RestoreSpec spec = point.isPresent() ? plain.withLog(BackupOperator.LOG, point) : plain;
     long restoreTs = point.orElse(chain.backupTs());
     SimClusterClient client = new SimClusterClient(target);
     try {

@@ -305,16 +305,7 @@ public final class ClusterProcesses implements AutoCloseable {
     return stores.get(store).process().alive();
   }
 
-  public boolean pdAlive(int member) {
-    return pds.get(member).process().alive();
-  }
-
-  /** A store's data directory. Its log and its output lie beside it, as .log and .out. */
-  public Path directory(int store) {
-    return directory.resolve(stores.get(store).name);
-  }
-
-  /** The same for a PD member. */
+  /** A PD member's data directory. Its log and its output lie beside it, as .log and .out. */
   public Path pdDirectory(int member) {
     return directory.resolve(pds.get(member).name);
   }
@@ -361,10 +352,6 @@ public final class ClusterProcesses implements AutoCloseable {
 
   public String statusAddress(int store) {
     return "127.0.0.1:" + stores.get(store).statusPort;
-  }
-
-  public Path log(int store) {
-    return directory.resolve(stores.get(store).name + ".log");
   }
 
   /** Of PD's first member. */

@@ -93,12 +93,6 @@ public final class Playground implements AutoCloseable {
     return process;
   }
 
-  /** Kills the process without warning and starts it again on the same data. */
-  public void killAndRestart() {
-    process.kill();
-    restart();
-  }
-
   /** Starts it again on the same data after it ended. */
   public void restart() {
     process = launch();
@@ -127,11 +121,6 @@ public final class Playground implements AutoCloseable {
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }
-  }
-
-  /** The body of a GET answered with 200. */
-  public String get(String endpoint, String path) {
-    return http.get(endpoint, path);
   }
 
   @Override

@@ -75,10 +75,6 @@ public final class ListAppendWorkload {
   /**
    * @param name of its keys, which must be unused
    */
-  public ListAppendWorkload(Rutile db, String name) {
-    this(db, name, new Clients());
-  }
-
   public ListAppendWorkload(Rutile db, String name, Clients clients) {
     this.clients = clients;
     this.db = db;

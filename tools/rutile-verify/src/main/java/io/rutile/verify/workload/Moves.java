@@ -20,7 +20,6 @@ public final class Moves {
   private final Map<Long, Integer> arrivals = new HashMap<>();
   private final Map<Long, Long> replicas = new TreeMap<>();
   private final Map<Long, Long> leaders = new TreeMap<>();
-  private int looks;
 
   /** Looks at all regions. A peer id that was not there before is a replica that came. */
   public void look(List<RegionInfo> regions) {
@@ -45,11 +44,6 @@ public final class Moves {
         leaders.merge(leader.getStoreId(), 1L, Long::sum);
       }
     }
-    looks++;
-  }
-
-  public int looks() {
-    return looks;
   }
 
   /** Replicas that came to another store. */

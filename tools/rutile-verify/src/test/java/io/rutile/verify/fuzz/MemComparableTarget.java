@@ -23,7 +23,6 @@ final class MemComparableTarget implements FuzzTarget {
         new byte[0],
         plain,
         MemComparable.encode(plain),
-        MemComparable.encodeDescending(plain),
         KeyCodec.encode(plain, 42),
         MemComparable.encode(new byte[8]));
   }
@@ -31,8 +30,6 @@ final class MemComparableTarget implements FuzzTarget {
   @Override
   public void check(byte[] input) {
     assertThat(MemComparable.decode(MemComparable.encode(input))).isEqualTo(input);
-    assertThat(MemComparable.decodeDescending(MemComparable.encodeDescending(input)))
-        .isEqualTo(input);
     try {
       assertThat(MemComparable.encode(MemComparable.decode(input))).isEqualTo(input);
     } catch (CorruptionException declared) {
@@ -42,8 +39,6 @@ final class MemComparableTarget implements FuzzTarget {
     byte[] right = Arrays.copyOfRange(input, input.length / 2, input.length);
     int order = Integer.signum(Arrays.compareUnsigned(left, right));
     assertThat(order(MemComparable.encode(left), MemComparable.encode(right))).isEqualTo(order);
-    assertThat(order(MemComparable.encodeDescending(left), MemComparable.encodeDescending(right)))
-        .isEqualTo(-order);
     checkVersioned(input);
   }
 

@@ -15,7 +15,6 @@ public final class Influence {
   public static final class OnStore {
     private long leaders;
     private long leaderSizeMib;
-    private long regions;
     private long regionSizeMib;
 
     public long leaders() {
@@ -24,10 +23,6 @@ public final class Influence {
 
     public long leaderSizeMib() {
       return leaderSizeMib;
-    }
-
-    public long regions() {
-      return regions;
     }
 
     public long regionSizeMib() {
@@ -75,7 +70,6 @@ public final class Influence {
   }
 
   private void movePeer(long store, int sign, long size) {
-    of(store).regions += sign;
     of(store).regionSizeMib += sign * size;
   }
 }

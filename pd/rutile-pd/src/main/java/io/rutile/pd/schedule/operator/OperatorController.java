@@ -11,7 +11,6 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.OperatorStatus;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -361,14 +360,5 @@ public final class OperatorController {
       }
     }
     return influence;
-  }
-
-  /** Operators under way by kind. */
-  public Map<OperatorKind, Integer> counts() {
-    Map<OperatorKind, Integer> counts = new EnumMap<>(OperatorKind.class);
-    for (Operator operator : running.values()) {
-      counts.merge(operator.kind(), 1, Integer::sum);
-    }
-    return counts;
   }
 }
