@@ -9,6 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
@@ -69,6 +70,11 @@ public final class OffHeap {
 
   public static void putLong(long address, long value) {
     ALL.set(LONG, address, value);
+  }
+
+  /** The same bytes as a direct buffer, which does not keep them alive. */
+  public static ByteBuffer view(long address, int length) {
+    return ALL.asSlice(address, length).asByteBuffer();
   }
 
   /** A copy on the heap. */

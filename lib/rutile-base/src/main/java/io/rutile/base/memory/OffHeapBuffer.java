@@ -16,11 +16,11 @@ public final class OffHeapBuffer implements AutoCloseable {
   private static final AtomicReferenceArray<@Nullable MemorySegment> IDLE =
       new AtomicReferenceArray<>(64);
 
-  private MemorySegment memory;
+  /** Taken on first use: most of a scan's buffers are for rare cases. */
+  private @Nullable MemorySegment memory;
 
-  public OffHeapBuffer() {
-    this.memory = idle();
-  }
+  private long address;
+  private long capacity = -1;
 
   private static MemorySegment idle() {
     for (int place = 0; place < IDLE.length(); place++) {
@@ -33,21 +33,30 @@ public final class OffHeapBuffer implements AutoCloseable {
   }
 
   public long address() {
-    return memory.address();
+    return reserve(0);
   }
 
   /** The address of at least {@code bytes} bytes; what was held is lost when it grows. */
   public long reserve(int bytes) {
-    if (bytes > memory.byteSize()) {
-      memory = Arena.ofAuto().allocate(Math.max(bytes, 2 * memory.byteSize()), Long.BYTES);
+    if (bytes > capacity) {
+      grow(bytes);
     }
-    return memory.address();
+    return address;
+  }
+
+  private void grow(int bytes) {
+    MemorySegment grown = memory == null ? idle() : memory;
+    if (bytes > grown.byteSize()) {
+      grown = Arena.ofAuto().allocate(Math.max(bytes, 2 * grown.byteSize()), Long.BYTES);
+    }
+    memory = grown;
+    address = grown.address();
+    capacity = grown.byteSize();
   }
 
   /** Holds a copy of {@code bytes}; returns its address. */
   public long set(byte[] bytes) {
-    long address = reserve(bytes.length);
-    OffHeap.copyFrom(bytes, address);
+    OffHeap.copyFrom(bytes, reserve(bytes.length));
     return address;
   }
 
@@ -55,8 +64,9 @@ public final class OffHeapBuffer implements AutoCloseable {
   @Override
   public void close() {
     MemorySegment held = memory;
-    memory = MemorySegment.NULL;
-    if (held.byteSize() == 0 || held.byteSize() > KEPT_BYTES) {
+    memory = null;
+    capacity = -1;
+    if (held == null || held.byteSize() > KEPT_BYTES) {
       return;
     }
     for (int place = 0; place < IDLE.length(); place++) {

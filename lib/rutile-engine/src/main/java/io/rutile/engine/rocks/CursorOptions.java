@@ -15,6 +15,8 @@ final class CursorOptions {
   enum Use {
     /** Walks as far as it has to. */
     RANGE,
+    /** The same, over one range after another. */
+    POOLED_RANGE,
     /** Gives up on a move that passes over many deleted entries. */
     NEARBY,
     /** Stays within the row that it was sought to, and consults Bloom filters. */
@@ -26,6 +28,7 @@ final class CursorOptions {
 
   private final org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
   private final List<AutoCloseable> parts = new ArrayList<>(3);
+  private @Nullable IteratorBounds bounds;
 
   /**
    * @param lower empty for no bound, like {@code upper}
@@ -50,6 +53,12 @@ final class CursorOptions {
     if (how.readaheadBytes() > 0) {
       reads.setReadaheadSize(how.readaheadBytes());
     }
+    if (use == Use.POOLED_RANGE) {
+      bounds = new IteratorBounds(reads);
+      parts.add(bounds);
+      bounds.set(lower, upper);
+      return;
+    }
     if (lower.length > 0) {
       reads.setIterateLowerBound(bound(lower));
     }
@@ -62,6 +71,11 @@ final class CursorOptions {
     Slice bound = new Slice(key);
     parts.add(bound);
     return bound;
+  }
+
+  /** Null unless the bounds can change. */
+  @Nullable IteratorBounds bounds() {
+    return bounds;
   }
 
   org.rocksdb.ReadOptions reads() {

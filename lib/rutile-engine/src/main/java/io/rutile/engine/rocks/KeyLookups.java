@@ -3,6 +3,7 @@ package io.rutile.engine.rocks;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.rocks.ffi.CachedLookup;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.util.Collections;
 import java.util.List;
@@ -26,12 +27,13 @@ final class KeyLookups {
   }
 
   byte @Nullable [] read(Cf cf, PointReads how, byte[] key) {
+    if (CacheOnlyReads.isActive()) {
+      return CachedLookup.get(database, families[cf.ordinal()], how.options(), key);
+    }
     try {
       return database.get(families[cf.ordinal()], how.options(), key);
     } catch (RocksDBException e) {
-      if (RocksErrors.isIncomplete(e) && CacheOnlyReads.isActive()) {
-        throw CacheOnlyReads.abandon();
-      }
+
       throw RocksErrors.translate(name + ": read failed", e);
     }
   }

@@ -13,6 +13,7 @@ import io.rutile.engine.rocks.ffi.RocksErrors;
 import io.rutile.engine.rocks.scan.GuardedIterator;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
 import org.rocksdb.RocksDBException;
@@ -30,12 +31,14 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   private final List<AutoCloseable> with;
   private final boolean cacheOnly = CacheOnlyReads.isActive();
   private @Nullable AutoCloseable attached;
+  private @Nullable IteratorBounds bounds;
 
   /** For the C API: the iterator's address, a length that it returns, and a key to seek. */
   private @Nullable OffHeapBuffer scratch;
 
   private boolean valid;
   private boolean gaveUp;
+  private boolean failed;
 
   /** The target of the last move, if that was a prefix seek. */
   private byte @Nullable [] sought;
@@ -51,6 +54,21 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     this.with = with;
   }
 
+  RocksCursor(RocksKvEngine engine, AbstractRocksIterator<?> handle, CursorOptions options) {
+    this(engine, handle, options.parts());
+    bounds = options.bounds();
+  }
+
+  /** Gives a {@linkplain CursorOptions.Use#POOLED_RANGE pooled} cursor its next range. */
+  void setBounds(byte[] lower, byte[] upper) {
+    int slot = gate().enter();
+    try {
+      Objects.requireNonNull(bounds).set(lower, upper);
+    } finally {
+      gate().exit(slot);
+    }
+  }
+
   @Override
   public AbstractRocksIterator<?> handle() {
     return handle;
@@ -59,6 +77,15 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   @Override
   public void attach(@Nullable AutoCloseable other) {
     attached = other;
+  }
+
+  /** Synchronized, because the engine may be closing the cursor at the same time. */
+  synchronized void freeAttached() {
+    AutoCloseable other = attached;
+    if (other != null) {
+      attached = null;
+      NativeObjects.closeAll(List.of(other));
+    }
   }
 
   /** The iterator as the C API takes it, whose calls are cheaper than JNI's with arrays. */
@@ -205,16 +232,14 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     return gaveUp;
   }
 
-  /** A cursor that missed an index block or a table may keep missing it after it is cached. */
+  /** A cursor that missed or failed to read an index block or a table may keep doing so. */
   boolean isReusable() {
-    return !(cacheOnly && gaveUp);
+    return !failed;
   }
 
   @Override
   void free() {
-    if (attached != null) {
-      NativeObjects.closeAll(List.of(attached));
-    }
+    freeAttached();
     handle.close();
     NativeObjects.closeAll(with);
     if (scratch != null) {
@@ -238,8 +263,9 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     try {
       moves.status();
     } catch (RocksDBException e) {
-      if (RocksErrors.isIncomplete(e)) {
-        gaveUp = true;
+      gaveUp = RocksErrors.isIncomplete(e);
+      failed |= cacheOnly || !gaveUp;
+      if (gaveUp) {
         if (cacheOnly) {
           throw CacheOnlyReads.abandon();
         }

@@ -548,7 +548,7 @@ public final class RocksKvEngine implements KvEngine {
     try {
       CursorOptions options = new CursorOptions(lower, upper, how, snapshot, use);
       RocksIterator iterator = database.newIterator(family(cf), options.reads());
-      return adopt(new RocksCursor(this, iterator, options.parts()));
+      return adopt(new RocksCursor(this, iterator, options));
     } finally {
       gate.exit(slot);
     }

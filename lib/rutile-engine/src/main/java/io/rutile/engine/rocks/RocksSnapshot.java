@@ -10,6 +10,7 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.handle.UseGate;
 import io.rutile.engine.rocks.ffi.RowPrefix;
 import io.rutile.engine.rocks.scan.BlockReader;
+import io.rutile.engine.rocks.scan.GuardedIterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +30,11 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** Cursors are pooled by the ordinal of their column family, and those of rows after these. */
   private static final int ROW_POOL = Cf.values().length;
 
+  /** Those of range scans follow, again by column family. */
+  private static final int RANGE_POOLS = ROW_POOL + 1;
+
   /** A cursor keeps its read tier, so cache-only cursors have a second set of pools. */
-  private static final int POOLS_PER_TIER = ROW_POOL + 1;
+  private static final int POOLS_PER_TIER = RANGE_POOLS + Cf.values().length;
 
   private final AtomicReferenceArray<@Nullable RocksCursor> idle =
       new AtomicReferenceArray<>(2 * POOLS_PER_TIER * IDLE_MAX);
@@ -94,7 +98,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     int slot = gate().enter();
     try {
-      RocksCursor iterator = engine().open(cf, lower, upper, options, snapshot);
+      GuardedIterator iterator = range(cf, lower, upper, options);
       if (CacheOnlyReads.isActive()) {
         return BlockReader.iteratorOnly(iterator); // The block reader opens files.
       }
@@ -103,6 +107,20 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     } finally {
       gate().exit(slot);
     }
+  }
+
+  private GuardedIterator range(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+    if (!options.fillCache() || options.readaheadBytes() > 0 || !IteratorBounds.fit(lower, upper)) {
+      return engine().open(cf, lower, upper, options, snapshot);
+    }
+    int pool = poolOf(RANGE_POOLS + cf.ordinal());
+    RocksCursor cursor = takeIdle(pool);
+    if (cursor == null) {
+      cursor = engine().open(cf, lower, upper, options, snapshot, CursorOptions.Use.POOLED_RANGE);
+    } else {
+      cursor.setBounds(lower, upper);
+    }
+    return new PooledIterator(this, pool, cursor);
   }
 
   @Override
@@ -118,24 +136,35 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   private EngineIterator lend(Cf cf, int kind, CursorOptions.Use use) {
-    int pool = CacheOnlyReads.isActive() ? POOLS_PER_TIER + kind : kind;
+    int pool = poolOf(kind);
     int slot = gate().enter();
     try {
-      int first = pool * IDLE_MAX;
-      for (int place = first; place < first + IDLE_MAX; place++) {
-        RocksCursor waiting = idle.get(place) == null ? null : idle.getAndSet(place, null);
-        if (waiting != null) {
-          return new LentCursor(this, cf, pool, waiting);
-        }
+      RocksCursor cursor = takeIdle(pool);
+      if (cursor == null) {
+        cursor = engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, use);
       }
-      return new LentCursor(
-          this,
-          cf,
-          pool,
-          engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, use));
+      return new LentCursor(this, cf, pool, cursor);
     } finally {
       gate().exit(slot);
     }
+  }
+
+  private static int poolOf(int kind) {
+    return CacheOnlyReads.isActive() ? POOLS_PER_TIER + kind : kind;
+  }
+
+  private @Nullable RocksCursor takeIdle(int pool) {
+    for (int place = pool * IDLE_MAX; place < (pool + 1) * IDLE_MAX; place++) {
+      RocksCursor waiting = takeIdleAt(place);
+      if (waiting != null) {
+        return waiting;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable RocksCursor takeIdleAt(int place) {
+    return idle.get(place) == null ? null : idle.getAndSet(place, null);
   }
 
   /** A cursor over [lower, upper) that walks as far as it has to. */
@@ -176,7 +205,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   @Override
   void free() {
     for (int place = 0; place < idle.length(); place++) {
-      RocksCursor waiting = idle.getAndSet(place, null);
+      RocksCursor waiting = takeIdleAt(place);
       if (waiting != null) {
         waiting.close();
       }

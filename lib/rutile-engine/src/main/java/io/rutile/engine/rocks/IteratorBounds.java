@@ -1,0 +1,53 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.base.memory.OffHeap;
+import io.rutile.base.memory.OffHeapBuffer;
+import org.rocksdb.DirectSlice;
+import org.rocksdb.ReadOptions;
+
+/**
+ * The bounds of an iterator that serves one range after another. RocksDB keeps pointers to them,
+ * and allows them to change before a seek. Owned by the iterator, and freed after it.
+ */
+final class IteratorBounds implements AutoCloseable {
+  static final int KEY_BYTES_MAX = 256;
+
+  private final OffHeapBuffer keys = new OffHeapBuffer();
+  private final long lowerAddress = keys.reserve(2 * KEY_BYTES_MAX);
+  private final long upperAddress = lowerAddress + KEY_BYTES_MAX;
+  private final DirectSlice lower = new DirectSlice(OffHeap.view(lowerAddress, KEY_BYTES_MAX), 0);
+  private final DirectSlice upper = new DirectSlice(OffHeap.view(upperAddress, KEY_BYTES_MAX), 0);
+  private int lowerLength;
+  private int upperLength;
+
+  IteratorBounds(ReadOptions options) {
+    options.setIterateLowerBound(lower).setIterateUpperBound(upper);
+  }
+
+  /** A range without an upper bound does not fit: that would take a null pointer. */
+  static boolean fit(byte[] from, byte[] to) {
+    return to.length > 0 && Math.max(from.length, to.length) <= KEY_BYTES_MAX;
+  }
+
+  /** The iterator's next move must be a seek. */
+  void set(byte[] from, byte[] to) {
+    if (!fit(from, to)) {
+      throw new IllegalArgumentException("the bounds do not fit a pooled iterator");
+    }
+    OffHeap.copyFrom(from, lowerAddress);
+    OffHeap.copyFrom(to, upperAddress);
+    if (from.length != lowerLength || to.length != upperLength) {
+      lowerLength = from.length;
+      upperLength = to.length;
+      lower.setLength(lowerLength);
+      upper.setLength(upperLength);
+    }
+  }
+
+  @Override
+  public void close() {
+    lower.close();
+    upper.close();
+    keys.close();
+  }
+}

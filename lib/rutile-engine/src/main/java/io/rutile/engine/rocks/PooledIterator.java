@@ -1,0 +1,57 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.scan.GuardedIterator;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.AbstractRocksIterator;
+
+/** One scan's use of a snapshot's iterator. Closing it returns that. Used by one thread. */
+final class PooledIterator implements GuardedIterator {
+  private final RocksSnapshot owner;
+  private final int pool;
+  private @Nullable RocksCursor cursor;
+
+  PooledIterator(RocksSnapshot owner, int pool, RocksCursor cursor) {
+    this.owner = owner;
+    this.pool = pool;
+    this.cursor = cursor;
+  }
+
+  private RocksCursor cursor() {
+    if (cursor == null) {
+      throw new EngineException(EngineException.Kind.CLOSED, "the cursor is closed");
+    }
+    return cursor;
+  }
+
+  @Override
+  public UseGate gate() {
+    return cursor().gate();
+  }
+
+  @Override
+  public AbstractRocksIterator<?> handle() {
+    return cursor().handle();
+  }
+
+  @Override
+  public void attach(@Nullable AutoCloseable other) {
+    cursor().attach(other);
+  }
+
+  @Override
+  public void checkStatus() {
+    cursor().checkStatus();
+  }
+
+  @Override
+  public void close() {
+    RocksCursor used = cursor;
+    if (used != null) {
+      cursor = null;
+      used.freeAttached();
+      owner.giveBack(pool, used);
+    }
+  }
+}

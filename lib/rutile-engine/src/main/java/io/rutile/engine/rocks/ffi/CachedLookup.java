@@ -1,0 +1,82 @@
+package io.rutile.engine.rocks.ffi;
+
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.rutile.base.memory.OffHeap;
+import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.engine.api.CacheOnlyReads;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.invoke.MethodHandle;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+
+/**
+ * A {@linkplain CacheOnlyReads cache-only} point lookup through the C API. The Java API reports a
+ * cache miss with a C++ exception and a Java one, which cost many times more than the lookup.
+ */
+public final class CachedLookup {
+  private static final MethodHandle GET =
+      Symbols.function(
+          "get_pinned_cf",
+          FunctionDescriptor.of(
+              JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+  private static final MethodHandle VALUE =
+      Symbols.function(
+          "pinnableslice_value", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG));
+  private static final MethodHandle UNPIN =
+      Symbols.function("pinnableslice_destroy", FunctionDescriptor.ofVoid(JAVA_LONG));
+  private static final MethodHandle FREE =
+      Symbols.function("free", FunctionDescriptor.ofVoid(JAVA_LONG));
+
+  /** Only event loops make such lookups, so there are few buffers. */
+  private static final ThreadLocal<OffHeapBuffer> ARGUMENTS =
+      ThreadLocal.withInitial(OffHeapBuffer::new);
+
+  /** A longer key would stay in the buffer. */
+  private static final int KEY_BYTES_MAX = 16 << 10;
+
+  // Offsets in the buffer, after the database's handle.
+  private static final int FAMILY = Long.BYTES;
+  private static final int ERROR = 2 * Long.BYTES;
+  private static final int LENGTH = 3 * Long.BYTES;
+  private static final int KEY = 4 * Long.BYTES;
+
+  private CachedLookup() {}
+
+  /** Any error abandons the read, whose restart on a pool then reports it with its type. */
+  public static byte @Nullable [] get(
+      RocksDB database, ColumnFamilyHandle family, ReadOptions options, byte[] key) {
+    if (key.length > KEY_BYTES_MAX) {
+      throw CacheOnlyReads.abandon();
+    }
+    long at = ARGUMENTS.get().reserve(KEY + key.length);
+    OffHeap.putLong(at, database.getNativeHandle());
+    OffHeap.putLong(at + FAMILY, family.getNativeHandle());
+    OffHeap.putLong(at + ERROR, 0);
+    OffHeap.copyFrom(key, at + KEY);
+    try {
+      long how = options.getNativeHandle();
+      long pinned =
+          (long) GET.invokeExact(at, how, at + FAMILY, at + KEY, (long) key.length, at + ERROR);
+      long error = OffHeap.getLong(at + ERROR);
+      if (error == 0) {
+        return pinned == 0 ? null : copyAndUnpin(pinned, at + LENGTH);
+      }
+      FREE.invokeExact(error);
+    } catch (Throwable e) {
+      throw Symbols.failure(e);
+    }
+    throw CacheOnlyReads.abandon();
+  }
+
+  private static byte[] copyAndUnpin(long pinned, long lengthAddress) throws Throwable {
+    try {
+      long value = (long) VALUE.invokeExact(pinned, lengthAddress);
+      return OffHeap.toArray(value, (int) OffHeap.getLong(lengthAddress));
+    } finally {
+      UNPIN.invokeExact(pinned);
+    }
+  }
+}
