@@ -77,10 +77,6 @@ public final class UseGate {
     }
   }
 
-  public boolean isClosed() {
-    return closed;
-  }
-
   /**
    * Turns away whoever comes from now on and waits until nobody is inside.
    *

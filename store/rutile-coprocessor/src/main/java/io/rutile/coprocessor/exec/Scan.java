@@ -39,10 +39,6 @@ public final class Scan extends Executor {
     this.output = new Batch(reader.schema());
   }
 
-  RowReader reader() {
-    return reader;
-  }
-
   RangeScan source() {
     return source;
   }

@@ -20,8 +20,4 @@ public final class FunctionTable {
   public @Nullable Signature find(ScalarFuncSig name) {
     return signatures.get(name);
   }
-
-  public int size() {
-    return signatures.size();
-  }
 }

@@ -31,9 +31,6 @@ final class Parser extends ClassParser {
   }
 
   /** How many groups {@link #parse} found. */
-  int groups() {
-    return groups;
-  }
 
   /** The memory of the character classes that {@link #parse} found. */
   long classBytes() {

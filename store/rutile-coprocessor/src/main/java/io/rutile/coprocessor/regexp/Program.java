@@ -44,18 +44,17 @@ final class Program {
   private long memory;
   private boolean anchored;
   private CharacterClass beginnings = CharacterClass.ALL;
-  private final int groups;
+
   private final long classBytes;
 
-  private Program(int groups, long classBytes) {
+  private Program(long classBytes) {
     this.classBytes = classBytes;
-    this.groups = groups;
   }
 
   static Program of(String pattern) throws RegexpException {
     Parser parser = new Parser(pattern);
     Node all = parser.parse();
-    Program program = new Program(parser.groups(), parser.classBytes());
+    Program program = new Program(parser.classBytes());
     program.addGroup(0, all);
     program.step(MATCH, 0);
     program.beginnings = program.reachable(true);
@@ -108,11 +107,6 @@ final class Program {
 
   int length() {
     return length;
-  }
-
-  /** Not counting the whole match. */
-  int groups() {
-    return groups;
   }
 
   byte kind(int step) {

@@ -9,7 +9,6 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.collect.Lists;
-import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import io.rutile.coprocessor.eval.PlanException;
@@ -64,11 +63,7 @@ public final class Coprocessor {
               about = "Maximum nesting depth of the expressions in a coprocessor request.",
               byDefault = "1000",
               min = "1")
-          int recursionLimit) {
-    public static Settings defaults() {
-      return ConfigRecords.defaults(Settings.class);
-    }
-  }
+          int recursionLimit) {}
 
   /**
    * @param randoms draw the samples of statistics

@@ -102,10 +102,6 @@ public final class Durations {
     return nanos(duration) < 0;
   }
 
-  public static int compare(long left, long right) {
-    return Long.compare(nanos(left), nanos(right));
-  }
-
   /** Whole seconds, towards zero. */
   public static long seconds(long duration) {
     return nanos(duration) / NANOS_PER_SECOND;

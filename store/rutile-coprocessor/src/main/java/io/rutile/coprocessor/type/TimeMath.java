@@ -197,12 +197,6 @@ public final class TimeMath {
         : second * MICROS_PER_SECOND + Times.micro(time);
   }
 
-  /** Microseconds as seconds with six digits of the fraction. */
-  public static Decimal seconds(long micros) {
-    int digits = Decimal.digitsOf(micros / MICROS_PER_SECOND);
-    return Decimal.ofShort(micros, digits, Times.MAX_FSP, Times.MAX_FSP);
-  }
-
   /** Whole months from one time to the other, negative if that is earlier. */
   public static long monthsBetween(long from, long to) {
     if (Times.compare(from, to) > 0) {

@@ -105,10 +105,6 @@ final class AppliedRegion implements EntryReader.Visitor {
     return localState;
   }
 
-  long appliedIndex() {
-    return appliedIndex;
-  }
-
   RaftTruncatedState truncated() {
     return truncated;
   }

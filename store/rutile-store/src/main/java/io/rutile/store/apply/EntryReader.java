@@ -124,10 +124,6 @@ final class EntryReader {
     return admin;
   }
 
-  int requestCount() {
-    return requestCount;
-  }
-
   void visit(Visitor visitor) {
     try {
       CodedInputStream in = data.newCodedInput();

@@ -576,15 +576,6 @@ public final class StoreLoop implements Agent, PeerHost {
     apply(new ApplyCommand.Remove(regionId, peer.peerId(), done));
   }
 
-  /** Counts of this loop's peers: all, and those that lead. Owner only. */
-  public int[] counts() {
-    int leaders = 0;
-    for (Peer peer : peers.values()) {
-      leaders += peer.isLeader() ? 1 : 0;
-    }
-    return new int[] {peers.size(), leaders};
-  }
-
   @Override
   public void close() {
     peers.values().forEach(Peer::shutDown);

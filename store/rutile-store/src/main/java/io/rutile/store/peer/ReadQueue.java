@@ -74,10 +74,6 @@ final class ReadQueue {
     this.nextId = firstId;
   }
 
-  boolean hasWaiting() {
-    return !waiting.isEmpty();
-  }
-
   boolean isEmpty() {
     busy = busy && !(waiting.isEmpty() && asked.isEmpty() && confirmed.isEmpty());
     return !busy;

@@ -53,10 +53,6 @@ public final class RegionBuckets {
     return epochVersion;
   }
 
-  public long version() {
-    return version;
-  }
-
   public List<byte[]> bounds() {
     return bounds;
   }

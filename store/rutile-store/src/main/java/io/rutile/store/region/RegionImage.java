@@ -140,10 +140,6 @@ public final class RegionImage {
     };
   }
 
-  public static boolean isLearner(Peer peer) {
-    return peer.getRole() == PeerRole.Learner;
-  }
-
   @Override
   public String toString() {
     return "region "

@@ -49,11 +49,6 @@ public final class KvGet implements ReadCommand<GetResponse> {
     return request.getContext();
   }
 
-  /** The key as it is stored. */
-  public byte[] encodedKey() {
-    return encodedKey;
-  }
-
   @Override
   public long readTs() {
     return request.getVersion();

@@ -177,8 +177,4 @@ final class WaitForGraph {
   void clear() {
     edges.clear();
   }
-
-  boolean isEmpty() {
-    return edges.isEmpty();
-  }
 }

@@ -37,7 +37,7 @@ public record GcSettings(
         double ratioThreshold,
     @Setting(
             about =
-                "Whether to scan the default CF once for values that earlier releases orphaned."
+                "Whether to scan the default CF once for orphaned values."
                     + " Turn it off and on again to repeat the scan.",
             byDefault = "true",
             online = true)

@@ -85,15 +85,4 @@ public final class CfStatistics {
     processedKeys += entries;
     processedBytes += bytes;
   }
-
-  void add(CfStatistics other) {
-    get += other.get;
-    seek += other.seek;
-    seekForPrev += other.seekForPrev;
-    next += other.next;
-    prev += other.prev;
-    processedKeys += other.processedKeys;
-    processedBytes += other.processedBytes;
-    flowBytes += other.flowBytes;
-  }
 }

@@ -12,7 +12,6 @@ import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteRef;
-import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,12 +91,6 @@ public final class MvccReader implements AutoCloseable {
     }
     statistics.write().processedKeys++;
     return new VersionedWrite(commitTs, versions.write().toWrite());
-  }
-
-  /** Whether a reader at {@code timestamp} that minds no lock finds a value. */
-  public boolean exists(byte[] encodedKey, long timestamp) {
-    VersionedWrite change = newestChange(encodedKey, timestamp, timestamp);
-    return change != null && change.write().type() == WriteType.PUT;
   }
 
   /** The value of a Put, from its record or the default family. */

@@ -28,12 +28,6 @@ public final class ReadStatistics {
     write.flowBytes += bytes;
   }
 
-  public void add(ReadStatistics other) {
-    lock.add(other.lock);
-    write.add(other.write);
-    data.add(other.data);
-  }
-
   /** Processed versions are those that made a result, total versions all that were stepped over. */
   public ScanDetailV2.Builder toScanDetail() {
     return ScanDetailV2.newBuilder()

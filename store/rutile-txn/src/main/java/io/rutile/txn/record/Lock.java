@@ -120,7 +120,7 @@ public record Lock(
 
   /** Collects the fields of a lock. Owned by one caller. */
   public static final class Builder {
-    private LockType type;
+    private final LockType type;
     private final byte[] primary;
     private final long startTs;
     private long ttl;
@@ -141,11 +141,6 @@ public record Lock(
       this.type = type;
       this.primary = primary;
       this.startTs = startTs;
-    }
-
-    public Builder type(LockType newType) {
-      type = newType;
-      return this;
     }
 
     public Builder ttl(long millis) {

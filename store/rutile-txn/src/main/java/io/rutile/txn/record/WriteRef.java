@@ -103,11 +103,6 @@ public final class WriteRef {
     return LastChange.ofParts(lastChangeTs, lastChangeVersions);
   }
 
-  /** Whether this is a rollback record that must not be collapsed. */
-  public boolean isProtectedRollback() {
-    return type == WriteType.ROLLBACK && shortValueLength == 1 && bytes[shortValueOffset] == 'p';
-  }
-
   /** The record on its own. */
   public Write toWrite() {
     return new Write(
