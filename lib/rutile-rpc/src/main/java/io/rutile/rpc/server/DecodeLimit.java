@@ -70,7 +70,7 @@ public final class DecodeLimit {
     }
   }
 
-  private static byte[] readFully(InputStream message, int length) throws IOException {
+  static byte[] readFully(InputStream message, int length) throws IOException {
     byte[] encoded = new byte[length];
     new DataInputStream(message).readFully(encoded);
     return encoded;

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a connection's partly received messages to the {@link ReceiveQuota}. gRPC buffers a message
@@ -60,7 +59,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   private static final String STALLED = "the client stopped sending in the middle of a message";
 
   private static final class Call {
-    final @Nullable CharSequence path;
+    final boolean exempt;
     final boolean singleRequest;
     int prefixBytes;
 
@@ -85,8 +84,8 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     /** Whether the service was not reading the stream at the last check. */
     boolean wasPaused;
 
-    Call(@Nullable CharSequence path, boolean singleRequest) {
-      this.path = path;
+    Call(boolean exempt, boolean singleRequest) {
+      this.exempt = exempt;
       this.singleRequest = singleRequest;
     }
 
@@ -183,13 +182,13 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     }
     Http2Stream stream = connection.stream(streamId);
     if (stream != null && stream.getProperty(callKey) == null) {
-      Call call = new Call(headers.path(), quota.isSingleRequest(headers.path()));
+      Call call = new Call(quota.isExempt(headers.path()), quota.isSingleRequest(headers.path()));
       stream.setProperty(callKey, call);
       long extra = sizeOf(headers) / HEADER_BYTES_PER_CALL;
       long units = extra + (connection.numActiveStreams() > TransportQuota.FREE_CALLS ? 1 : 0);
       if (units == 0 || calls.tryAdd(0, units)) {
         call.weight = units;
-      } else if (extra > 0 || !quota.isExempt(call.path)) {
+      } else if (extra > 0 || !call.exempt) {
         CallRefusal.send(grpc, ctx, stream, Status.Code.RESOURCE_EXHAUSTED, TOO_MANY_CALLS);
         return;
       }
@@ -237,7 +236,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     }
     if (call.reservedBytes > 0) {
       progressed |= data.isReadable();
-    } else if (backlog == 0 && call.fragments == 0 && quota.isExempt(call.path)) {
+    } else if (backlog == 0 && call.fragments == 0 && call.exempt) {
       return super.onDataRead(ctx, streamId, data, padding, last);
     }
     // gRPC may keep the frame, which would pin a read buffer many times its size.
@@ -265,7 +264,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     }
     if (growth < 0
         || (bytes <= DirectMemory.MAX_POOLED_BYTES && buffers.isWithinMargin())
-        || quota.isExempt(call.path)) {
+        || call.exempt) {
       buffers.add(growth);
     } else if (!buffers.tryAdd(call.bufferedBytes, growth)) {
       return false;
@@ -335,7 +334,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
   private boolean reserve(Http2Stream stream, Call call) {
     long bytes = Integer.toUnsignedLong(call.length);
-    if (!quota.appliesTo(call.path, bytes)) {
+    if (call.exempt || !quota.appliesTo(bytes)) {
       return true;
     }
     // Messages of a direct stream may have bypassed this listener, but they were answered.

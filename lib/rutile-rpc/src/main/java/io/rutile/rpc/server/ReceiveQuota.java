@@ -44,8 +44,8 @@ final class ReceiveQuota {
   }
 
   /** gRPC itself refuses an oversized message at its prefix, with a more precise error. */
-  boolean appliesTo(@Nullable CharSequence path, long bytes) {
-    return bytes <= maxMessageBytes && !isExempt(path);
+  boolean appliesTo(long bytes) {
+    return bytes <= maxMessageBytes;
   }
 
   boolean isExempt(@Nullable CharSequence path) {

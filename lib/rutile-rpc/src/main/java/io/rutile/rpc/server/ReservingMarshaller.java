@@ -9,7 +9,6 @@ import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
@@ -90,12 +89,8 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
 
   /** Null if the message does not fit. */
   private static byte @Nullable [] read(InputStream stream) throws IOException {
-    if (!MemoryQuotaTracer.reserveEncoded(stream.available())) {
-      return null;
-    }
-    byte[] encoded = new byte[stream.available()];
-    new DataInputStream(stream).readFully(encoded);
-    return encoded;
+    int length = stream.available();
+    return MemoryQuotaTracer.reserveEncoded(length) ? DecodeLimit.readFully(stream, length) : null;
   }
 
   /**
