@@ -23,7 +23,11 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
       call.close(Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal()), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    return new RefusingListener<>(call, start(call, headers, next));
+    // Netty sizes the array by the connection's earlier headers, even those of closed streams.
+    // Forwarded and deferred calls keep their headers, so every service gets an exact copy.
+    Metadata compact = new Metadata();
+    compact.merge(headers);
+    return new RefusingListener<>(call, start(call, compact, next));
   }
 
   private static <Q, R> ServerCall.Listener<Q> start(

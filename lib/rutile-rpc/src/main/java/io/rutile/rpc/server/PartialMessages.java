@@ -6,12 +6,14 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.rutile.rpc.netty.DirectMemory;
 import java.time.Duration;
@@ -50,6 +52,9 @@ final class PartialMessages extends Http2FrameListenerDecorator {
 
   /** Netty sizes the headers of a connection's later calls by the number in earlier ones. */
   private static final int MAX_HEADERS = 128;
+
+  /** Netty queues each change of the HPACK table's size until it next sends headers. */
+  private static final int MAX_TABLE_RESIZES = 100;
 
   private static final String NO_ROOM =
       "memory quota exceeded: too many large requests are being received"
@@ -123,6 +128,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   private final long stallNanos;
   private long bufferedBytes;
   private long reservedBytes;
+  private int tableResizes;
   private boolean checkScheduled;
 
   /** Not per call: a client with many messages may leave one waiting while it sends the others. */
@@ -163,6 +169,22 @@ final class PartialMessages extends Http2FrameListenerDecorator {
                 }
               }
             });
+  }
+
+  /** Netty would keep response headers in an HPACK table of any size that the client offers. */
+  @Override
+  public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
+      throws Http2Exception {
+    Long offered = settings.headerTableSize();
+    if (offered != null) {
+      if (++tableResizes > MAX_TABLE_RESIZES) {
+        throw Http2Exception.connectionError(
+            Http2Error.ENHANCE_YOUR_CALM, "too many changes of the header table size");
+      }
+      var encoder = grpc.encoder().configuration().headersConfiguration();
+      encoder.maxHeaderTableSize(Math.min(offered, Http2CodecUtil.DEFAULT_HEADER_TABLE_SIZE));
+    }
+    super.onSettingsRead(ctx, settings);
   }
 
   @Override

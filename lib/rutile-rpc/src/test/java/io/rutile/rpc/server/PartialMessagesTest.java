@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,7 +27,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -207,6 +211,50 @@ class PartialMessagesTest {
       assertThat(read.refCnt()).isZero();
     }
     assertThat(rest.release()).isTrue();
+  }
+
+  @Test
+  void headersOnAClosedStreamDoNotEnlargeThoseOfLaterCalls() throws Exception {
+    AtomicReference<Metadata> kept = new AtomicReference<>();
+    ServerInterceptor keeping =
+        new ServerInterceptor() {
+          @Override
+          public <Q, R> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            kept.set(headers);
+            return next.startCall(call, headers);
+          }
+        };
+    try (OnePortServer server = server().interceptor(keeping).start();
+        Client client = new Client(server)) {
+      assertThat(client.echo(10)).isEqualTo(OK);
+      client.lastStream -= 2;
+      client.binaryValues = 10_000;
+      client.open();
+      client.binaryValues = 1;
+      assertThat(client.echo(10)).isEqualTo(OK);
+      assertThat(kept.get())
+          .extracting("namesAndValues", InstanceOfAssertFactories.ARRAY)
+          .hasSizeLessThan(32);
+    }
+  }
+
+  @Test
+  void boundsTheHeaderTableAndItsChanges() throws Exception {
+    byte[] offer = ByteBuffer.allocate(6).putShort((short) 1).putInt(MB).array();
+    try (OnePortServer server = server().start();
+        Client client = new Client(server)) {
+      client.decoder.maxHeaderTableSize(MB);
+      client.send(Http2FrameTypes.SETTINGS, 0, 0, offer);
+      assertThat(client.echo(10)).isEqualTo(OK);
+      assertThat(client.decoder.maxHeaderTableSize()).isEqualTo(4096);
+      for (int i = 0; i < 100; i++) {
+        client.send(Http2FrameTypes.SETTINGS, 0, 0, offer);
+      }
+      assertThat(client.socket.getInputStream().readAllBytes())
+          .asString(StandardCharsets.ISO_8859_1)
+          .contains("too many changes");
+    }
   }
 
   @Test
