@@ -12,7 +12,7 @@ import io.rutile.base.memory.MemoryQuota;
  * @param responses until the socket has taken them
  */
 record HttpBuffers(MemoryQuota requests, MemoryQuota responses) {
-  private static final int FREE_RESPONSE_BYTES = 16 << 10;
+  static final int FREE_RESPONSE_BYTES = 16 << 10;
 
   static final HttpResponse RESPONSE_REFUSED =
       HttpResponse.text(

@@ -47,6 +47,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   private final Executor executor;
   private final ArrayDeque<Exchange> waiting = new ArrayDeque<>();
   private boolean busy;
+  private boolean answeringHead;
 
   /** Null between requests, and while the body of a refused one is discarded. */
   private @Nullable Exchange arriving;
@@ -84,6 +85,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
       ctx.writeAndFlush(
           new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
     }
+  }
+
+  boolean isAnsweringHead() {
+    return answeringHead;
   }
 
   private void begin(ChannelHandlerContext ctx, io.netty.handler.codec.http.HttpRequest head) {
@@ -163,6 +168,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
       return;
     }
     busy = true;
+    answeringHead = exchange.head.method().equals(HttpMethod.HEAD);
     executor.execute(() -> {
       HttpResponse response =
           exchange.refusal == null ? answerOrStream(ctx, exchange) : exchange.refusal;
@@ -186,7 +192,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     ChannelFuture written =
         response == null
             ? ctx.newSucceededFuture()
-            : respond(ctx, response, keepAlive, exchange.head.method().equals(HttpMethod.HEAD));
+            : respond(ctx, response, keepAlive, answeringHead);
     Future<?> deadline = closeAfter(ctx, TRANSFER_SECONDS * (1 + (chargedBytes >> 20)));
     written.addListener(_ -> {
       deadline.cancel(false);

@@ -1,7 +1,8 @@
 package io.rutile.rpc.http;
 
 import io.netty.channel.ChannelHandler;
-import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -47,11 +48,28 @@ public final class HttpPipeline {
    *
    * @param session null without TLS
    */
-  public List<ChannelHandler> handlers(@Nullable SSLSession session) {
+  public List<ChannelHandler> handlers(
+      @Nullable SSLSession session, ConnectionBuffers.Account account) {
+    var requests =
+        new HttpConnectionHandler(
+            router, HttpGuard.of(tls, session, access), executor, buffers, maxBodyBytes);
+    var encoder =
+        new HttpResponseEncoder() {
+          @Override
+          protected boolean isContentAlwaysEmpty(io.netty.handler.codec.http.HttpResponse head) {
+            return requests.isAnsweringHead() || super.isContentAlwaysEmpty(head);
+          }
+
+          @Override
+          public void flush(ChannelHandlerContext ctx) {
+            ctx.flush();
+            account.recount();
+          }
+        };
     return List.of(
         new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
-        new HttpServerCodec(),
-        new HttpConnectionHandler(
-            router, HttpGuard.of(tls, session, access), executor, buffers, maxBodyBytes));
+        new CountedRequestDecoder(account),
+        encoder,
+        requests);
   }
 }

@@ -12,6 +12,8 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.netty.util.internal.PlatformDependent;
+import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.rpc.netty.EventLoops;
@@ -98,6 +100,8 @@ public final class HttpServer implements AutoCloseable {
     private final HttpPipeline http;
     private final @Nullable TlsIdentity tls;
     private final ChannelGroup all;
+    private final ConnectionBuffers buffers =
+        new ConnectionBuffers(new MemoryQuota(PlatformDependent.maxDirectMemory() / 16));
     private final ConnectionLimit limit =
         new ConnectionLimit(
             Math.min(
@@ -114,19 +118,25 @@ public final class HttpServer implements AutoCloseable {
     protected void initChannel(Channel channel) {
       all.add(channel);
       limit.admit(channel);
+      ConnectionBuffers.Account account = buffers.newAccount();
+      account.attach(channel);
       if (tls == null) {
-        channel.pipeline().addLast(http.handlers(null).toArray(ChannelHandler[]::new));
+        channel.pipeline().addLast(http.handlers(null, account).toArray(ChannelHandler[]::new));
         return;
       }
-      channel.pipeline().addLast(tls.pagesContext().newHandler(channel.alloc()));
-      channel.pipeline().addLast(new AfterHandshake(http));
+      channel
+          .pipeline()
+          .addLast(new CountedTlsHandler(tls.pagesContext().newEngine(channel.alloc()), account));
+      channel.pipeline().addLast(new AfterHandshake(http, account));
     }
   }
 
   private static final class AfterHandshake extends ChannelInboundHandlerAdapter {
     private final HttpPipeline http;
+    private final ConnectionBuffers.Account account;
 
-    AfterHandshake(HttpPipeline http) {
+    AfterHandshake(HttpPipeline http, ConnectionBuffers.Account account) {
+      this.account = account;
       this.http = http;
     }
 
@@ -142,7 +152,7 @@ public final class HttpServer implements AutoCloseable {
       }
       var session = ctx.pipeline().get(SslHandler.class).engine().getSession();
 
-      ctx.pipeline().addLast(http.handlers(session).toArray(ChannelHandler[]::new));
+      ctx.pipeline().addLast(http.handlers(session, account).toArray(ChannelHandler[]::new));
       ctx.pipeline().remove(this);
     }
 

@@ -4,11 +4,12 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.netty.channel.ChannelHandler;
 import io.netty.util.AsciiString;
+import io.rutile.rpc.http.ConnectionBuffers;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,10 @@ final class OnePortNegotiator implements InternalProtocolNegotiator.ProtocolNego
   private final HttpPipeline http;
   private final @Nullable TlsIdentity tls;
   private final ConnectionLimit limit;
-  private final Function<GrpcHttp2ConnectionHandler, List<ChannelHandler>> grpcHandlers;
+  private final ConnectionBuffers buffers;
+  private final BiFunction<
+          GrpcHttp2ConnectionHandler, ConnectionBuffers.Account, List<ChannelHandler>>
+      grpcHandlers;
 
   /**
    * @param grpcHandlers what a gRPC connection gets in front of gRPC's own handler
@@ -28,11 +32,14 @@ final class OnePortNegotiator implements InternalProtocolNegotiator.ProtocolNego
       HttpPipeline http,
       @Nullable TlsIdentity tls,
       ConnectionLimit limit,
-      Function<GrpcHttp2ConnectionHandler, List<ChannelHandler>> grpcHandlers) {
+      ConnectionBuffers buffers,
+      BiFunction<GrpcHttp2ConnectionHandler, ConnectionBuffers.Account, List<ChannelHandler>>
+          grpcHandlers) {
     this.grpcHandlers = grpcHandlers;
     this.http = http;
     this.tls = tls;
     this.limit = limit;
+    this.buffers = buffers;
   }
 
   @Override
@@ -42,7 +49,8 @@ final class OnePortNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-    return new ProtocolSniffer(grpc, grpcHandlers.apply(grpc), http, tls, limit);
+    ConnectionBuffers.Account account = buffers.newAccount();
+    return new ProtocolSniffer(grpc, grpcHandlers.apply(grpc, account), http, tls, limit, account);
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.util.internal.PlatformDependent;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.access.AccessControl;
+import io.rutile.rpc.http.ConnectionBuffers;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.http.Router;
@@ -302,17 +303,26 @@ public final class OnePortServer implements AutoCloseable {
 
     /** The first one is next to gRPC. */
     private List<ChannelHandler> beforeGrpc(
-        GrpcHttp2ConnectionHandler grpc, MemoryQuota limit, ReceiveQuota receiving) {
+        GrpcHttp2ConnectionHandler grpc,
+        ConnectionBuffers.Account account,
+        MemoryQuota limit,
+        ReceiveQuota receiving) {
       Duration stallTimeout = config.keepAlive().plus(config.keepAliveTimeout());
       PartialMessages.install(
-          grpc, receiving, transport.newBufferAccount(), transport.newCallAccount(), stallTimeout);
-      ChannelHandler stalls = new StalledStreams(grpc, limit, transport, stallTimeout);
-      grpc.setCumulator(PartialFrames::cumulate);
-      ChannelHandler frames = new PartialFrames(transport);
-      return direct.isEmpty()
-          ? List.of(stalls, frames)
-          : List.of(
-              stalls, frames, new DirectStreams(grpc.connection(), config.streamWindowBytes()));
+          grpc,
+          receiving,
+          transport.newBufferAccount(),
+          transport.newCallAccount(),
+          stallTimeout,
+          account::markPeer);
+      ChannelHandler stalls = new StalledStreams(grpc, limit, transport, account, stallTimeout);
+      PartialFrames frames = new PartialFrames(grpc);
+      account.include(frames::heldBytes);
+      return List.of(
+          stalls,
+          direct.isEmpty()
+              ? frames
+              : new DirectStreams(grpc.connection(), frames, config.streamWindowBytes()));
     }
 
     private <Q, R> @Nullable Executor executorOf(ServerCall<Q, R> call, Metadata headers) {
@@ -347,7 +357,8 @@ public final class OnePortServer implements AutoCloseable {
                       new HttpPipeline(router, virtualThreads, maxBodyBytes, tls, access),
                       tls,
                       new ConnectionLimit(maxConnections),
-                      grpc -> beforeGrpc(grpc, limit, receiving)))
+                      transport.newConnectionBuffers(),
+                      (grpc, account) -> beforeGrpc(grpc, account, limit, receiving)))
               .executor(executor)
               .fallbackHandlerRegistry(late)
               .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));

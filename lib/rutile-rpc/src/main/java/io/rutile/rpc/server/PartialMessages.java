@@ -126,6 +126,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
   private final TransportQuota.Account buffers;
   private final TransportQuota.Account calls;
   private final long stallNanos;
+  private final Runnable onPeerStream;
   private long bufferedBytes;
   private long reservedBytes;
   private int tableResizes;
@@ -139,7 +140,8 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       ReceiveQuota quota,
       TransportQuota.Account buffers,
       TransportQuota.Account calls,
-      Duration stall) {
+      Duration stall,
+      Runnable onPeerStream) {
     super(grpc.decoder().frameListener());
     this.grpc = grpc;
     this.connection = grpc.connection();
@@ -148,6 +150,7 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     this.buffers = buffers;
     this.calls = calls;
     this.stallNanos = stall.toNanos();
+    this.onPeerStream = onPeerStream;
   }
 
   static void install(
@@ -155,8 +158,10 @@ final class PartialMessages extends Http2FrameListenerDecorator {
       ReceiveQuota quota,
       TransportQuota.Account buffers,
       TransportQuota.Account calls,
-      Duration stall) {
-    PartialMessages messages = new PartialMessages(grpc, quota, buffers, calls, stall);
+      Duration stall,
+      Runnable onPeerStream) {
+    PartialMessages messages =
+        new PartialMessages(grpc, quota, buffers, calls, stall, onPeerStream);
     grpc.decoder().frameListener(messages);
     grpc.connection()
         .addListener(
@@ -206,6 +211,9 @@ final class PartialMessages extends Http2FrameListenerDecorator {
     if (stream != null && stream.getProperty(callKey) == null) {
       Call call = new Call(quota.isExempt(headers.path()), quota.isSingleRequest(headers.path()));
       stream.setProperty(callKey, call);
+      if (call.exempt) {
+        onPeerStream.run();
+      }
       long extra = sizeOf(headers) / HEADER_BYTES_PER_CALL;
       long units = extra + (connection.numActiveStreams() > TransportQuota.FREE_CALLS ? 1 : 0);
       if (units == 0 || calls.tryAdd(0, units)) {

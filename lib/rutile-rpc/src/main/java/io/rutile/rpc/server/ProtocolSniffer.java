@@ -14,8 +14,11 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
+import io.rutile.rpc.http.ConnectionBuffers;
 import io.rutile.rpc.http.ConnectionLimit;
+import io.rutile.rpc.http.CountedTlsHandler;
 import io.rutile.rpc.http.HttpPipeline;
+import io.rutile.rpc.http.ReadBuffers;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +46,7 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
   private final HttpPipeline http;
   private final @Nullable TlsIdentity tls;
   private final ConnectionLimit limit;
+  private final ConnectionBuffers.Account account;
   private @Nullable ProtocolNegotiationEvent held;
   private @Nullable Future<?> silence;
 
@@ -51,19 +55,23 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
       List<ChannelHandler> beforeGrpc,
       HttpPipeline http,
       @Nullable TlsIdentity tls,
-      ConnectionLimit limit) {
+      ConnectionLimit limit,
+      ConnectionBuffers.Account account) {
     this.grpc = grpc;
     this.beforeGrpc = beforeGrpc;
     this.http = http;
     this.tls = tls;
     this.limit = limit;
+    this.account = account;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     limit.admit(ctx.channel());
+    account.attach(ctx.channel());
     if (tls != null) {
-      SslHandler handler = tls.serverContext().newHandler(ctx.alloc());
+      SslHandler handler =
+          new CountedTlsHandler(tls.serverContext().newEngine(ctx.alloc()), account);
       ctx.pipeline().addBefore(ctx.name(), null, handler);
     }
     silence = ctx.executor().schedule(() -> ctx.close(), SILENCE_SECONDS, TimeUnit.SECONDS);
@@ -98,6 +106,12 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
       toHttp(ctx);
     }
     ctx.pipeline().remove(this);
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
+    ReadBuffers.trim(internalBuffer());
+    super.channelReadComplete(ctx);
   }
 
   @Override
@@ -136,7 +150,7 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
 
   private void toHttp(ChannelHandlerContext ctx) {
 
-    List<ChannelHandler> handlers = http.handlers(session(ctx));
+    List<ChannelHandler> handlers = http.handlers(session(ctx), account);
     for (ChannelHandler handler : handlers.reversed()) {
       ctx.pipeline().addAfter(ctx.name(), null, handler);
     }

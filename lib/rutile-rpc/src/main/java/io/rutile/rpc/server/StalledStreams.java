@@ -4,6 +4,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -17,6 +18,7 @@ import io.netty.util.concurrent.FastThreadLocal;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.log.LogThrottle;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.http.ConnectionBuffers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +49,9 @@ final class StalledStreams extends ChannelDuplexHandler {
 
   /** Flow control stops filling a socket's queue before this size. */
   private static final long MAX_SOCKET_BYTES = 128 << 10;
+
+  /** Several times the heap that the promises and listeners of a queued frame take. */
+  private static final long CONTROL_FRAME_BYTES = 512;
 
   /** The handler whose frames gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable StalledStreams> READING = new FastThreadLocal<>();
@@ -207,14 +212,21 @@ final class StalledStreams extends ChannelDuplexHandler {
   private final FrameScanner outbound = new FrameScanner(0);
   private final TransportQuota transport;
   private final TransportQuota.Account buffers;
+  private final ConnectionBuffers.Account account;
   private volatile @Nullable ChannelHandlerContext context;
   private long socketBytes;
+
+  // Frames other than DATA, which flow control does not limit.
+  private long unflushedControlBytes;
+  private long queuedControlBytes;
 
   StalledStreams(
       GrpcHttp2ConnectionHandler grpc,
       MemoryQuota quota,
       TransportQuota transport,
+      ConnectionBuffers.Account account,
       Duration timeout) {
+    this.account = account;
     this.transport = transport;
     this.buffers = transport.newBufferAccount();
     this.grpc = grpc;
@@ -239,6 +251,7 @@ final class StalledStreams extends ChannelDuplexHandler {
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     context = ctx;
+    account.include(() -> queuedControlBytes);
     Future<?> checks =
         ctx.executor()
             .scheduleWithFixedDelay(() -> check(ctx), checkNanos, checkNanos, TimeUnit.NANOSECONDS);
@@ -265,9 +278,13 @@ final class StalledStreams extends ChannelDuplexHandler {
     ByteBuf bytes = (ByteBuf) message;
     int at = bytes.readerIndex();
     while ((at = outbound.nextHeader(bytes, at)) >= 0) {
+      if (outbound.type() != Http2FrameTypes.DATA) {
+        unflushedControlBytes += CONTROL_FRAME_BYTES + 2L * outbound.length();
+        continue;
+      }
       Http2Stream stream = connection.stream(outbound.streamId());
       Call call = stream == null ? null : stream.getProperty(callKey);
-      if (call != null && outbound.type() == Http2FrameTypes.DATA && outbound.length() > 0) {
+      if (call != null && outbound.length() > 0) {
         call.stalledChecks = 0;
         call.onWritten(outbound.length());
       }
@@ -277,8 +294,16 @@ final class StalledStreams extends ChannelDuplexHandler {
 
   @Override
   public void flush(ChannelHandlerContext ctx) {
+    long control = unflushedControlBytes;
+    unflushedControlBytes = 0;
     ctx.flush();
     recountSocket(ctx);
+    if (control > 0 && socketBytes > 0) {
+      queuedControlBytes += control;
+      // The empty write completes once the socket has taken everything before it.
+      ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> queuedControlBytes -= control);
+      account.recount();
+    }
   }
 
   /** Counts what a full socket has left queued, until the next flush or check. */
@@ -288,6 +313,7 @@ final class StalledStreams extends ChannelDuplexHandler {
     if (bytes != socketBytes) {
       transport.addSmall(bytes - socketBytes);
       socketBytes = bytes;
+      account.recount();
     }
   }
 

@@ -1,6 +1,7 @@
 package io.rutile.rpc.server;
 
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.http.ConnectionBuffers;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -31,8 +32,6 @@ final class TransportQuota {
   /** What all {@link SmallResponses} and the queues of full sockets hold. */
   private final AtomicLong smallBytes = new AtomicLong();
 
-  private final AtomicLong partialFrameBytes = new AtomicLong();
-
   /** Small messages may add an eighth. The rest is for reads, outgoing calls and the pool. */
   TransportQuota(long directBytes, long heapBytes) {
     this.directBytes = directBytes;
@@ -42,6 +41,10 @@ final class TransportQuota {
 
   Account newBufferAccount() {
     return new Account(buffers);
+  }
+
+  ConnectionBuffers newConnectionBuffers() {
+    return new ConnectionBuffers(buffers);
   }
 
   Account newCallAccount() {
@@ -70,15 +73,6 @@ final class TransportQuota {
     return backlogged
         ? excess < directBytes / 32
         : (bytes <= TINY_BYTES || excess < directBytes / 16);
-  }
-
-  /**
-   * Negative to release. Returns whether the bytes fit. {@link PartialFrames} may always hold a
-   * sixteenth, so that other traffic cannot get connections closed.
-   */
-  boolean addPartialFrames(long bytes) {
-    buffers.charge(bytes);
-    return partialFrameBytes.addAndGet(bytes) <= directBytes / 16 || !buffers.isUsedUp();
   }
 
   void addThrottled(long bytes) {

@@ -18,6 +18,7 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.http.ReadBuffers;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -170,7 +171,7 @@ class PartialMessagesTest {
         Client client = new Client(server)) {
       byte[] ping = ByteBuffer.allocate(17).putInt(8 << 8 | Http2FrameTypes.PING).array();
       client.socket.getOutputStream().write(ping, 0, 16);
-      awaitBuffered(100_000, 200_000);
+      awaitBuffered(16, 64 << 10);
       client.socket.getOutputStream().write(ping, 16, 1);
       awaitBuffered(0, 0);
     }
@@ -205,7 +206,7 @@ class PartialMessagesTest {
     ByteBuf rest = Unpooled.buffer().writeInt(0);
     for (int i = 0; i < 20; i++) {
       ByteBuf read = Unpooled.buffer().writeZero(60_000).writeInt(i + 1);
-      rest = PartialFrames.cumulate(UnpooledByteBufAllocator.DEFAULT, rest, read);
+      rest = ReadBuffers.cumulate(UnpooledByteBufAllocator.DEFAULT, rest, read);
       assertThat(rest.readInt()).isEqualTo(i);
       assertThat(rest.skipBytes(60_000).capacity()).isLessThan(128 << 10);
       assertThat(read.refCnt()).isZero();
@@ -254,6 +255,41 @@ class PartialMessagesTest {
       assertThat(client.socket.getInputStream().readAllBytes())
           .asString(StandardCharsets.ISO_8859_1)
           .contains("too many changes");
+    }
+  }
+
+  @Test
+  void aFloodDoesNotCloseTheConnectionOfAPeer() throws Exception {
+    TransportQuota small = new TransportQuota(3 * MB, 256 * MB);
+    var builder = server().transportQuota(small).peerStream(EchoService.ECHO);
+    try (OnePortServer server = builder.direct(EchoService.ECHO).start();
+        Client peer = new Client(server);
+        Client flood = new Client(server)) {
+      assertThat(peer.echo(10)).isEqualTo(OK);
+      small.addSmall(3 * MB); // leaves room for one header block
+      peer.send(Http2FrameTypes.HEADERS, 0, 1, new byte[0]);
+      await(() -> small.bufferedBytes() > 3 * MB + 100_000);
+      flood.socket.setSoTimeout(5_000);
+      flood.send(Http2FrameTypes.PUSH_PROMISE, 0, 1, new byte[100]);
+      flood.socket.getInputStream().readAllBytes();
+      small.addSmall(-3 * MB);
+      peer.send(Http2FrameTypes.CONTINUATION, 4, 1, new byte[0]);
+      assertThat(peer.echo(10)).isEqualTo(OK);
+    }
+  }
+
+  @Test
+  void countsRepliesToControlFramesUntilTheyAreRead() throws Exception {
+    try (OnePortServer server = sending(MethodType.BIDI_STREAMING, 32 * MB, "none");
+        Client client = new Client(server)) {
+      client.widenWindow(client.announce(0), 32 * MB);
+      awaitBuffered(32 * MB + 30_000, 33 * MB);
+      for (int i = 0; i < 8_000; i++) {
+        client.send(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
+      }
+      awaitBuffered(37 * MB, 48 * MB);
+      client.socket.getInputStream().skipNBytes(32 * MB);
+      awaitBuffered(0, MB);
     }
   }
 
