@@ -179,6 +179,8 @@ public final class PdServer implements AutoCloseable {
                   .address(peerListen.host(), Math.max(0, peerListen.port()))
                   .tls(tls)
                   .access(access.peerPort())
+                  .maxConnections(
+                      Math.min(ConnectionLimit.shareOfOpenFiles(8), RequestLimits.PEER_CONNECTIONS))
                   .peerStream(PdPeerGrpc.getSendMethod())
                   .peerStream(PdPeerGrpc.getInstallFileMethod())
                   .onEventLoop(PdPeerGrpc.getSendMethod())

@@ -118,17 +118,6 @@ public final class OnePortServer implements AutoCloseable {
     lateServices.add(bound);
   }
 
-  /** Names of all methods that are served, {@code package.Service/Method}. */
-  public List<String> methods() {
-    List<String> names = new ArrayList<>();
-    List<ServerServiceDefinition> services = new ArrayList<>(server.getServices());
-    for (ServerServiceDefinition service : services) {
-      service.getMethods().forEach(m -> names.add(m.getMethodDescriptor().getFullMethodName()));
-    }
-    names.sort(null);
-    return names;
-  }
-
   /**
    * Stops taking calls, says NOT_SERVING, lets calls under way end, and after {@code graceMillis}
    * ends them with UNAVAILABLE. A second call does nothing.
@@ -265,12 +254,6 @@ public final class OnePortServer implements AutoCloseable {
     /** Interceptors see calls in the order in which they are added. */
     public Builder interceptor(ServerInterceptor interceptor) {
       interceptors.add(interceptor);
-      return this;
-    }
-
-    /** Where gRPC handlers run. */
-    public Builder executor(Executor handlers) {
-      this.executor = handlers;
       return this;
     }
 

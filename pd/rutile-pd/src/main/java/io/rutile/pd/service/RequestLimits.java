@@ -20,8 +20,11 @@ public final class RequestLimits {
   /** Keys, ids or ranges of one batch, each of which costs a few hundred bytes to handle. */
   private static final long BATCH_ITEMS = QUOTA_BYTES / 1024;
 
-  /** One per 64 KB of heap. A container often allows a million open files. */
-  public static final int CONNECTIONS = (int) (QUOTA_BYTES / (16 << 10));
+  /** One per 128 KB of heap. A container often allows a million open files. */
+  public static final int CONNECTIONS = (int) (QUOTA_BYTES / (32 << 10));
+
+  /** Four for each member of the largest cluster. */
+  public static final int PEER_CONNECTIONS = 256;
 
   /** The flow-control window, which a paused stream fills with requests. */
   static final int WINDOW_BYTES = 256 << 10;

@@ -30,8 +30,6 @@ final class Parser extends ClassParser {
     super(pattern);
   }
 
-  /** How many groups {@link #parse} found. */
-
   /** The memory of the character classes that {@link #parse} found. */
   long classBytes() {
     return classBytes;
