@@ -5,6 +5,9 @@ package io.rutile.engine.api;
  * it.
  */
 public interface EngineSnapshot extends EngineReader, AutoCloseable {
+  /** Frees the cursors that wait for reuse, which pin memtables and files, and keeps no more. */
+  default void stopPooling() {}
+
   /**
    * Offers the row cache a row as this snapshot has it. It is cached only if it is still current.
    *

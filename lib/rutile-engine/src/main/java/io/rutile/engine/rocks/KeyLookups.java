@@ -33,7 +33,6 @@ final class KeyLookups {
     try {
       return database.get(families[cf.ordinal()], how.options(), key);
     } catch (RocksDBException e) {
-
       throw RocksErrors.translate(name + ": read failed", e);
     }
   }

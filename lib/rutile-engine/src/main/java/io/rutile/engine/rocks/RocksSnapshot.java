@@ -21,7 +21,7 @@ import org.rocksdb.Snapshot;
  * outlive the snapshot.
  *
  * <p>To make a cursor costs more than to look at a key with it, so a few of those that are given
- * back wait here for the next user, until the snapshot is closed.
+ * back wait here for the next user, until the snapshot is closed or stops pooling.
  */
 final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** Cursors that may wait, in each pool. */
@@ -40,6 +40,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
       new AtomicReferenceArray<>(2 * POOLS_PER_TIER * IDLE_MAX);
   private final Snapshot snapshot;
   private volatile @Nullable PointReads pointReads;
+  private volatile boolean pooling = true;
 
   RocksSnapshot(RocksKvEngine engine, Snapshot snapshot) {
     super(engine, new UseGate("the snapshot", 1));
@@ -193,7 +194,8 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
       int first = pool * IDLE_MAX;
       for (int place = first; place < first + IDLE_MAX; place++) {
         if (idle.compareAndSet(place, null, cursor)) {
-          return true;
+          // Checked last, so that either this thread or stopPooling finds the cursor.
+          return pooling || !idle.compareAndSet(place, cursor, null);
         }
       }
       return false;
@@ -203,13 +205,19 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   @Override
-  void free() {
+  public void stopPooling() {
+    pooling = false;
     for (int place = 0; place < idle.length(); place++) {
       RocksCursor waiting = takeIdleAt(place);
       if (waiting != null) {
         waiting.close();
       }
     }
+  }
+
+  @Override
+  void free() {
+    stopPooling();
     if (pointReads != null) {
       pointReads.close();
     }

@@ -76,6 +76,7 @@ final class SharedSnapshots {
 
     private void retire() {
       if (retired.compareAndSet(false, true)) {
+        snapshot.stopPooling(); // A paused scan may hold the snapshot for minutes.
         release();
       }
     }

@@ -13,6 +13,7 @@ import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.IncompleteReadException;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.staging.StagedEngine;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -102,6 +103,22 @@ class PooledIteratorTest {
       assertThat(second.seekToFirst()).isFalse();
       second.close();
       assertThat(engine.openHandles()).isZero();
+    }
+  }
+
+  @Test
+  void aSnapshotThatIsNoLongerSharedKeepsNoIterators() {
+    RocksKvEngine rocks = RocksKvEngine.open(directory, CONFIG);
+    try (StagedEngine engine = new StagedEngine(rocks, 16, 16);
+        EngineSnapshot paused = engine.snapshot()) {
+      InPlaceCursor running = paused.inPlace(Cf.WRITE, key(1), key(2), ReadOptions.DEFAULT);
+      paused.inPlace(Cf.DEFAULT, key(1), key(2), ReadOptions.DEFAULT).close();
+      paused.versions().close();
+      assertThat(rocks.openHandles()).isEqualTo(4);
+
+      engine.maintain();
+      running.close();
+      assertThat(rocks.openHandles()).as("only the snapshot").isOne();
     }
   }
 
