@@ -10,6 +10,7 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +32,9 @@ public final class ConnectionLimit {
 
   /** A connection that has sent nothing yet counts as idle for this much longer. */
   private static final long SILENT_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** A connection with open calls, such as a quiet watch, counts as idle for at most this long. */
+  private static final long IN_USE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final int max;
   private final Clock clock = Clock.system();
@@ -56,9 +60,13 @@ public final class ConnectionLimit {
     return Math.clamp(Runtime.getRuntime().maxMemory() / bytes, MIN_CONNECTIONS, Integer.MAX_VALUE);
   }
 
-  /** Counts a new connection. Call it on the connection's event loop. */
-  public void admit(Channel channel) {
-    Connection connection = new Connection(channel);
+  /**
+   * Counts a new connection. Call it on the connection's event loop.
+   *
+   * @param hasCalls called by any thread
+   */
+  public void admit(Channel channel, BooleanSupplier hasCalls) {
+    Connection connection = new Connection(channel, hasCalls);
     channel.pipeline().addFirst(connection);
     Connection victim = add(connection);
     channel.closeFuture().addListener(_ -> remove(connection));
@@ -86,10 +94,11 @@ public final class ConnectionLimit {
   private synchronized @Nullable Connection add(Connection connection) {
     Connection idlest = null;
     if (open.size() >= max) {
+      long now = clock.monotonicNanos();
       for (int i = Math.min(SAMPLE, open.size()); i > 0; i--) {
         Connection sampled = open.getFirst();
         open.addLast(sampled);
-        if (idlest == null || sampled.readNanos - idlest.readNanos < 0) {
+        if (idlest == null || sampled.idleNanos(now) > idlest.idleNanos(now)) {
           idlest = sampled;
         }
       }
@@ -105,10 +114,16 @@ public final class ConnectionLimit {
 
   private final class Connection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
+    private final BooleanSupplier hasCalls;
     private volatile long readNanos = clock.monotonicNanos() - SILENT_NANOS;
 
-    Connection(Channel channel) {
+    Connection(Channel channel, BooleanSupplier hasCalls) {
       this.channel = channel;
+      this.hasCalls = hasCalls;
+    }
+
+    long idleNanos(long now) {
+      return Math.min(now - readNanos, hasCalls.getAsBoolean() ? IN_USE_NANOS : Long.MAX_VALUE);
     }
 
     @Override

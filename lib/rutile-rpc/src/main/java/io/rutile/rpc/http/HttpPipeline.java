@@ -2,6 +2,7 @@ package io.rutile.rpc.http;
 
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.rutile.rpc.access.AccessControl;
@@ -58,6 +59,12 @@ public final class HttpPipeline {
           @Override
           protected boolean isContentAlwaysEmpty(io.netty.handler.codec.http.HttpResponse head) {
             return requests.isAnsweringHead() || super.isContentAlwaysEmpty(head);
+          }
+
+          @Override
+          public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise)
+              throws Exception {
+            super.write(ctx, message, promise.unvoid().addListener(_ -> account.recount()));
           }
 
           @Override

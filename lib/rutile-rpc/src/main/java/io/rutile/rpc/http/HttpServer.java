@@ -117,7 +117,7 @@ public final class HttpServer implements AutoCloseable {
     @Override
     protected void initChannel(Channel channel) {
       all.add(channel);
-      limit.admit(channel);
+      limit.admit(channel, () -> false);
       ConnectionBuffers.Account account = buffers.newAccount();
       account.attach(channel);
       if (tls == null) {

@@ -67,7 +67,8 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    limit.admit(ctx.channel());
+    // A racy read of one int, which only ranks the connection.
+    limit.admit(ctx.channel(), () -> grpc.connection().numActiveStreams() > 0);
     account.attach(ctx.channel());
     if (tls != null) {
       SslHandler handler =

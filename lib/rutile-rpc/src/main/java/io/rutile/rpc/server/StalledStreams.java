@@ -19,6 +19,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.log.LogThrottle;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.http.ConnectionBuffers;
+import io.rutile.rpc.http.ReadBuffers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +53,9 @@ final class StalledStreams extends ChannelDuplexHandler {
 
   /** Several times the heap that the promises and listeners of a queued frame take. */
   private static final long CONTROL_FRAME_BYTES = 512;
+
+  /** Covers the buffers that Netty allocates for frame headers. */
+  private static final int SLACK_BYTES = 256;
 
   /** The handler whose frames gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable StalledStreams> READING = new FastThreadLocal<>();
@@ -215,6 +219,7 @@ final class StalledStreams extends ChannelDuplexHandler {
   private final ConnectionBuffers.Account account;
   private volatile @Nullable ChannelHandlerContext context;
   private long socketBytes;
+  private int checksWhileClosing;
 
   // Frames other than DATA, which flow control does not limit.
   private long unflushedControlBytes;
@@ -280,6 +285,9 @@ final class StalledStreams extends ChannelDuplexHandler {
     while ((at = outbound.nextHeader(bytes, at)) >= 0) {
       if (outbound.type() != Http2FrameTypes.DATA) {
         unflushedControlBytes += CONTROL_FRAME_BYTES + 2L * outbound.length();
+        if (outbound.type() == Http2FrameTypes.RST_STREAM) {
+          closeSoon(ctx, connection.stream(outbound.streamId()));
+        }
         continue;
       }
       Http2Stream stream = connection.stream(outbound.streamId());
@@ -289,7 +297,30 @@ final class StalledStreams extends ChannelDuplexHandler {
         call.onWritten(outbound.length());
       }
     }
-    var _ = ctx.write(message, promise);
+    var _ = ctx.write(compact(ctx, bytes), promise);
+  }
+
+  /** Netty keeps a reset stream's data until the socket takes the reset, but its call has ended. */
+  private static void closeSoon(ChannelHandlerContext ctx, @Nullable Http2Stream stream) {
+    if (stream != null) {
+      ctx.executor().execute(stream::close);
+    }
+  }
+
+  /**
+   * In a full socket's queue, a frame would pin the buffers that it was cut from, beyond its call's
+   * end.
+   */
+  private static ByteBuf compact(ChannelHandlerContext ctx, ByteBuf bytes) {
+    int length = bytes.readableBytes();
+    if (bytes.isContiguous() && ReadBuffers.pinnedBytes(bytes) <= 2 * length + SLACK_BYTES) {
+      return bytes;
+    }
+    try {
+      return ctx.alloc().ioBuffer(length).writeBytes(bytes);
+    } finally {
+      bytes.release();
+    }
   }
 
   @Override
@@ -319,6 +350,14 @@ final class StalledStreams extends ChannelDuplexHandler {
 
   private void check(ChannelHandlerContext ctx) {
     recountSocket(ctx);
+    // After a keepalive timeout, gRPC waits forever for a full socket to take its GOAWAY.
+    if (socketBytes > 0
+        && connection.goAwaySent()
+        && connection.numActiveStreams() == 0
+        && ++checksWhileClosing > CHECKS_PER_TIMEOUT) {
+      var _ = ctx.pipeline().firstContext().close();
+      return;
+    }
     List<Http2Stream> stalled = new ArrayList<>();
     try {
       connection.forEachActiveStream(stream -> {

@@ -11,17 +11,10 @@ import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
-import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
-import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
 import io.netty.handler.codec.http2.Http2FrameTypes;
-import io.netty.handler.codec.http2.Http2Headers;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.http.ReadBuffers;
-import java.io.DataInputStream;
-import java.io.IOException;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -58,8 +51,8 @@ class PartialMessagesTest {
   @Test
   void refusesOnlyTheCallThatPassesItsConnectionsShare() throws Exception {
     try (OnePortServer server = server().start();
-        Client greedy = new Client(server);
-        Client other = new Client(server)) {
+        FrameClient greedy = new FrameClient(server);
+        FrameClient other = new FrameClient(server)) {
       for (int i = 0; i < 4; i++) {
         greedy.announce(4 * MB);
       }
@@ -73,9 +66,9 @@ class PartialMessagesTest {
   @Test
   void keepsRoomForSmallMessagesAndRecoversWhenClientsLeave() throws Exception {
     try (OnePortServer server = server().start();
-        Client late = new Client(server)) {
-      try (Client first = new Client(server);
-          Client second = new Client(server)) {
+        FrameClient late = new FrameClient(server)) {
+      try (FrameClient first = new FrameClient(server);
+          FrameClient second = new FrameClient(server)) {
         first.announce(18 * MB);
         second.announce(18 * MB);
         await(() -> server.receivingBytes() == 36 * MB);
@@ -90,7 +83,7 @@ class PartialMessagesTest {
   @Test
   void neverRefusesPeerStreams() throws Exception {
     try (OnePortServer server = server().peerStream(EchoService.ECHO).start();
-        Client peer = new Client(server)) {
+        FrameClient peer = new FrameClient(server)) {
       peer.announce(30 * MB);
       peer.announce(30 * MB);
       assertThat(peer.echo(30_000)).isEqualTo(OK);
@@ -107,7 +100,7 @@ class PartialMessagesTest {
                 "server.grpc-keepalive-time", Duration.ofSeconds(1),
                 "server.grpc-keepalive-timeout", Duration.ofMillis(100)));
     try (OnePortServer server = server().config(config).start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       assertThat(client.status(client.announce(MB))).isEqualTo(UNAVAILABLE);
       await(() -> server.receivingBytes() == 0);
     }
@@ -116,7 +109,7 @@ class PartialMessagesTest {
   @Test
   void countsTheFramesOfAnIncompleteMessage() throws Exception {
     try (OnePortServer server = server().onEventLoop().transportQuota(transport).start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       int stream = client.announce(901);
       client.repeat(900, 0, stream, new byte[1]);
       awaitBuffered(900_000, 2 * MB);
@@ -129,7 +122,7 @@ class PartialMessagesTest {
   @Test
   void aSingleRequestCountsUntilItsHalfClose() throws Exception {
     try (OnePortServer server = server().start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       int stream = client.announce(10_000);
       client.send(Http2FrameTypes.DATA, 0, stream, new byte[10_000]);
       assertThat(client.echo(10)).isEqualTo(OK);
@@ -144,7 +137,7 @@ class PartialMessagesTest {
   @Test
   void refusesASecondRequestAtItsFirstByte() throws Exception {
     try (OnePortServer server = server().start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       int stream = client.announce(10);
       client.send(Http2FrameTypes.DATA, 0, stream, new byte[11]);
       assertThat(client.status(stream)).isEqualTo(INTERNAL);
@@ -156,7 +149,7 @@ class PartialMessagesTest {
   void largeHeadersCountAsSeveralCalls() throws Exception {
     TransportQuota fourCalls = new TransportQuota(256 * MB, 128 << 10);
     try (OnePortServer server = server().transportQuota(fourCalls).start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       client.authority = "a".repeat(7_000);
       assertThat(client.echo(10)).isEqualTo(OK);
       assertThat(client.echo(10)).isEqualTo(OK);
@@ -168,7 +161,7 @@ class PartialMessagesTest {
   @Test
   void countsAFrameUntilItsLastByte() throws Exception {
     try (OnePortServer server = server().transportQuota(transport).start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       byte[] ping = ByteBuffer.allocate(17).putInt(8 << 8 | Http2FrameTypes.PING).array();
       client.socket.getOutputStream().write(ping, 0, 16);
       awaitBuffered(16, 64 << 10);
@@ -181,7 +174,7 @@ class PartialMessagesTest {
   void closesAConnectionWhoseUnfinishedHeadersDoNotFit() throws Exception {
     TransportQuota tiny = new TransportQuota(100_000, 256 * MB);
     try (OnePortServer server = server().transportQuota(tiny).start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       client.socket.setSoTimeout(10_000); // before the keepalive would close it
       client.send(Http2FrameTypes.HEADERS, 0, 1, new byte[100]);
       client.socket.getInputStream().readAllBytes();
@@ -192,7 +185,7 @@ class PartialMessagesTest {
   @Test
   void closesAConnectionThatSendsTooManyHeaders() throws Exception {
     try (OnePortServer server = server().start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       client.binaryValues = 1_000;
       client.open();
       assertThat(client.socket.getInputStream().readAllBytes())
@@ -227,7 +220,7 @@ class PartialMessagesTest {
           }
         };
     try (OnePortServer server = server().interceptor(keeping).start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       assertThat(client.echo(10)).isEqualTo(OK);
       client.lastStream -= 2;
       client.binaryValues = 10_000;
@@ -244,7 +237,7 @@ class PartialMessagesTest {
   void boundsTheHeaderTableAndItsChanges() throws Exception {
     byte[] offer = ByteBuffer.allocate(6).putShort((short) 1).putInt(MB).array();
     try (OnePortServer server = server().start();
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       client.decoder.maxHeaderTableSize(MB);
       client.send(Http2FrameTypes.SETTINGS, 0, 0, offer);
       assertThat(client.echo(10)).isEqualTo(OK);
@@ -263,8 +256,8 @@ class PartialMessagesTest {
     TransportQuota small = new TransportQuota(3 * MB, 256 * MB);
     var builder = server().transportQuota(small).peerStream(EchoService.ECHO);
     try (OnePortServer server = builder.direct(EchoService.ECHO).start();
-        Client peer = new Client(server);
-        Client flood = new Client(server)) {
+        FrameClient peer = new FrameClient(server);
+        FrameClient flood = new FrameClient(server)) {
       assertThat(peer.echo(10)).isEqualTo(OK);
       small.addSmall(3 * MB); // leaves room for one header block
       peer.send(Http2FrameTypes.HEADERS, 0, 1, new byte[0]);
@@ -281,7 +274,7 @@ class PartialMessagesTest {
   @Test
   void countsRepliesToControlFramesUntilTheyAreRead() throws Exception {
     try (OnePortServer server = sending(MethodType.BIDI_STREAMING, 32 * MB, "none");
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       client.widenWindow(client.announce(0), 32 * MB);
       awaitBuffered(32 * MB + 30_000, 33 * MB);
       for (int i = 0; i < 8_000; i++) {
@@ -315,7 +308,7 @@ class PartialMessagesTest {
     var allocated = UnpooledByteBufAllocator.DEFAULT.metric();
     long held;
     try (OnePortServer server = sending(MethodType.UNARY, 1_000_000, "none")) {
-      try (Client client = new Client(server)) {
+      try (FrameClient client = new FrameClient(server)) {
         client.announce(0);
         sent.acquire();
         held = allocated.usedDirectMemory();
@@ -328,7 +321,7 @@ class PartialMessagesTest {
   void countsTheBuffersOfCompressedResponses() throws Exception {
     for (int bytes : new int[] {29_000, 530_000}) {
       try (OnePortServer server = sending(MethodType.UNARY, bytes, "gzip");
-          Client client = new Client(server)) {
+          FrameClient client = new FrameClient(server)) {
         client.announce(0);
         awaitBuffered(bytes * 19L / 10, bytes * 3L);
       }
@@ -339,7 +332,7 @@ class PartialMessagesTest {
   void countsTheLastBufferOfALargeResponse() throws Exception {
     // The window takes all but 5 KB, so the stream is ready again.
     try (OnePortServer server = sending(MethodType.BIDI_STREAMING, MB + 5000, "none");
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       client.widenWindow(client.announce(0), MB - 65_000);
       client.socket.getInputStream().skipNBytes(MB);
       client.send(Http2FrameTypes.PING, 0, 0, new byte[8]); // recounts the socket
@@ -350,7 +343,7 @@ class PartialMessagesTest {
   @Test
   void countsTheQueueOfAFullSocket() throws Exception {
     try (OnePortServer server = sending(MethodType.BIDI_STREAMING, 32 * MB, "none")) {
-      try (Client client = new Client(server)) {
+      try (FrameClient client = new FrameClient(server)) {
         client.widenWindow(client.announce(0), 32 * MB);
         awaitBuffered(32 * MB + 30_000, 33 * MB);
       }
@@ -360,7 +353,7 @@ class PartialMessagesTest {
 
   private long backlogOf(int frames, int flags, byte[] payload) throws Exception {
     try (OnePortServer server = sending(MethodType.BIDI_STREAMING, 0, "none");
-        Client client = new Client(server)) {
+        FrameClient client = new FrameClient(server)) {
       client.repeat(frames, flags, client.announce(0), payload);
       client.announce(1);
       await(() -> server.receivingBytes() == 1); // all earlier frames have been read
@@ -399,100 +392,6 @@ class PartialMessagesTest {
     while (!condition.getAsBoolean()) {
       assertThat(Thread.currentThread().isInterrupted()).isFalse();
       Thread.yield();
-    }
-  }
-
-  /** Speaks HTTP/2 frame by frame, because a gRPC client never sends half a message. */
-  private static final class Client implements AutoCloseable {
-    private final Socket socket;
-    private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
-    private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
-    private int lastStream = -1;
-    private int binaryValues = 1;
-    private String authority = "test";
-
-    Client(OnePortServer server) throws IOException {
-      socket = new Socket("127.0.0.1", server.port());
-      socket.setSoTimeout(30_000);
-      byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
-      socket.getOutputStream().write(preface);
-      send(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
-    }
-
-    void open() throws Exception {
-      lastStream += 2;
-      Http2Headers headers =
-          new DefaultHttp2Headers()
-              .method("POST")
-              .scheme("http")
-              .authority(authority)
-              .path("/" + EchoService.ECHO.getFullMethodName())
-              .set("content-type", "application/grpc")
-              .set("te", "trailers")
-              .set("x-bin", ",".repeat(binaryValues - 1))
-              .set("grpc-accept-encoding", "gzip");
-      ByteBuf block = Unpooled.buffer();
-      encoder.encodeHeaders(lastStream, headers, block);
-      byte[] encoded = new byte[block.readableBytes()];
-      block.readBytes(encoded);
-      send(Http2FrameTypes.HEADERS, 4, lastStream, encoded);
-    }
-
-    /** Starts a call and sends only its length prefix, split over two frames. */
-    int announce(int length) throws Exception {
-      open();
-      send(Http2FrameTypes.DATA, 0, lastStream, new byte[1]);
-      send(Http2FrameTypes.DATA, 0, lastStream, ByteBuffer.allocate(4).putInt(length).array());
-      return lastStream;
-    }
-
-    String echo(int length) throws Exception {
-      int stream = announce(length);
-      send(Http2FrameTypes.DATA, 0, stream, new byte[length / 2]);
-      send(Http2FrameTypes.DATA, 1, stream, new byte[length - length / 2]);
-      return status(stream);
-    }
-
-    /** The next status to arrive, which must be that of this stream. */
-    String status(int stream) throws Exception {
-      DataInputStream in = new DataInputStream(socket.getInputStream());
-      while (true) {
-        int lengthAndType = in.readInt();
-        in.readByte();
-        int id = in.readInt();
-        byte[] payload = in.readNBytes(lengthAndType >>> 8);
-        if ((byte) lengthAndType == Http2FrameTypes.HEADERS) {
-          CharSequence status =
-              decoder.decodeHeaders(id, Unpooled.wrappedBuffer(payload)).get("grpc-status");
-          if (status != null) {
-            assertThat(id).isEqualTo(stream);
-            return status.toString();
-          }
-        }
-      }
-    }
-
-    void repeat(int frames, int flags, int stream, byte[] payload) throws IOException {
-      for (int i = 0; i < frames; i++) {
-        send(Http2FrameTypes.DATA, flags, stream, payload);
-      }
-    }
-
-    void widenWindow(int stream, int bytes) throws IOException {
-      byte[] increment = ByteBuffer.allocate(4).putInt(bytes).array();
-      send(Http2FrameTypes.WINDOW_UPDATE, 0, 0, increment);
-      send(Http2FrameTypes.WINDOW_UPDATE, 0, stream, increment);
-    }
-
-    private void send(byte type, int flags, int stream, byte[] payload) throws IOException {
-      ByteBuffer frame = ByteBuffer.allocate(9 + payload.length);
-      frame.putInt(payload.length << 8 | type).put((byte) flags).putInt(stream).put(payload);
-      socket.getOutputStream().write(frame.array());
-    }
-
-    @Override
-    public void close() throws IOException {
-      socket.close();
     }
   }
 }

@@ -1,0 +1,112 @@
+package io.rutile.rpc.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2Headers;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/** Speaks HTTP/2 frame by frame, because a gRPC client never sends half a message. */
+final class FrameClient implements AutoCloseable {
+  final Socket socket;
+  private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
+  final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
+  int lastStream = -1;
+  int binaryValues = 1;
+  String authority = "test";
+  String timeout = "1H";
+
+  FrameClient(OnePortServer server) throws IOException {
+    socket = new Socket("127.0.0.1", server.port());
+    socket.setSoTimeout(30_000);
+    byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    socket.getOutputStream().write(preface);
+    send(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
+  }
+
+  void open() throws Exception {
+    lastStream += 2;
+    Http2Headers headers =
+        new DefaultHttp2Headers()
+            .method("POST")
+            .scheme("http")
+            .authority(authority)
+            .path("/" + EchoService.ECHO.getFullMethodName())
+            .set("content-type", "application/grpc")
+            .set("te", "trailers")
+            .set("grpc-timeout", timeout)
+            .set("x-bin", ",".repeat(binaryValues - 1))
+            .set("grpc-accept-encoding", "gzip");
+    ByteBuf block = Unpooled.buffer();
+    encoder.encodeHeaders(lastStream, headers, block);
+    byte[] encoded = new byte[block.readableBytes()];
+    block.readBytes(encoded);
+    send(Http2FrameTypes.HEADERS, 4, lastStream, encoded);
+  }
+
+  /** Starts a call and sends only its length prefix, split over two frames. */
+  int announce(int length) throws Exception {
+    open();
+    send(Http2FrameTypes.DATA, 0, lastStream, new byte[1]);
+    send(Http2FrameTypes.DATA, 0, lastStream, ByteBuffer.allocate(4).putInt(length).array());
+    return lastStream;
+  }
+
+  String echo(int length) throws Exception {
+    int stream = announce(length);
+    send(Http2FrameTypes.DATA, 0, stream, new byte[length / 2]);
+    send(Http2FrameTypes.DATA, 1, stream, new byte[length - length / 2]);
+    return status(stream);
+  }
+
+  /** The next status to arrive, which must be that of this stream. */
+  String status(int stream) throws Exception {
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    while (true) {
+      int lengthAndType = in.readInt();
+      in.readByte();
+      int id = in.readInt();
+      byte[] payload = in.readNBytes(lengthAndType >>> 8);
+      if ((byte) lengthAndType == Http2FrameTypes.HEADERS) {
+        CharSequence status =
+            decoder.decodeHeaders(id, Unpooled.wrappedBuffer(payload)).get("grpc-status");
+        if (status != null) {
+          assertThat(id).isEqualTo(stream);
+          return status.toString();
+        }
+      }
+    }
+  }
+
+  void repeat(int frames, int flags, int stream, byte[] payload) throws IOException {
+    for (int i = 0; i < frames; i++) {
+      send(Http2FrameTypes.DATA, flags, stream, payload);
+    }
+  }
+
+  void widenWindow(int stream, int bytes) throws IOException {
+    byte[] increment = ByteBuffer.allocate(4).putInt(bytes).array();
+    send(Http2FrameTypes.WINDOW_UPDATE, 0, 0, increment);
+    send(Http2FrameTypes.WINDOW_UPDATE, 0, stream, increment);
+  }
+
+  void send(byte type, int flags, int stream, byte[] payload) throws IOException {
+    ByteBuffer frame = ByteBuffer.allocate(9 + payload.length);
+    frame.putInt(payload.length << 8 | type).put((byte) flags).putInt(stream).put(payload);
+    socket.getOutputStream().write(frame.array());
+  }
+
+  @Override
+  public void close() throws IOException {
+    socket.close();
+  }
+}
