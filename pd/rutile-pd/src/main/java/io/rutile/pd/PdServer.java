@@ -97,6 +97,7 @@ import io.rutile.rpc.diagnostics.DiagnosticsService;
 import io.rutile.rpc.http.BodyQuota;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.Router;
+import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.server.ResponseLimit;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -329,7 +330,9 @@ public final class PdServer implements AutoCloseable {
   /** A forwarded stream whose client stops reading buffers a whole window, so that is small. */
   private MemberChannels forwarding(MemberStore member) {
     ChannelOptions options = channelOptions.withWindow(FORWARDING_WINDOW_BYTES);
-    return new MemberChannels(opened(new ChannelPool(options)), member.identity());
+    // Only a pool with its own event loops frees cancelled calls behind a full socket.
+    EventLoops loops = opened(EventLoops.create("pd-forward", 1));
+    return new MemberChannels(opened(new ChannelPool(options, loops)), member.identity());
   }
 
   private OnePortServer listen(

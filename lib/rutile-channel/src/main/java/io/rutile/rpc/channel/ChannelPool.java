@@ -194,6 +194,7 @@ public final class ChannelPool implements AutoCloseable {
 
   @SuppressWarnings("FutureReturnValueIgnored") // It is the future that is listened to.
   private Channel track(Channel socket) {
+    socket.pipeline().addFirst(new CancelledStreams());
     sockets.add(socket);
     socket.closeFuture().addListener(closed -> sockets.remove(socket));
     return socket;

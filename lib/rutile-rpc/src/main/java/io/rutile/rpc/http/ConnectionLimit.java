@@ -8,7 +8,10 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.log.LogThrottle;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.SequencedSet;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +35,6 @@ public final class ConnectionLimit {
 
   /** A connection that has sent nothing yet counts as idle for this much longer. */
   private static final long SILENT_NANOS = Duration.ofSeconds(10).toNanos();
-
-  /** A connection with open calls, such as a quiet watch, counts as idle for at most this long. */
-  private static final long IN_USE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final int max;
   private final Clock clock = Clock.system();
@@ -94,18 +94,27 @@ public final class ConnectionLimit {
   private synchronized @Nullable Connection add(Connection connection) {
     Connection idlest = null;
     if (open.size() >= max) {
-      long now = clock.monotonicNanos();
-      for (int i = Math.min(SAMPLE, open.size()); i > 0; i--) {
-        Connection sampled = open.getFirst();
-        open.addLast(sampled);
-        if (idlest == null || sampled.idleNanos(now) > idlest.idleNanos(now)) {
-          idlest = sampled;
-        }
-      }
+      idlest = chooseVictim();
       open.remove(idlest);
     }
     open.addLast(connection);
     return idlest;
+  }
+
+  /**
+   * A leak's connections are alike, and most of the sample: either all have open calls, or none.
+   */
+  private Connection chooseVictim() {
+    List<Connection> withCalls = new ArrayList<>();
+    List<Connection> without = new ArrayList<>();
+    for (int i = Math.min(SAMPLE, open.size()); i > 0; i--) {
+      Connection sampled = open.getFirst();
+      open.addLast(sampled);
+      (sampled.hasCalls.getAsBoolean() ? withCalls : without).add(sampled);
+    }
+    return Collections.min(
+        withCalls.size() > without.size() ? withCalls : without,
+        (one, other) -> Long.signum(one.readNanos - other.readNanos));
   }
 
   private synchronized void remove(Connection connection) {
@@ -120,10 +129,6 @@ public final class ConnectionLimit {
     Connection(Channel channel, BooleanSupplier hasCalls) {
       this.channel = channel;
       this.hasCalls = hasCalls;
-    }
-
-    long idleNanos(long now) {
-      return Math.min(now - readNanos, hasCalls.getAsBoolean() ? IN_USE_NANOS : Long.MAX_VALUE);
     }
 
     @Override

@@ -317,9 +317,11 @@ final class StalledStreams extends ChannelDuplexHandler {
       return bytes;
     }
     try {
-      return ctx.alloc().ioBuffer(length).writeBytes(bytes);
-    } finally {
+      ByteBuf copy = ctx.alloc().ioBuffer(length).writeBytes(bytes);
       bytes.release();
+      return copy;
+    } catch (OutOfMemoryError e) {
+      return bytes; // The frame's header is queued already.
     }
   }
 

@@ -2,19 +2,28 @@ package io.rutile.rpc.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.CallOptions;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ClientCalls;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.netty.DirectMemory;
+import io.rutile.rpc.netty.EventLoops;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients that keep their connections but stop using them. */
+/** Clients, and targets of forwarded calls, that keep their connections but stop using them. */
 @Timeout(60)
 class FrozenClientTest {
   private static final int MB = 1 << 20;
@@ -53,12 +62,55 @@ class FrozenClientTest {
       call(quiet);
       try (FrameClient leaked = new FrameClient(server)) {
         assertThat(leaked.socket.getInputStream().read()).isNotNegative();
-        assertThat(cancelled.tryAcquire(2, TimeUnit.SECONDS)).as("while both are idle").isFalse();
+
         try (FrameClient late = new FrameClient(server)) {
           call(late);
           leaked.socket.getInputStream().readAllBytes(); // until the server closes it
           assertThat(cancelled.availablePermits()).isZero();
         }
+      }
+    }
+  }
+
+  @Test
+  void leakedStreamsMakeWayBeforeAClientBetweenCalls() throws Exception {
+    try (OnePortServer server = sending(0, NEVER).maxConnections(3).start();
+        FrameClient healthy = new FrameClient(server);
+        FrameClient first = new FrameClient(server);
+        FrameClient second = new FrameClient(server)) {
+      assertThat(healthy.socket.getInputStream().read()).isNotNegative();
+      call(first);
+      call(second);
+      try (FrameClient late = new FrameClient(server)) {
+        call(late);
+        cancelled.acquire();
+        call(healthy);
+      }
+    }
+  }
+
+  @Test
+  void aCancelledCallToAFrozenServerFreesItsRequest() throws Exception {
+    DirectMemory.markServerProcess();
+    var patient = new ChannelOptions(NEVER.toMillis(), NEVER.toMillis(), MB, MB, null, null);
+    try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        EventLoops loops = EventLoops.create("test", 1);
+        ChannelPool pool = new ChannelPool(patient, loops)) {
+      var call =
+          pool.channel("127.0.0.1:" + frozen.getLocalPort())
+              .newCall(EchoService.ECHO, CallOptions.DEFAULT);
+      var response = ClientCalls.futureUnaryCall(call, new byte[32 * MB]);
+      try (Socket socket = frozen.accept()) {
+        // SETTINGS and WINDOW_UPDATE, which open both windows to 64 MB.
+        socket
+            .getOutputStream()
+            .write(
+                HexFormat.of()
+                    .parseHex("000006040000000000000404000000" + "00000408000000000004000000"));
+        socket.getInputStream().skipNBytes(MB);
+        Awaitility.await().until(() -> largeBytes() > largeBytesBefore + 16 * MB);
+        response.cancel(true);
+        Awaitility.await().until(() -> largeBytes() < largeBytesBefore + 4 * MB);
       }
     }
   }

@@ -1,0 +1,46 @@
+package io.rutile.rpc.channel;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Exception;
+
+/**
+ * Frees the unsent requests of cancelled calls while a socket is full. Netty would keep them until
+ * the socket takes their resets, although their callers no longer count them. Owned by the
+ * connection's event loop.
+ */
+final class CancelledStreams extends ChannelOutboundHandlerAdapter {
+  private boolean scheduled;
+
+  @Override
+  public void flush(ChannelHandlerContext ctx) {
+    ctx.flush();
+    ChannelOutboundBuffer queue = ctx.channel().unsafe().outboundBuffer(); // null once closed
+    if (!scheduled && queue != null && !queue.isEmpty()) {
+      scheduled = true;
+      ctx.executor().execute(() -> closeCancelled(ctx));
+    }
+  }
+
+  private void closeCancelled(ChannelHandlerContext ctx) {
+    scheduled = false;
+    Http2ConnectionHandler http2 = ctx.pipeline().get(Http2ConnectionHandler.class);
+    if (http2 == null) {
+      return;
+    }
+    try {
+      http2
+          .connection()
+          .forEachActiveStream(stream -> {
+            if (stream.isResetSent()) {
+              stream.close();
+            }
+            return true;
+          });
+    } catch (Http2Exception e) {
+      ctx.fireExceptionCaught(e);
+    }
+  }
+}
