@@ -330,9 +330,9 @@ public final class PdServer implements AutoCloseable {
   /** A forwarded stream whose client stops reading buffers a whole window, so that is small. */
   private MemberChannels forwarding(MemberStore member) {
     ChannelOptions options = channelOptions.withWindow(FORWARDING_WINDOW_BYTES);
-    // Only a pool with its own event loops frees cancelled calls behind a full socket.
+
     EventLoops loops = opened(EventLoops.create("pd-forward", 1));
-    return new MemberChannels(opened(new ChannelPool(options, loops)), member.identity());
+    return new MemberChannels(opened(ChannelPool.forForwarding(options, loops)), member.identity());
   }
 
   private OnePortServer listen(

@@ -68,6 +68,7 @@ public final class ChannelPool implements AutoCloseable {
 
   private final Set<Channel> sockets = ConcurrentHashMap.newKeySet();
   private volatile boolean directSenders;
+  private volatile boolean retries = true;
 
   public ChannelPool(ChannelOptions options) {
     this(options, null);
@@ -85,6 +86,19 @@ public final class ChannelPool implements AutoCloseable {
     this.options = options;
     this.dns = dns;
     this.loops = loops;
+  }
+
+  /**
+   * A pool for forwarded calls. It makes no transparent retries, for which gRPC would keep any
+   * number of a client's empty messages.
+   *
+   * @param loops as for the constructor; with gRPC's own, cancelled calls would stay queued behind
+   *     a full socket
+   */
+  public static ChannelPool forForwarding(ChannelOptions options, EventLoops loops) {
+    ChannelPool pool = new ChannelPool(options, loops);
+    pool.retries = false;
+    return pool;
   }
 
   /** The channel to {@code address}, which may carry a scheme ({@code http://host:port}). */
@@ -220,6 +234,9 @@ public final class ChannelPool implements AutoCloseable {
             .perRpcBufferLimit(RETRY_BUFFER_BYTES)
             .flowControlWindow(options.windowBytes())
             .maxInboundMessageSize(options.maxMessageBytes());
+    if (!retries) {
+      builder.disableRetry();
+    }
     if (loops != null) {
       ChannelFactory<Channel> factory = new ReflectiveChannelFactory<>(loops.channelType());
       builder.eventLoopGroup(loops.group()).channelFactory(() -> track(factory.newChannel()));

@@ -5,15 +5,15 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Randoms;
 import io.rutile.base.log.LogThrottle;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.SequencedSet;
 import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,8 +40,9 @@ public final class ConnectionLimit {
   private final Clock clock = Clock.system();
   private final LogThrottle warnings = new LogThrottle(clock, Duration.ofMinutes(1));
 
-  /** Guarded by {@code this}. Those that were sampled last come last. */
-  private final SequencedSet<Connection> open = new LinkedHashSet<>();
+  // Guarded by the monitor.
+  private final List<Connection> open = new ArrayList<>();
+  private final RandomGenerator random = Randoms.system().create("connection-limit");
 
   public ConnectionLimit(int max) {
     this.max = max;
@@ -95,9 +96,10 @@ public final class ConnectionLimit {
     Connection idlest = null;
     if (open.size() >= max) {
       idlest = chooseVictim();
-      open.remove(idlest);
+      remove(idlest);
     }
-    open.addLast(connection);
+    connection.index = open.size();
+    open.add(connection);
     return idlest;
   }
 
@@ -107,9 +109,9 @@ public final class ConnectionLimit {
   private Connection chooseVictim() {
     List<Connection> withCalls = new ArrayList<>();
     List<Connection> without = new ArrayList<>();
-    for (int i = Math.min(SAMPLE, open.size()); i > 0; i--) {
-      Connection sampled = open.getFirst();
-      open.addLast(sampled);
+    for (int i = 0; i < Math.min(SAMPLE, open.size()); i++) {
+      // At random, because the connections from before a leak are neighbors.
+      Connection sampled = open.get(open.size() <= SAMPLE ? i : random.nextInt(open.size()));
       (sampled.hasCalls.getAsBoolean() ? withCalls : without).add(sampled);
     }
     return Collections.min(
@@ -118,13 +120,21 @@ public final class ConnectionLimit {
   }
 
   private synchronized void remove(Connection connection) {
-    open.remove(connection);
+    if (connection.index >= 0) {
+      open.getLast().index = connection.index;
+      open.set(connection.index, open.getLast());
+      open.removeLast();
+      connection.index = -1;
+    }
   }
 
   private final class Connection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final BooleanSupplier hasCalls;
     private volatile long readNanos = clock.monotonicNanos() - SILENT_NANOS;
+
+    /** Its place in {@link #open}; negative once removed. */
+    private int index;
 
     Connection(Channel channel, BooleanSupplier hasCalls) {
       this.channel = channel;

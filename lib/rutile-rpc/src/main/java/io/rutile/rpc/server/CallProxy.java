@@ -30,6 +30,9 @@ public final class CallProxy {
   /** The window's frames pin read buffers of up to twice their size. */
   static final int PAUSED_BYTES = 2 * WINDOW_BYTES + ROUNDING_BYTES;
 
+  /** A ready call's queue is not counted, and tiny messages take many times their size in it. */
+  private static final int READY_BYTES = 256;
+
   private CallProxy() {}
 
   /**
@@ -43,7 +46,9 @@ public final class CallProxy {
     ClientCall<Q, R> onward =
         target.newCall(
             call.getMethodDescriptor(),
-            CallOptions.DEFAULT.withStreamTracerFactory(new Receiving(partial)));
+            CallOptions.DEFAULT
+                .withOnReadyThreshold(READY_BYTES)
+                .withStreamTracerFactory(new Receiving(partial)));
     Answers<Q, R> answers = new Answers<>(call, onward, partial);
     CallerChain.append(headers, call);
     onward.start(answers, headers);

@@ -17,7 +17,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -111,6 +113,26 @@ class FrozenClientTest {
         Awaitility.await().until(() -> largeBytes() > largeBytesBefore + 16 * MB);
         response.cancel(true);
         Awaitility.await().until(() -> largeBytes() < largeBytesBefore + 4 * MB);
+      }
+    }
+  }
+
+  @Test
+  void streamsFromBeforeALeakSurviveIt() throws Exception {
+    List<FrameClient> clients = new ArrayList<>();
+    try (OnePortServer server = sending(0, NEVER).maxConnections(400).start()) {
+      for (int i = 0; i < 420; i++) {
+        clients.add(new FrameClient(server));
+        assertThat(clients.getLast().socket.getInputStream().read()).isNotNegative();
+        if (i < 20) {
+          call(clients.getLast());
+        }
+      }
+      call(clients.getLast());
+      assertThat(cancelled.availablePermits()).isZero();
+    } finally {
+      for (FrameClient client : clients) {
+        client.close();
       }
     }
   }

@@ -13,8 +13,12 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ServerCalls;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -176,6 +180,27 @@ class TransportQuotaTest {
           .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
       unread.grpc.cancel("done", null);
       await().until(() -> proxied.bufferedBytes() == 0);
+    }
+  }
+
+  @Test
+  void aSmallForwardedRequestCountsUntilItsTargetTakesIt() throws Exception {
+    try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      ManagedChannel target =
+          NettyChannelBuilder.forAddress("127.0.0.1", frozen.getLocalPort()).usePlaintext().build();
+      channels.add(target);
+      var service =
+          ServerServiceDefinition.builder("rutile.test.Echo")
+              .addMethod(STREAM, (call, headers) -> CallProxy.start(call, headers, target));
+      try (OnePortServer proxy =
+          OnePortServer.builder().transportQuota(quota).service(service.build()).start()) {
+        new Call(connect(proxy), 3000);
+        try (Socket socket = frozen.accept()) {
+          // SETTINGS with a window of zero.
+          socket.getOutputStream().write(HexFormat.of().parseHex("000006040000000000000400000000"));
+          await().until(() -> quota.bufferedBytes() == 2 * 3000);
+        }
+      }
     }
   }
 

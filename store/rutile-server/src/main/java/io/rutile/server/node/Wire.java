@@ -50,7 +50,8 @@ record Wire(
 
   ChannelPool forwardingChannels(NodeContext context) {
     return context.opened(
-        new ChannelPool(ChannelOptions.of(tls).withWindow(CallProxy.WINDOW_BYTES), loops));
+        ChannelPool.forForwarding(
+            ChannelOptions.of(tls).withWindow(CallProxy.WINDOW_BYTES), loops));
   }
 
   GrpcRaftTransport raftTransport(
