@@ -129,7 +129,6 @@ public final class PdServer implements AutoCloseable {
 
   private static final long START_MILLIS = 30_000;
   private static final long LINGER_MILLIS = 5_000;
-  private static final int FORWARDING_WINDOW_BYTES = 64 << 10;
   private static final long RESIGN_MILLIS = 1_000;
   private static final long SHUTDOWN_GRACE_MILLIS = 500;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -327,10 +326,8 @@ public final class PdServer implements AutoCloseable {
         .build();
   }
 
-  /** A forwarded stream whose client stops reading buffers a whole window, so that is small. */
   private MemberChannels forwarding(MemberStore member) {
-    ChannelOptions options = channelOptions.withWindow(FORWARDING_WINDOW_BYTES);
-
+    ChannelOptions options = channelOptions.withWindow(MemberChannels.FORWARDING_WINDOW_BYTES);
     EventLoops loops = opened(EventLoops.create("pd-forward", 1));
     return new MemberChannels(opened(ChannelPool.forForwarding(options, loops)), member.identity());
   }

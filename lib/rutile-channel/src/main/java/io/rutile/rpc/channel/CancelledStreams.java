@@ -12,6 +12,12 @@ import io.netty.handler.codec.http2.Http2Exception;
  * connection's event loop.
  */
 final class CancelledStreams extends ChannelOutboundHandlerAdapter {
+  /**
+   * Flow control keeps data far below this, but not the headers of one cancelled call after
+   * another.
+   */
+  private static final long MAX_QUEUED_BYTES = 8 << 20;
+
   private boolean scheduled;
 
   @Override
@@ -26,6 +32,10 @@ final class CancelledStreams extends ChannelOutboundHandlerAdapter {
 
   private void closeCancelled(ChannelHandlerContext ctx) {
     scheduled = false;
+    if (ctx.channel().isActive() && ctx.channel().bytesBeforeWritable() > MAX_QUEUED_BYTES) {
+      var _ = ctx.close();
+      return;
+    }
     Http2ConnectionHandler http2 = ctx.pipeline().get(Http2ConnectionHandler.class);
     if (http2 == null) {
       return;

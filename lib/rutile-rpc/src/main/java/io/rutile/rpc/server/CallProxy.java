@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  * counts against the {@link TransportQuota}, and a call that does not fit is reset.
  */
 public final class CallProxy {
-  /** The flow-control window that a paused onward call is taken to fill. */
+  /** The flow-control window of a store's forwarded calls. */
   public static final int WINDOW_BYTES = 1 << 20;
 
   /** gRPC serializes into buffers of up to this size, which the allocator rounds up. */
   private static final int ROUNDING_BYTES = 1 << 20;
 
-  /** The window's frames pin read buffers of up to twice their size. */
-  static final int PAUSED_BYTES = 2 * WINDOW_BYTES + ROUNDING_BYTES;
+  /** A paused call fills its window, whose frames pin read buffers of up to twice their size. */
+  static final int PAUSED_WINDOWS = 3;
 
   /** A ready call's queue is not counted, and tiny messages take many times their size in it. */
   private static final int READY_BYTES = 256;
@@ -38,10 +38,11 @@ public final class CallProxy {
   /**
    * Starts the call on {@code target} with {@code headers}, in the name of the original caller.
    *
+   * @param windowBytes the flow-control window of {@code target}
    * @return what an interceptor returns for the call
    */
   public static <Q, R> ServerCall.Listener<Q> start(
-      ServerCall<Q, R> call, Metadata headers, Channel target) {
+      ServerCall<Q, R> call, Metadata headers, Channel target, int windowBytes) {
     Buffers partial = new Buffers();
     ClientCall<Q, R> onward =
         target.newCall(
@@ -49,7 +50,7 @@ public final class CallProxy {
             CallOptions.DEFAULT
                 .withOnReadyThreshold(READY_BYTES)
                 .withStreamTracerFactory(new Receiving(partial)));
-    Answers<Q, R> answers = new Answers<>(call, onward, partial);
+    Answers<Q, R> answers = new Answers<>(call, onward, partial, windowBytes);
     CallerChain.append(headers, call);
     onward.start(answers, headers);
     onward.request(1);
@@ -107,10 +108,12 @@ public final class CallProxy {
   private static final class Answers<Q, R> extends ClientCall.Listener<R> {
     private final ServerCall<Q, R> call;
     private final Buffers partial;
+    private final long pausedBytes;
     final Pace requests;
     final Pace responses;
 
-    Answers(ServerCall<Q, R> call, ClientCall<Q, R> onward, Buffers partial) {
+    Answers(ServerCall<Q, R> call, ClientCall<Q, R> onward, Buffers partial, int windowBytes) {
+      this.pausedBytes = (long) PAUSED_WINDOWS * windowBytes;
       this.call = call;
       this.partial = partial;
       this.requests = new Pace(onward::isReady, () -> call.request(1));
@@ -128,7 +131,7 @@ public final class CallProxy {
       call.sendMessage(message);
       if (call.getMethodDescriptor().getType().serverSendsOneMessage()
           || call.isReady()
-          || responses.buffers.reserve(PAUSED_BYTES)) {
+          || responses.buffers.reserve(pausedBytes)) {
         responses.sent();
       }
     }
@@ -140,7 +143,8 @@ public final class CallProxy {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      if (!call.isCancelled()) {
+      // A refused request has closed the call already.
+      if (!call.isCancelled() && MemoryQuotaTracer.currentRefusal() == null) {
         call.close(status, trailers);
       }
     }
@@ -163,13 +167,11 @@ public final class CallProxy {
     synchronized void sent() {
       // Owed before the question: an end that becomes ready in between calls ready() afterwards.
       owed = true;
-      if (receiverReady.getAsBoolean()) {
-        ready();
-      }
+      ready();
     }
 
     synchronized void ready() {
-      if (owed) {
+      if (owed && receiverReady.getAsBoolean()) {
         owed = false;
         buffers.release();
         askNext.run();

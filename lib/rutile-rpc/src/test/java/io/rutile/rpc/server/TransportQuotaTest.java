@@ -166,11 +166,12 @@ class TransportQuotaTest {
             .onEventLoop()
             .service(
                 ServerServiceDefinition.builder("rutile.test.Echo")
-                    .addMethod(STREAM, (call, headers) -> CallProxy.start(call, headers, target))
+                    .addMethod(
+                        STREAM, (call, headers) -> CallProxy.start(call, headers, target, MB / 4))
                     .build())
             .start()) {
       Call unread = new Call(connect(proxy), 2);
-      await().until(() -> proxied.bufferedBytes() == 2 * MB + CallProxy.PAUSED_BYTES);
+      await().until(() -> proxied.bufferedBytes() == 2 * MB + CallProxy.PAUSED_WINDOWS * MB / 4);
       unread.grpc.request(1);
       await().until(() -> proxied.bufferedBytes() == 0);
 
@@ -191,7 +192,7 @@ class TransportQuotaTest {
       channels.add(target);
       var service =
           ServerServiceDefinition.builder("rutile.test.Echo")
-              .addMethod(STREAM, (call, headers) -> CallProxy.start(call, headers, target));
+              .addMethod(STREAM, (call, headers) -> CallProxy.start(call, headers, target, MB / 4));
       try (OnePortServer proxy =
           OnePortServer.builder().transportQuota(quota).service(service.build()).start()) {
         new Call(connect(proxy), 3000);

@@ -62,6 +62,10 @@ public final class LeaderCalls implements ServerInterceptor {
       return next.startCall(call, headers);
     }
     headers.put(HANDED_ON, "1");
-    return CallProxy.start(call, headers, channels.to(leader.getId(), leader.getClientUrls(0)));
+    return CallProxy.start(
+        call,
+        headers,
+        channels.to(leader.getId(), leader.getClientUrls(0)),
+        MemberChannels.FORWARDING_WINDOW_BYTES);
   }
 }

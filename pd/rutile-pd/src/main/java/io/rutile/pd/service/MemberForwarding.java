@@ -51,7 +51,8 @@ public final class MemberForwarding implements ServerInterceptor {
       return new ServerCall.Listener<>() {};
     }
     headers.removeAll(FORWARDED_HOST);
-    return CallProxy.start(call, headers, channels.to(member, target));
+    return CallProxy.start(
+        call, headers, channels.to(member, target), MemberChannels.FORWARDING_WINDOW_BYTES);
   }
 
   private long memberAt(String address) {

@@ -29,6 +29,12 @@ public final class RequestLimits {
   /** The flow-control window, which a paused stream fills with requests. */
   static final int WINDOW_BYTES = 256 << 10;
 
+  /**
+   * As many as the limit on open calls, which refuses them with an error. A follower forwards over
+   * one connection, whose further calls would wait behind idle streams forever.
+   */
+  private static final int STREAMS_PER_CONNECTION = 4 * CONNECTIONS;
+
   private RequestLimits() {}
 
   /** A store needs one heartbeat stream, whose unread responses can take 130 KB of heap. */
@@ -40,7 +46,11 @@ public final class RequestLimits {
   public static GrpcServerConfig grpc() {
     return ConfigRecords.with(
         GrpcServerConfig.defaults(),
-        Map.of("server.grpc-stream-initial-window-size", WINDOW_BYTES));
+        Map.of(
+            "server.grpc-stream-initial-window-size",
+            WINDOW_BYTES,
+            "server.grpc-concurrent-stream",
+            STREAMS_PER_CONNECTION));
   }
 
   /**

@@ -324,7 +324,8 @@ class TakeOverTest {
               ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
             return call.getMethodDescriptor().getFullMethodName().endsWith("/LeaseRevoke")
                 ? next.startCall(call, headers)
-                : CallProxy.start(call, headers, channels.channel(old.pd().clientUrl()));
+                : CallProxy.start(
+                    call, headers, channels.channel(old.pd().clientUrl()), CallProxy.WINDOW_BYTES);
           }
         };
     try (OnePortServer proxy =

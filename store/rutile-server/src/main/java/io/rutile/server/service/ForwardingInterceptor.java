@@ -88,7 +88,8 @@ final class ForwardingInterceptor implements ServerInterceptor {
   private <Q, R> ServerCall.Listener<Q> forward(
       ServerCall<Q, R> call, Metadata headers, ServerTarget target) {
     int connection = Math.floorMod(turns.getAndIncrement(), connectionsPerAddress);
-    return CallProxy.start(call, headers, channels.channel(target, "forward-" + connection));
+    return CallProxy.start(
+        call, headers, channels.channel(target, "forward-" + connection), CallProxy.WINDOW_BYTES);
   }
 
   private static void refuse(ServerCall<?, ?> call, Status status, String target, String reason) {
