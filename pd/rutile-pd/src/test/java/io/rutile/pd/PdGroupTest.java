@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
@@ -66,6 +67,25 @@ class PdGroupTest {
       forwards(group, leader, follower);
       sharesSettings(group, leader, follower);
       redirectsHttp(leader, follower);
+    }
+  }
+
+  @Test
+  void idleForwardedStreamsDoNotBlockOtherCalls() throws Exception {
+    try (PdGroup group = PdGroup.start(directory, 2)) {
+      Channel channel =
+          ClientInterceptors.intercept(
+              group.channel(group.follower()),
+              metadata("pd-forwarded-host", group.leader().clientUrl()));
+      for (int i = 0; i < 1_100; i++) {
+        channel
+            .newCall(PDGrpc.getTsoMethod(), CallOptions.DEFAULT)
+            .start(new ClientCall.Listener<>() {}, new Metadata());
+      }
+      var stub = PDGrpc.newBlockingStub(channel).withDeadlineAfter(PATIENCE);
+      assertThat(
+              stub.allocID(AllocIDRequest.newBuilder().setHeader(group.header()).build()).getId())
+          .isPositive();
     }
   }
 
