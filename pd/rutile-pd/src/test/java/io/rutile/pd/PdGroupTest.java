@@ -83,9 +83,8 @@ class PdGroupTest {
             .start(new ClientCall.Listener<>() {}, new Metadata());
       }
       var stub = PDGrpc.newBlockingStub(channel).withDeadlineAfter(PATIENCE);
-      assertThat(
-              stub.allocID(AllocIDRequest.newBuilder().setHeader(group.header()).build()).getId())
-          .isPositive();
+      assertThat(stub.getMembers(GetMembersRequest.getDefaultInstance()).getMembersCount())
+          .isEqualTo(2);
     }
   }
 

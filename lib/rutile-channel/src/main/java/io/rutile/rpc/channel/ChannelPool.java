@@ -68,7 +68,7 @@ public final class ChannelPool implements AutoCloseable {
 
   private final Set<Channel> sockets = ConcurrentHashMap.newKeySet();
   private volatile boolean directSenders;
-  private volatile boolean retries = true;
+  private volatile boolean forwarding;
 
   public ChannelPool(ChannelOptions options) {
     this(options, null);
@@ -89,15 +89,15 @@ public final class ChannelPool implements AutoCloseable {
   }
 
   /**
-   * A pool for forwarded calls. It makes no transparent retries, for which gRPC would keep any
-   * number of a client's empty messages.
+   * A pool for forwarded calls, which their clients may pause. It makes no transparent retries, for
+   * which gRPC would keep any number of a client's empty messages.
    *
    * @param loops as for the constructor; with gRPC's own, cancelled calls would stay queued behind
    *     a full socket
    */
   public static ChannelPool forForwarding(ChannelOptions options, EventLoops loops) {
     ChannelPool pool = new ChannelPool(options, loops);
-    pool.retries = false;
+    pool.forwarding = true;
     return pool;
   }
 
@@ -209,6 +209,9 @@ public final class ChannelPool implements AutoCloseable {
   @SuppressWarnings("FutureReturnValueIgnored") // It is the future that is listened to.
   private Channel track(Channel socket) {
     socket.pipeline().addFirst(new CancelledStreams());
+    if (forwarding) {
+      socket.pipeline().addFirst(new CopiedFrames.Installer());
+    }
     sockets.add(socket);
     socket.closeFuture().addListener(closed -> sockets.remove(socket));
     return socket;
@@ -234,7 +237,7 @@ public final class ChannelPool implements AutoCloseable {
             .perRpcBufferLimit(RETRY_BUFFER_BYTES)
             .flowControlWindow(options.windowBytes())
             .maxInboundMessageSize(options.maxMessageBytes());
-    if (!retries) {
+    if (forwarding) {
       builder.disableRetry();
     }
     if (loops != null) {

@@ -27,8 +27,8 @@ public final class CallProxy {
   /** gRPC serializes into buffers of up to this size, which the allocator rounds up. */
   private static final int ROUNDING_BYTES = 1 << 20;
 
-  /** A paused call fills its window, whose frames pin read buffers of up to twice their size. */
-  static final int PAUSED_WINDOWS = 3;
+  /** Several times the heap that a paused call's frames take if they are tiny. */
+  static final int FRAME_OBJECTS_BYTES = 512 << 10;
 
   /** A ready call's queue is not counted, and tiny messages take many times their size in it. */
   private static final int READY_BYTES = 256;
@@ -95,7 +95,21 @@ public final class CallProxy {
 
     @Override
     public void onCancel() {
-      onward.cancel("the caller cancelled", null);
+      abandon();
+    }
+
+    @Override
+    public void onComplete() {
+      abandon(); // An interceptor may have closed the call.
+    }
+
+    private void abandon() {
+      if (!answers.ended) {
+        answers.ended = true;
+        onward.cancel("the caller cancelled", null);
+        // If the connection is lost, gRPC frees what it has received only by delivering it.
+        onward.request(Integer.MAX_VALUE);
+      }
     }
 
     @Override
@@ -111,9 +125,10 @@ public final class CallProxy {
     private final long pausedBytes;
     final Pace requests;
     final Pace responses;
+    volatile boolean ended;
 
     Answers(ServerCall<Q, R> call, ClientCall<Q, R> onward, Buffers partial, int windowBytes) {
-      this.pausedBytes = (long) PAUSED_WINDOWS * windowBytes;
+      this.pausedBytes = 2L * windowBytes + FRAME_OBJECTS_BYTES; // The allocator rounds frames up.
       this.call = call;
       this.partial = partial;
       this.requests = new Pace(onward::isReady, () -> call.request(1));
@@ -127,6 +142,9 @@ public final class CallProxy {
 
     @Override
     public void onMessage(R message) {
+      if (ended) {
+        return;
+      }
       partial.release();
       call.sendMessage(message);
       if (call.getMethodDescriptor().getType().serverSendsOneMessage()
@@ -143,8 +161,10 @@ public final class CallProxy {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      boolean open = !ended;
+      ended = true;
       // A refused request has closed the call already.
-      if (!call.isCancelled() && MemoryQuotaTracer.currentRefusal() == null) {
+      if (open && !call.isCancelled() && MemoryQuotaTracer.currentRefusal() == null) {
         call.close(status, trailers);
       }
     }

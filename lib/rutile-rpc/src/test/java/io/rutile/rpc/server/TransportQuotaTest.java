@@ -171,7 +171,8 @@ class TransportQuotaTest {
                     .build())
             .start()) {
       Call unread = new Call(connect(proxy), 2);
-      await().until(() -> proxied.bufferedBytes() == 2 * MB + CallProxy.PAUSED_WINDOWS * MB / 4);
+      await()
+          .until(() -> proxied.bufferedBytes() == 2 * MB + MB / 2 + CallProxy.FRAME_OBJECTS_BYTES);
       unread.grpc.request(1);
       await().until(() -> proxied.bufferedBytes() == 0);
 
