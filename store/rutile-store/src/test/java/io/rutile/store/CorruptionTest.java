@@ -109,6 +109,41 @@ class CorruptionTest {
   }
 
   @Test
+  void aReadableReplicaInACorruptFileSendsTheSnapshotThatItsLeaderCannot() {
+    lagBehindTwoCorruptStores("zh");
+
+    assertThat(cluster.runUntil(() -> stored(2, "b99"), 60 * SECOND)).isTrue();
+    assertThat(client.get("a")).isEqualTo("a");
+  }
+
+  @Test
+  void twoUnreadableReplicasDoNotPassTheLeadershipBackAndForth() {
+    lagBehindTwoCorruptStores("za");
+    cluster.runNanos(60 * SECOND);
+
+    boolean led = leads("a");
+    assertThat(cluster.runUntil(() -> leads("a") != led, 60 * SECOND)).isFalse();
+    assertThat(client.get("b99")).isEqualTo("v");
+  }
+
+  /** The leader cannot read the first region, of which the only sound store needs a snapshot. */
+  private void lagBehindTwoCorruptStores(String followersBadKey) {
+    config = MergeTest.shortLog();
+    start(3, true);
+    cluster.stop(2);
+    for (int i = 0; i < 100; i++) {
+      client.put("b" + i, "v");
+    }
+    cluster.runNanos(30 * SECOND);
+    corruptFile(1, followersBadKey);
+    cluster.store(1).scrubber().request();
+    assertThat(cluster.runUntil(() -> !cluster.store(1).quarantine().isEmpty(), 5 * SECOND))
+        .isTrue();
+    corruptFile("za");
+    cluster.start(2);
+  }
+
+  @Test
   void theOnlyCopyIsKeptAndServesWhatItCanRead() {
     start(1, false);
     corruptFile("za");
@@ -293,8 +328,12 @@ class CorruptionTest {
   }
 
   private void corruptFile(String badKey) {
+    corruptFile(BAD, badKey);
+  }
+
+  private void corruptFile(int store, String badKey) {
     cluster
-        .data(BAD)
+        .data(store)
         .corruptFile(
             Cf.DEFAULT,
             new KeyRange(bytes("za"), bytes("zj")),

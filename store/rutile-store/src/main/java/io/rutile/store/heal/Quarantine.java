@@ -1,8 +1,10 @@
 package io.rutile.store.heal;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.EngineException;
 import io.rutile.store.agent.Mailbox;
+import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
@@ -14,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,6 +39,9 @@ public final class Quarantine {
   private final AtomicLong version = new AtomicLong();
   private volatile List<Corruption> known = List.of();
 
+  /** By region, the epoch version at which a read met corruption. A split may leave that behind. */
+  private final Map<Long, Long> failedReads = new ConcurrentHashMap<>();
+
   public Quarantine(RegionDirectory directory) {
     this.directory = directory;
   }
@@ -48,6 +54,11 @@ public final class Quarantine {
   public boolean onReadFailure(long regionId, Throwable failure) {
     if (!EngineException.isCorruption(failure)) {
       return false;
+    }
+    RegionHandle handle = directory.handle(regionId);
+    ReadView view = handle == null ? null : handle.view();
+    if (view != null) {
+      failedReads.put(regionId, view.image().version());
     }
     suspect(regionId, String.valueOf(failure.getMessage()));
     return true;
@@ -95,6 +106,24 @@ public final class Quarantine {
 
   public boolean covers(RegionImage image) {
     return image.initialized() && directory.isQuarantined(image.start(), image.end());
+  }
+
+  /**
+   * Whether a quarantined replica is itself bad, and does not merely share a file with bad data.
+   */
+  public boolean isProvenCorrupt(RegionImage image) {
+    return covers(image)
+        && (failedReads.getOrDefault(image.id(), -1L) == image.version()
+            || known.stream().anyMatch(corruption -> condemns(corruption, image)));
+  }
+
+  private static boolean condemns(Corruption corruption, RegionImage image) {
+    return switch (corruption) {
+      case Corruption.OfFile _, Corruption.OfMetadata _ -> false;
+      case Corruption.Outvoted _, Corruption.Unreadable _ ->
+          Bytes.overlap(
+              corruption.range().start(), corruption.range().end(), image.start(), image.end());
+    };
   }
 
   /**
@@ -179,6 +208,9 @@ public final class Quarantine {
 
   void publish(List<Corruption> current) {
     version.incrementAndGet();
+    if (current.size() < known.size()) {
+      failedReads.clear();
+    }
     directory.setQuarantined(ranges(current));
     known = List.copyOf(current);
   }

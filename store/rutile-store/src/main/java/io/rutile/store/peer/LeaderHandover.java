@@ -115,6 +115,9 @@ final class LeaderHandover {
     if (successors.isEmpty()) {
       return false;
     }
+    boolean lastResort =
+        openOffer() != null && replica.store().quarantine().isProvenCorrupt(replica.image());
+    long priority = lastResort ? LeaderOffers.CORRUPT : 0;
     long term = replica.node().term();
     offer = new Offer(successors, term, urgent, replica.host().turnNanos(), new HashSet<>());
     for (long successor : successors) {
@@ -124,7 +127,7 @@ final class LeaderHandover {
               .setFrom(replica.peerId())
               .setTo(successor)
               .setLogTerm(term)
-              .setPriority(urgent ? LeaderOffers.URGENT : 0)
+              .setPriority(urgent ? LeaderOffers.URGENT : priority)
               .build());
     }
     return true;

@@ -7,6 +7,7 @@ import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.disk.StoreHealth.Condition;
+import io.rutile.store.heal.Quarantine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,13 @@ final class LeaderOffers {
 
   /** Priority of a follower's request for an offer. */
   static final long REQUEST = 2;
+
+  /**
+   * Priority of an offer by a corrupt leader that no sound replica has accepted. One that only
+   * shares a file with corrupt data is better: it can serve, and send the snapshot that a sound one
+   * may need.
+   */
+  static final long CORRUPT = 3;
 
   /** Tells a leader of TiKV that its offer has come by the log. */
   private static final ByteString AFTER_LOCKS = ByteString.copyFrom(new byte[] {1});
@@ -77,7 +85,7 @@ final class LeaderOffers {
             ? !condition.isDiskStalled() && usage != DiskSpace.Usage.ALREADY_FULL
             : condition == Condition.FIT
                 && usage == DiskSpace.Usage.NORMAL
-                && !replica.store().quarantine().covers(replica.image());
+                && isIntactEnough(offer);
     return fit
         && offer.getFrom() == replica.node().leaderId()
         && offer.getLogTerm() == replica.node().term()
@@ -85,6 +93,13 @@ final class LeaderOffers {
         && !replica.isDataMissing()
         && !replica.isInstalling()
         && !replica.isFrozen();
+  }
+
+  private boolean isIntactEnough(Message offer) {
+    Quarantine quarantine = replica.store().quarantine();
+    return offer.getPriority() == CORRUPT
+        ? !quarantine.isProvenCorrupt(replica.image())
+        : !quarantine.covers(replica.image());
   }
 
   /** The locks that the leader had in memory only are here, if it meant this replica. */
