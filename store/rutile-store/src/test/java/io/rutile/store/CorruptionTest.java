@@ -117,13 +117,11 @@ class CorruptionTest {
   }
 
   @Test
-  void twoUnreadableReplicasDoNotPassTheLeadershipBackAndForth() {
-    lagBehindTwoCorruptStores("za");
-    cluster.runNanos(60 * SECOND);
+  void aReplicaWithAnotherBadBlockInTheRegionDoesNotTakeOver() {
+    lagBehindTwoCorruptStores("zb5");
 
-    boolean led = leads("a");
-    assertThat(cluster.runUntil(() -> leads("a") != led, 60 * SECOND)).isFalse();
-    assertThat(client.get("b99")).isEqualTo("v");
+    assertThat(cluster.runUntil(() -> !leads("a"), 60 * SECOND)).isFalse();
+    assertThat(client.get("b5")).isEqualTo("v");
   }
 
   /** The leader cannot read the first region, of which the only sound store needs a snapshot. */

@@ -171,6 +171,7 @@ public final class Healer implements Agent {
       takeVerdicts(now);
       inspectFiles();
       probeSuspect();
+      probeSuccessor();
       if (due || known.size() > before) {
         evacuate();
         List.copyOf(known).forEach(this::removeIfUnused);
@@ -242,6 +243,17 @@ public final class Healer implements Agent {
       return;
     }
     probe(view.image());
+  }
+
+  /** Reads one quarantined replica to which a corrupt leader has offered its region. */
+  private void probeSuccessor() {
+    Long regionId = quarantine.takeProbeRequest();
+    ReadView view = regionId == null ? null : viewOf(regionId);
+    if (view != null) {
+      RegionImage image = view.image();
+      quarantine.onProbed(
+          image, ReplicaProbe.run(engine, new KeyRange(image.start(), image.end())) == null);
+    }
   }
 
   private void probe(RegionImage image) {

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,12 @@ public final class Quarantine {
   /** By region, the epoch version at which a read met corruption. A split may leave that behind. */
   private final Map<Long, Long> failedReads = new ConcurrentHashMap<>();
 
+  private final ConcurrentSkipListSet<Long> toProbe = new ConcurrentSkipListSet<>();
+  private final Map<Long, Probed> probed = new ConcurrentHashMap<>();
+
+  /** Whether all of a replica could be read at that epoch version. */
+  private record Probed(long version, boolean readable) {}
+
   public Quarantine(RegionDirectory directory) {
     this.directory = directory;
   }
@@ -59,6 +66,7 @@ public final class Quarantine {
     ReadView view = handle == null ? null : handle.view();
     if (view != null) {
       failedReads.put(regionId, view.image().version());
+      probed.remove(regionId, new Probed(view.image().version(), true));
     }
     suspect(regionId, String.valueOf(failure.getMessage()));
     return true;
@@ -113,8 +121,38 @@ public final class Quarantine {
    */
   public boolean isProvenCorrupt(RegionImage image) {
     return covers(image)
-        && (failedReads.getOrDefault(image.id(), -1L) == image.version()
-            || known.stream().anyMatch(corruption -> condemns(corruption, image)));
+        && (failedReads.getOrDefault(image.id(), -1L) == image.version() || isCondemned(image));
+  }
+
+  /** Whether the healer has read all of a quarantined replica. The first call asks it to. */
+  public boolean isProvenReadable(RegionImage image) {
+    if (isCondemned(image)) {
+      return false;
+    }
+    Probed last = probed.get(image.id());
+    if (last != null && last.version() == image.version()) {
+      return last.readable();
+    }
+    if (toProbe.add(image.id())) {
+      wake();
+    }
+    return false;
+  }
+
+  @Nullable Long takeProbeRequest() {
+    return toProbe.pollFirst();
+  }
+
+  void onProbed(RegionImage image, boolean readable) {
+    if (readable) {
+      failedReads.remove(image.id());
+    }
+    probed.put(image.id(), new Probed(image.version(), readable));
+    toProbe.remove(image.id()); // Offers repeat while it is being read.
+  }
+
+  private boolean isCondemned(RegionImage image) {
+    return known.stream().anyMatch(corruption -> condemns(corruption, image));
   }
 
   private static boolean condemns(Corruption corruption, RegionImage image) {
@@ -208,6 +246,7 @@ public final class Quarantine {
 
   void publish(List<Corruption> current) {
     version.incrementAndGet();
+    probed.clear();
     if (current.size() < known.size()) {
       failedReads.clear();
     }

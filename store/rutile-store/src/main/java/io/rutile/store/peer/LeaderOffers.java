@@ -97,9 +97,8 @@ final class LeaderOffers {
 
   private boolean isIntactEnough(Message offer) {
     Quarantine quarantine = replica.store().quarantine();
-    return offer.getPriority() == CORRUPT
-        ? !quarantine.isProvenCorrupt(replica.image())
-        : !quarantine.covers(replica.image());
+    return !quarantine.covers(replica.image())
+        || (offer.getPriority() == CORRUPT && quarantine.isProvenReadable(replica.image()));
   }
 
   /** The locks that the leader had in memory only are here, if it meant this replica. */
