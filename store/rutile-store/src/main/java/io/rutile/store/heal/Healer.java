@@ -66,6 +66,10 @@ public final class Healer implements Agent {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long REREAD_MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+  // How long the result of a successor's probe holds. Read errors come and go.
+  private static final long READABLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long UNREADABLE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   /**
    * @param evacuate has the leader of a region offer it to the other voters
    * @param background runs a compaction
@@ -165,6 +169,7 @@ public final class Healer implements Agent {
     if (!woken && !due) {
       return false;
     }
+    quarantine.expireProbes(now);
     int before = known.size();
     boolean failed = false;
     try {
@@ -251,8 +256,9 @@ public final class Healer implements Agent {
     ReadView view = regionId == null ? null : viewOf(regionId);
     if (view != null) {
       RegionImage image = view.image();
-      quarantine.onProbed(
-          image, ReplicaProbe.run(engine, new KeyRange(image.start(), image.end())) == null);
+      boolean readable = ReplicaProbe.run(engine, new KeyRange(image.start(), image.end())) == null;
+      long validNanos = readable ? READABLE_NANOS : UNREADABLE_NANOS;
+      quarantine.onProbed(image, readable, parts.clock().monotonicNanos() + validNanos);
     }
   }
 

@@ -47,7 +47,7 @@ public final class Quarantine {
   private final Map<Long, Probed> probed = new ConcurrentHashMap<>();
 
   /** Whether all of a replica could be read at that epoch version. */
-  private record Probed(long version, boolean readable) {}
+  private record Probed(long version, boolean readable, long expiresNanos) {}
 
   public Quarantine(RegionDirectory directory) {
     this.directory = directory;
@@ -66,7 +66,7 @@ public final class Quarantine {
     ReadView view = handle == null ? null : handle.view();
     if (view != null) {
       failedReads.put(regionId, view.image().version());
-      probed.remove(regionId, new Probed(view.image().version(), true));
+      probed.computeIfPresent(regionId, (_, last) -> last.readable() ? null : last);
     }
     suspect(regionId, String.valueOf(failure.getMessage()));
     return true;
@@ -124,7 +124,7 @@ public final class Quarantine {
         && (failedReads.getOrDefault(image.id(), -1L) == image.version() || isCondemned(image));
   }
 
-  /** Whether the healer has read all of a quarantined replica. The first call asks it to. */
+  /** Whether the healer has just read all of a quarantined replica. The first call asks it to. */
   public boolean isProvenReadable(RegionImage image) {
     if (isCondemned(image)) {
       return false;
@@ -143,11 +143,15 @@ public final class Quarantine {
     return toProbe.pollFirst();
   }
 
-  void onProbed(RegionImage image, boolean readable) {
+  void expireProbes(long nowNanos) {
+    probed.values().removeIf(last -> nowNanos - last.expiresNanos() >= 0);
+  }
+
+  void onProbed(RegionImage image, boolean readable, long expiresNanos) {
     if (readable) {
       failedReads.remove(image.id());
     }
-    probed.put(image.id(), new Probed(image.version(), readable));
+    probed.put(image.id(), new Probed(image.version(), readable, expiresNanos));
     toProbe.remove(image.id()); // Offers repeat while it is being read.
   }
 
