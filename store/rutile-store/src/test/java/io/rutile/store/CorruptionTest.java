@@ -124,6 +124,18 @@ class CorruptionTest {
     assertThat(client.get("b5")).isEqualTo("v");
   }
 
+  @Test
+  void aReplicaThatFailedItsProbeIsProbedAgain() {
+    lagBehindTwoCorruptStores("zh");
+    cluster.data(1).corruptBlob(bytes("zb5"));
+    assertThat(cluster.runUntil(() -> !leads("a"), 30 * SECOND)).isFalse();
+
+    client.put("b5", "readable");
+    cluster.runNanos(5 * SECOND);
+    cluster.engine(1).sync(); // A scan still passes the old value beneath a staged one.
+    assertThat(cluster.runUntil(() -> stored(2, "b99"), 180 * SECOND)).isTrue();
+  }
+
   /** The leader cannot read the first region, of which the only sound store needs a snapshot. */
   private void lagBehindTwoCorruptStores(String followersBadKey) {
     config = MergeTest.shortLog();
