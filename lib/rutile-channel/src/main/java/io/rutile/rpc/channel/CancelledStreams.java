@@ -33,7 +33,7 @@ final class CancelledStreams extends ChannelOutboundHandlerAdapter {
   private void closeCancelled(ChannelHandlerContext ctx) {
     scheduled = false;
     if (ctx.channel().isActive() && ctx.channel().bytesBeforeWritable() > MAX_QUEUED_BYTES) {
-      var _ = ctx.close();
+      var unused = ctx.close();
       return;
     }
     Http2ConnectionHandler http2 = ctx.pipeline().get(Http2ConnectionHandler.class);
