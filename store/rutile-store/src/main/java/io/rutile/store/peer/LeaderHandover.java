@@ -87,7 +87,7 @@ final class LeaderHandover {
       return;
     }
     if (urgent) {
-      offerTo(progress -> progress.state() != ProgressState.SNAPSHOT, true);
+      offerTo(progress -> !needsSnapshot(progress), true);
     } else if (!replica.store().standstill().holds()) {
       offerTo(this::isReady, false);
     }
@@ -219,9 +219,15 @@ final class LeaderHandover {
         .toList();
   }
 
+  /** Its state says so only once the snapshot is built, which may take long or fail. */
+  private boolean needsSnapshot(PeerProgress successor) {
+    return successor.state() == ProgressState.SNAPSHOT
+        || successor.next() < replica.storage().firstIndex();
+  }
+
   private boolean isReady(PeerProgress successor) {
     long maxLag = replica.store().config().peers().leaderTransferMaxLogLag();
-    return successor.state() != ProgressState.SNAPSHOT
+    return !needsSnapshot(successor)
         && replica.node().lastIndex() - successor.match() <= maxLag
         && replica.state() != PeerState.Merging
         && !replica.isRecovering()
