@@ -87,7 +87,7 @@ final class LeaderHandover {
       return;
     }
     if (urgent) {
-      offerTo(progress -> !needsSnapshot(progress), true);
+      offerTo(_ -> true, true); // One that needs a snapshot can still vote.
     } else if (!replica.store().standstill().holds()) {
       offerTo(this::isReady, false);
     }
@@ -152,7 +152,7 @@ final class LeaderHandover {
     if (!open.urgent()) {
       closest(accepted.and(this::isReady)).ifPresent(ready -> transferWithLocks(ready.id()));
     } else if (helpsWithStall(open.accepted())) {
-      closest(accepted).ifPresent(this::transferTo);
+      closest(accepted.and(progress -> !needsSnapshot(progress))).ifPresent(this::transferTo);
     }
   }
 
@@ -221,8 +221,10 @@ final class LeaderHandover {
 
   /** Its state says so only once the snapshot is built, which may take long or fail. */
   private boolean needsSnapshot(PeerProgress successor) {
-    return successor.state() == ProgressState.SNAPSHOT
-        || successor.next() < replica.storage().firstIndex();
+    // Appends in flight may be lost. While probing, as after an election, nothing has matched yet.
+    long needed =
+        successor.state() == ProgressState.REPLICATE ? successor.match() + 1 : successor.next();
+    return successor.state() == ProgressState.SNAPSHOT || needed < replica.storage().firstIndex();
   }
 
   private boolean isReady(PeerProgress successor) {

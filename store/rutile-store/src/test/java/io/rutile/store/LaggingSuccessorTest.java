@@ -1,0 +1,74 @@
+package io.rutile.store;
+
+import static io.rutile.store.SimClient.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.testing.FirstSeed;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Leader transfers while the third store lags by few entries, but needs a snapshot. */
+class LaggingSuccessorTest {
+  private SimCluster cluster;
+  private SimClient client;
+
+  @BeforeEach
+  void start(@TempDir Path directory) {
+    cluster = new SimCluster(FirstSeed.get(), 3, MergeTest.shortLog(), directory);
+    client = new SimClient(cluster);
+    client.put("a", "v");
+    ReplicationTest.replicate(cluster, "a");
+    cluster.runNanos(60 * SECOND);
+    assertThat(leader()).isZero();
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.latency(0).heal();
+    cluster.close();
+  }
+
+  @Test
+  void itsVoteLetsAStalledLeaderHandOver() {
+    cluster.stop(2);
+    truncateLog();
+    cluster.latency(0).freeze();
+    cluster.latency(0).stall("snap");
+    cluster.start(2);
+
+    assertThat(cluster.runUntil(() -> leader() == 1, 10 * SECOND)).isTrue();
+    client.put("a", "new");
+    assertThat(client.get("a")).isEqualTo("new");
+  }
+
+  @Test
+  void aTransferToItDoesNotBlockWrites() {
+    cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
+    truncateLog();
+    cluster.network().heal();
+    cluster.network().delaySnapshots(60 * SECOND);
+    long regionId = ReplicationTest.where(cluster, "a").getRegion().getId();
+    ReplicationTest.transferLeader(
+        cluster, regionId, cluster.store(2).region(regionId).orElseThrow().peer());
+    cluster.runNanos(SECOND / 2);
+
+    long began = cluster.clock().monotonicNanos();
+    client.put("a", "new");
+    assertThat(cluster.clock().monotonicNanos() - began).isLessThan(SECOND);
+  }
+
+  private void truncateLog() {
+    for (int i = 0; i < 60; i++) {
+      client.put("b" + i, "v");
+    }
+    cluster.runNanos(30 * SECOND);
+  }
+
+  private int leader() {
+    return cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+  }
+}
