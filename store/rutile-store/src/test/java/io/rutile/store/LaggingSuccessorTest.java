@@ -1,11 +1,14 @@
 package io.rutile.store;
 
 import static io.rutile.store.SimClient.SECOND;
+import static io.rutile.store.SimClient.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.FirstSeed;
+import io.rutile.proto.metapb.Region;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,9 +39,14 @@ class LaggingSuccessorTest {
   void itsVoteLetsAStalledLeaderHandOver() {
     cluster.stop(2);
     truncateLog();
-    cluster.latency(0).freeze();
     cluster.latency(0).stall("snap");
     cluster.start(2);
+    cluster.runNanos(5 * SECOND);
+    cluster.latency(0).freeze();
+    Region region = ReplicationTest.where(cluster, "a").getRegion();
+    // Any proposal leaves a write of the Raft log hanging.
+    var _ =
+        cluster.store(0).splitRegion(region.getId(), region.getRegionEpoch(), List.of(bytes("m")));
 
     assertThat(cluster.runUntil(() -> leader() == 1, 10 * SECOND)).isTrue();
     client.put("a", "new");
