@@ -3,6 +3,7 @@ package io.rutile.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
@@ -129,6 +130,41 @@ class UnsafeRecoveryTest {
       cluster.crash(0);
       cluster.start(0);
       assertThat(client.get("key-20")).as("after a restart").isEqualTo("value-20");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLearnerWithTheBestLogRecoversItsRegion(boolean aVoterSurvives) {
+    try (SimCluster cluster = cluster(93, 4)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      long id = ReplicationTest.where(cluster, "a").getRegion().getId();
+      var learner =
+          cluster.store(3).region(id).orElseThrow().peer().toBuilder().setRole(PeerRole.Learner);
+      ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, learner.build());
+      cluster.runNanos(10 * SECOND);
+      Region region = cluster.store(3).region(id).orElseThrow().region();
+      assertThat(region.getPeersList()).contains(learner.build());
+      cluster.crash(2);
+      client.put("a", "2");
+      cluster.runNanos(SECOND);
+      cluster.crash(0);
+      cluster.crash(1);
+      if (aVoterSurvives) {
+        cluster.start(2);
+      }
+      cluster.runNanos(60 * SECOND);
+
+      int[] failed = aVoterSurvives ? new int[] {0, 1} : new int[] {0, 1, 2};
+      assertThat(peerOf(step(cluster, 3, force(cluster, id, failed)), id).getIsForceLeader())
+          .isTrue();
+      step(cluster, 3, demote(cluster, region, failed));
+      client.put("b", "3");
+      cluster.crash(3);
+      cluster.start(3);
+      assertThat(client.get("a") + client.get("b")).isEqualTo("23");
     }
   }
 

@@ -68,7 +68,7 @@ final class Membership {
   private void onChanged(Leader leader) {
     Configuration configuration = peer.configuration;
     addNewMembers(leader, configuration);
-    if (!configuration.isVoter(peer.id)) {
+    if (!peer.mayLead()) {
       stepDown(leader, configuration);
       return;
     }

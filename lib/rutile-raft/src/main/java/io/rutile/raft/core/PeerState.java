@@ -132,7 +132,19 @@ final class PeerState {
   /** Whose votes and acknowledgements decide: the voters, but for those given up for lost. */
   JointQuorum quorum() {
     JointQuorum voters = configuration.voters();
-    return lost.isEmpty() ? voters : voters.without(lost);
+    if (lost.isEmpty()) {
+      return voters;
+    }
+    JointQuorum left = voters.without(lost);
+    // A learner that has outlived all voters decides alone.
+    return left.incoming().isEmpty() && left.outgoing().isEmpty()
+        ? JointQuorum.simple(Majority.of(id))
+        : left;
+  }
+
+  /** A learner may lead only in a recovery, where it can have the best log that is left. */
+  boolean mayLead() {
+    return lost.isEmpty() ? configuration.isVoter(id) : configuration.isMember(id);
   }
 
   /** The highest index that is committed when members have acknowledged so much. */
@@ -141,7 +153,7 @@ final class PeerState {
   }
 
   boolean promotable() {
-    return configuration.isVoter(id) && !log.hasPendingSnapshot();
+    return mayLead() && !log.hasPendingSnapshot();
   }
 
   boolean isOnlyVoter() {

@@ -437,7 +437,7 @@ public final class RaftNode {
   /**
    * Gives voters up for lost: elections and commits are decided by a majority of the others, until
    * this is called again with none. A leader steps down, so that nothing that it knows of one
-   * quorum counts with the other.
+   * quorum counts with the other. Meanwhile this peer may lead even as a learner.
    *
    * <p>This breaks what Raft promises: entries that only the lost voters had are gone, and if one
    * of them lives on, it may have committed otherwise. It is for a region whose majority is

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * those who are left, by the ordinary rules: one of them with a longer log wins over it. While it
  * leads so, it serves nobody (requests get {@code RecoveryInProgress}) and holds no lease. Then the
  * driver has it make learners of the lost voters; once none of them votes any more, the peer gives
- * up its forced leadership and stands for an ordinary election among the voters that remain.
+ * up its forced leadership and stands for an ordinary election among the voters that remain. A
+ * survivor that is a learner promotes itself in the same change.
  *
  * <p>Writes that only the lost voters had are gone, acknowledged or not.
  */
@@ -66,13 +67,13 @@ final class ForcedLeadership {
         failed.add(member.getId());
       }
     }
-    if (failed.isEmpty() || failed.contains(replica.peerId()) || !replica.node().promotable()) {
+    if (failed.isEmpty() || failed.contains(replica.peerId()) || replica.isInstalling()) {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
           .addKeyValue("failed_stores", failedStores)
           .log(
-              "unsafe recovery: cannot enter force leader state, this peer is not a surviving voter"
-                  + " or no voter has failed");
+              "unsafe recovery: cannot enter force leader state, this peer has failed or is"
+                  + " restoring a snapshot, or no voter has failed");
       done.run();
       return;
     }
@@ -166,6 +167,14 @@ final class ForcedLeadership {
       resign();
       finish();
     } else {
+      Peer self = replica.image().peer(replica.peerId());
+      if (self != null && self.getRole() == PeerRole.Learner) {
+        changes.add(
+            ChangePeerRequest.newBuilder()
+                .setChangeType(ConfChangeType.AddNode)
+                .setPeer(self.toBuilder().setRole(PeerRole.Voter))
+                .build());
+      }
       membership.propose(changes);
     }
   }

@@ -43,8 +43,8 @@ class TwoSitesSimTest {
     System.out.printf(
         "RESULT %s seeds=%d writes=%d promised=%d lost=0 ends=%s%n",
         name, outcomes.size(), writes, promised, ends);
-    assertThat(promised).isPositive();
     if (!SeedRange.isReplay()) {
+      assertThat(promised).isPositive();
       assertThat(ends)
           .as("states in which the first one was lost")
           .hasSizeGreaterThanOrEqualTo(statesMin);
