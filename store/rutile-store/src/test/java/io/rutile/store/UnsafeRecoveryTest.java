@@ -16,6 +16,7 @@ import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreReport;
 import io.rutile.region.Applied;
 import io.rutile.region.RegionErrorException;
+import io.rutile.store.apply.PeerChanges;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
@@ -138,15 +139,8 @@ class UnsafeRecoveryTest {
   void aLearnerWithTheBestLogRecoversItsRegion(boolean aVoterSurvives) {
     try (SimCluster cluster = cluster(93, 4)) {
       SimClient client = new SimClient(cluster);
-      client.put("a", "1");
-      ReplicationTest.replicate(cluster, "a");
-      long id = ReplicationTest.where(cluster, "a").getRegion().getId();
-      var learner =
-          cluster.store(3).region(id).orElseThrow().peer().toBuilder().setRole(PeerRole.Learner);
-      ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, learner.build());
-      cluster.runNanos(10 * SECOND);
-      Region region = cluster.store(3).region(id).orElseThrow().region();
-      assertThat(region.getPeersList()).contains(learner.build());
+      Region region = withLearner(cluster, client);
+      long id = region.getId();
       cluster.crash(2);
       client.put("a", "2");
       cluster.runNanos(SECOND);
@@ -166,6 +160,72 @@ class UnsafeRecoveryTest {
       cluster.start(3);
       assertThat(client.get("a") + client.get("b")).isEqualTo("23");
     }
+  }
+
+  @Test
+  void theLastCopyDoesNotCommitItsOwnRemoval() {
+    try (SimCluster cluster = cluster(93, 4)) {
+      long id = withLearner(cluster, new SimClient(cluster)).getId();
+      long applied = status(cluster, 0, id).appliedIndex();
+      ReplicationTest.change(cluster, id, ConfChangeType.RemoveNode, status(cluster, 3, id).peer());
+      // The probe is applied, so the removal has just been proposed.
+      assertThat(
+              cluster.runUntil(() -> status(cluster, 0, id).appliedIndex() > applied, 70 * SECOND))
+          .isTrue();
+      loseVoters(cluster);
+
+      assertThat(peerOf(step(cluster, 3, force(cluster, id, 0, 1, 2)), id).getIsForceLeader())
+          .isFalse();
+    }
+  }
+
+  @Test
+  void anEmptyDemotionLeavesTheJointStateThatARestartInterrupted() {
+    try (SimCluster cluster = cluster(93, 4)) {
+      SimClient client = new SimClient(cluster);
+      Region region = withLearner(cluster, client);
+      long id = region.getId();
+      loseVoters(cluster);
+      step(cluster, 3, force(cluster, id, 0, 1, 2));
+      cluster.pd().plan(cluster.storeId(3), demote(cluster, region, 0, 1, 2).setStep(2).build());
+      assertThat(
+              cluster.runUntil(
+                  () -> PeerChanges.isJoint(status(cluster, 3, id).region()), 60 * SECOND))
+          .isTrue();
+      cluster.crash(3);
+      cluster.start(3);
+      cluster.runNanos(30 * SECOND);
+
+      step(cluster, 3, force(cluster, id, 0, 1, 2));
+      step(cluster, 3, demote(cluster, region));
+      assertThat(client.get("a")).isEqualTo("1");
+    }
+  }
+
+  /** Writes {@code a} to a region with three voters, and a learner on the fourth store. */
+  private static Region withLearner(SimCluster cluster, SimClient client) {
+    client.put("a", "1");
+    ReplicationTest.replicate(cluster, "a");
+    long id = ReplicationTest.where(cluster, "a").getRegion().getId();
+    var learner = status(cluster, 3, id).peer().toBuilder().setRole(PeerRole.Learner).build();
+    ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, learner);
+    cluster.runNanos(10 * SECOND);
+    Region region = status(cluster, 3, id).region();
+    assertThat(region.getPeersList()).contains(learner);
+    return region;
+  }
+
+  /** The leader goes last, so its uncommitted entries reach the learner. */
+  private static void loseVoters(SimCluster cluster) {
+    cluster.crash(1);
+    cluster.crash(2);
+    cluster.runNanos(SECOND);
+    cluster.crash(0);
+    cluster.runNanos(60 * SECOND);
+  }
+
+  private static RegionStatus status(SimCluster cluster, int store, long regionId) {
+    return cluster.store(store).region(regionId).orElseThrow();
   }
 
   /** Writes {@code a}, and leaves its region to the first store alone; returns which it is. */

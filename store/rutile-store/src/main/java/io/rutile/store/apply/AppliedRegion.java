@@ -1,15 +1,12 @@
 package io.rutile.store.apply;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.WriteBatch;
-import io.rutile.proto.eraftpb.ConfChange;
-import io.rutile.proto.eraftpb.ConfChangeSingle;
 import io.rutile.proto.eraftpb.ConfChangeV2;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.EntryType;
@@ -483,7 +480,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   private void applyPeerChange(Entry entry) {
-    ConfChangeV2 change = confChangeOf(entry);
+    ConfChangeV2 change = PeerChanges.confChangeOf(entry);
     EntryReader reader = context.reader();
     reader.reset(change.getContext());
     if (reader.admin() == null) {
@@ -493,25 +490,6 @@ final class AppliedRegion implements EntryReader.Visitor {
     }
     outcomes.add(admin.changePeers(entry, reader.header(), reader.admin(), change));
     finish(entry, null);
-  }
-
-  private static ConfChangeV2 confChangeOf(Entry entry) {
-    try {
-      if (entry.getEntryType() == EntryType.EntryConfChangeV2) {
-        return ConfChangeV2.parseFrom(entry.getData());
-      }
-      ConfChange single = ConfChange.parseFrom(entry.getData());
-      return ConfChangeV2.newBuilder()
-          .addChanges(
-              ConfChangeSingle.newBuilder()
-                  .setChangeType(single.getChangeType())
-                  .setNodeId(single.getNodeId()))
-          .setContext(single.getContext())
-          .build();
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException(
-          ErrorCodes.RAFTSTORE_PROTOBUF, "conf change entry cannot be decoded", e);
-    }
   }
 
   @Override

@@ -1,8 +1,15 @@
 package io.rutile.store.apply;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
+import io.rutile.proto.eraftpb.ConfChange;
+import io.rutile.proto.eraftpb.ConfChangeSingle;
 import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.eraftpb.ConfChangeV2;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
@@ -171,5 +178,24 @@ public final class PeerChanges {
         ErrorCodes.RAFTSTORE_UNKNOWN,
         ErrorCategory.CALLER,
         "invalid conf change for region " + region.getId() + ": " + why);
+  }
+
+  public static ConfChangeV2 confChangeOf(Entry entry) {
+    try {
+      if (entry.getEntryType() == EntryType.EntryConfChangeV2) {
+        return ConfChangeV2.parseFrom(entry.getData());
+      }
+      ConfChange single = ConfChange.parseFrom(entry.getData());
+      return ConfChangeV2.newBuilder()
+          .addChanges(
+              ConfChangeSingle.newBuilder()
+                  .setChangeType(single.getChangeType())
+                  .setNodeId(single.getNodeId()))
+          .setContext(single.getContext())
+          .build();
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptionException(
+          ErrorCodes.RAFTSTORE_PROTOBUF, "conf change entry cannot be decoded", e);
+    }
   }
 }

@@ -1,6 +1,9 @@
 package io.rutile.store.peer;
 
+import io.rutile.proto.eraftpb.ConfChangeSingle;
 import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
@@ -11,7 +14,9 @@ import io.rutile.store.region.RegionImage;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +47,10 @@ final class ForcedLeadership {
   private final AdminQueue admin;
   private final Membership membership;
   private final long maxTicks;
-  private Set<Long> demoting = Set.of();
+
+  /** Null without an order. An empty one only leaves the joint state. */
+  private @Nullable Set<Long> demoting;
+
   private @Nullable Runnable waiting;
   private long ticks;
   private long idleTicks;
@@ -61,6 +69,14 @@ final class ForcedLeadership {
   }
 
   void enter(Set<Long> failedStores, Runnable done) {
+    if (!RegionImage.isVoter(self()) && isBeingRemoved()) {
+      // It would commit its removal, and so delete what may be the last copy.
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: cannot enter force leader state, this learner's log removes it");
+      done.run();
+      return;
+    }
     Set<Long> failed = new HashSet<>();
     for (Peer member : replica.image().region().getPeersList()) {
       if (failedStores.contains(member.getStoreId()) && RegionImage.isVoter(member)) {
@@ -81,10 +97,35 @@ final class ForcedLeadership {
         .addKeyValue("region_id", replica.regionId())
         .addKeyValue("failed_voters", failed)
         .log("unsafe recovery: entering force leader state");
-    demoting = Set.of();
+    demoting = null;
     replica.setRecovering(true);
     standForElection(failed);
     waitWith(done);
+  }
+
+  private Peer self() {
+    return Objects.requireNonNullElse(
+        replica.image().peer(replica.peerId()), replica.image().self());
+  }
+
+  private boolean isBeingRemoved() {
+    PeerStorage log = replica.storage();
+    for (long i = Math.max(replica.appliedIndex() + 1, log.firstIndex());
+        i <= log.lastIndex();
+        i++) {
+      Entry entry = log.entries(i, i + 1, Long.MAX_VALUE).getFirst();
+      if (entry.getEntryType() != EntryType.EntryNormal
+          && PeerChanges.confChangeOf(entry).getChangesList().stream()
+              .anyMatch(this::removesSelf)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean removesSelf(ConfChangeSingle change) {
+    return change.getChangeType() == ConfChangeType.RemoveNode
+        && change.getNodeId() == replica.peerId();
   }
 
   void demote(List<Peer> failedVoters, Runnable done) {
@@ -95,8 +136,7 @@ final class ForcedLeadership {
       done.run();
       return;
     }
-    demoting = new HashSet<>();
-    failedVoters.forEach(voter -> demoting.add(voter.getId()));
+    demoting = failedVoters.stream().map(Peer::getId).collect(Collectors.toSet());
     waitWith(done);
     advance();
   }
@@ -124,7 +164,7 @@ final class ForcedLeadership {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
           .log("unsafe recovery: step timed out, skipping region");
-      demoting = Set.of();
+      demoting = null;
       finish();
     }
     if (++idleTicks > maxTicks / PATIENCE * FORGOTTEN) {
@@ -141,7 +181,8 @@ final class ForcedLeadership {
     if (!leads() || admin.epochChanging()) {
       return;
     }
-    if (demoting.isEmpty()) {
+    Set<Long> failed = demoting;
+    if (failed == null) {
       finish();
       return;
     }
@@ -152,7 +193,7 @@ final class ForcedLeadership {
     }
     List<ChangePeerRequest> changes = new ArrayList<>();
     for (Peer member : region.getPeersList()) {
-      if (demoting.contains(member.getId()) && RegionImage.isVoter(member)) {
+      if (failed.contains(member.getId()) && RegionImage.isVoter(member)) {
         changes.add(
             ChangePeerRequest.newBuilder()
                 .setChangeType(ConfChangeType.AddLearnerNode)
@@ -167,12 +208,11 @@ final class ForcedLeadership {
       resign();
       finish();
     } else {
-      Peer self = replica.image().peer(replica.peerId());
-      if (self != null && self.getRole() == PeerRole.Learner) {
+      if (!RegionImage.isVoter(self())) {
         changes.add(
             ChangePeerRequest.newBuilder()
                 .setChangeType(ConfChangeType.AddNode)
-                .setPeer(self.toBuilder().setRole(PeerRole.Voter))
+                .setPeer(self().toBuilder().setRole(PeerRole.Voter))
                 .build());
       }
       membership.propose(changes);
@@ -182,7 +222,7 @@ final class ForcedLeadership {
   /** Counts all voters again and stands for an ordinary election. */
   void resign() {
     if (replica.isRecovering()) {
-      demoting = Set.of();
+      demoting = null;
       replica.setRecovering(false);
       standForElection(Set.of());
     }
