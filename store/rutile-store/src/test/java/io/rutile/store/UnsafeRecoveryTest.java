@@ -163,6 +163,20 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  void aLearnerDoesNotOverruleAnother() {
+    try (SimCluster cluster = cluster(93, 5)) {
+      long id = withLearner(cluster, new SimClient(cluster)).getId();
+      var other = status(cluster, 4, id).peer().toBuilder().setRole(PeerRole.Learner).build();
+      ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, other);
+      cluster.runNanos(10 * SECOND);
+      loseVoters(cluster);
+
+      assertThat(peerOf(step(cluster, 3, force(cluster, id, 0, 1, 2)), id).getIsForceLeader())
+          .isFalse();
+    }
+  }
+
+  @Test
   void theLastCopyDoesNotCommitItsOwnRemoval() {
     try (SimCluster cluster = cluster(93, 4)) {
       long id = withLearner(cluster, new SimClient(cluster)).getId();

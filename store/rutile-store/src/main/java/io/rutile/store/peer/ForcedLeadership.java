@@ -69,11 +69,11 @@ final class ForcedLeadership {
   }
 
   void enter(Set<Long> failedStores, Runnable done) {
-    if (!RegionImage.isVoter(self()) && isBeingRemoved()) {
-      // It would commit its removal, and so delete what may be the last copy.
+    String hazard = hazard(failedStores);
+    if (hazard != null) {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
-          .log("unsafe recovery: cannot enter force leader state, this learner's log removes it");
+          .log("unsafe recovery: cannot enter force leader state, " + hazard);
       done.run();
       return;
     }
@@ -101,6 +101,23 @@ final class ForcedLeadership {
     replica.setRecovering(true);
     standForElection(failed);
     waitWith(done);
+  }
+
+  /** Why leading could destroy surviving data; null if it could not. */
+  private @Nullable String hazard(Set<Long> failedStores) {
+    List<Peer> others =
+        replica.image().region().getPeersList().stream()
+            .filter(peer ->
+                peer.getId() != replica.peerId() && !failedStores.contains(peer.getStoreId()))
+            .toList();
+    boolean learner = !RegionImage.isVoter(self());
+    if (learner && !others.stream().allMatch(RegionImage::isVoter)) {
+      // Learners are not asked to vote, so nothing would compare the two logs.
+      return "another learner survives and may have more data";
+    }
+    return (learner || others.isEmpty()) && isBeingRemoved()
+        ? "this peer would commit its own removal"
+        : null;
   }
 
   private Peer self() {
@@ -201,6 +218,13 @@ final class ForcedLeadership {
                 .build());
       }
     }
+    if (!RegionImage.isVoter(self())) {
+      changes.add(
+          ChangePeerRequest.newBuilder()
+              .setChangeType(ConfChangeType.AddNode)
+              .setPeer(self().toBuilder().setRole(PeerRole.Voter))
+              .build());
+    }
     if (changes.isEmpty()) {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
@@ -208,13 +232,6 @@ final class ForcedLeadership {
       resign();
       finish();
     } else {
-      if (!RegionImage.isVoter(self())) {
-        changes.add(
-            ChangePeerRequest.newBuilder()
-                .setChangeType(ConfChangeType.AddNode)
-                .setPeer(self().toBuilder().setRole(PeerRole.Voter))
-                .build());
-      }
       membership.propose(changes);
     }
   }
