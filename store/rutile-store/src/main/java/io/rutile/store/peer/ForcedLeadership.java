@@ -115,7 +115,7 @@ final class ForcedLeadership {
       // Learners are not asked to vote, so nothing would compare the two logs.
       return "another learner survives and may have more data";
     }
-    return (learner || others.isEmpty()) && isBeingRemoved()
+    return (learner || others.stream().noneMatch(RegionImage::isVoter)) && isBeingRemoved()
         ? "this peer would commit its own removal"
         : null;
   }
