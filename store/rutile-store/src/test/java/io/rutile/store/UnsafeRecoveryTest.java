@@ -163,16 +163,37 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aLearnerDoesNotOverruleAnother() {
+  void oneOfTwoLearnersRecoversItsRegionAndCatchesTheOtherUp() {
     try (SimCluster cluster = cluster(93, 5)) {
-      long id = withLearner(cluster, new SimClient(cluster)).getId();
+      SimClient client = new SimClient(cluster);
+      long id = withLearner(cluster, client).getId();
       var other = status(cluster, 4, id).peer().toBuilder().setRole(PeerRole.Learner).build();
       ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, other);
       cluster.runNanos(10 * SECOND);
+      cluster.crash(4);
+      client.put("a", "2");
+      loseVoters(cluster);
+      cluster.start(4);
+
+      step(cluster, 3, force(cluster, id, 0, 1, 2));
+      step(cluster, 3, demote(cluster, status(cluster, 3, id).region(), 0, 1, 2));
+      assertThat(client.get("a")).isEqualTo("2");
+      long applied = status(cluster, 3, id).appliedIndex();
+      assertThat(cluster.runUntil(() -> status(cluster, 4, id).appliedIndex() >= applied, 60 * SECOND)).isTrue();
+    }
+  }
+
+  @Test
+  void aPeerIsRankedByItsLogAndNotByTheTermThatItIsIn() {
+    try (SimCluster cluster = cluster(93, 4)) {
+      long id = withLearner(cluster, new SimClient(cluster)).getId();
+      long logTerm = status(cluster, 3, id).term();
       loseVoters(cluster);
 
-      assertThat(peerOf(step(cluster, 3, force(cluster, id, 0, 1, 2)), id).getIsForceLeader())
-          .isFalse();
+      // The third voter is down, so this election cannot be won.
+      var report = peerOf(step(cluster, 3, force(cluster, id, 0, 1)), id);
+      assertThat(status(cluster, 3, id).term()).isGreaterThan(logTerm + 1);
+      assertThat(report.getRaftState().getHardState().getTerm()).isEqualTo(logTerm);
     }
   }
 

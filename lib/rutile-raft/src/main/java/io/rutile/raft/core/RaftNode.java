@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * broke: the driver must stop the group.
  */
 public final class RaftNode {
+  /** A recovery skips the terms that lost voters may have led without this peer's knowledge. */
+  private static final long RECOVERY_TERM_GAP = 1000;
+
   private final PeerState peer;
   private final Elections elections;
   private final Following following;
@@ -383,6 +386,10 @@ public final class RaftNode {
     return peer.log.lastIndex();
   }
 
+  public long lastTerm() {
+    return peer.log.lastTerm();
+  }
+
   /** Whether the entry that was proposed at this index in this term is committed. */
   public boolean isCommitted(long index, long term) {
     return index <= peer.log.committed() && peer.log.matches(index, term);
@@ -446,7 +453,9 @@ public final class RaftNode {
   public void giveUp(Collection<Long> voters) {
     wake();
     peer.lost = Majority.of(voters.stream().mapToLong(Long::longValue).toArray());
-    if (peer.role.kind() != RaftRole.FOLLOWER) {
+    if (!voters.isEmpty()) {
+      elections.becomeFollower(peer.term() + RECOVERY_TERM_GAP, 0);
+    } else if (peer.role.kind() != RaftRole.FOLLOWER) {
       elections.becomeFollower(peer.term(), 0);
     }
   }

@@ -77,10 +77,6 @@ final class RecoveryPlans {
         throw RecoveryException.stuck("unexpected commit merge state of region " + peer.regionId());
       }
       ReportedPeer best = survey.bestPeer(peer.region());
-      if (survey.isLaggingLearner(best)) {
-        throw RecoveryException.stuck(
-            "the learner with the newest term lags another survivor of region " + peer.regionId());
-      }
       Set<Long> failed =
           failedByStore.computeIfAbsent(best.storeId(), id -> new TreeSet<>(failedStores));
       failed.addAll(survey.lostStores(best.region()));

@@ -200,11 +200,6 @@ final class RecoverySurvey {
     return best;
   }
 
-  /** A lagging learner may not know the other survivors, so its election would not consult them. */
-  boolean isLaggingLearner(ReportedPeer peer) {
-    return peersOf(peer.regionId()).stream().anyMatch(peer::isLearnerBehind);
-  }
-
   private int compareWorth(ReportedPeer a, ReportedPeer b) {
     int byLog = a.compareLog(b);
     if (byLog != 0) {

@@ -52,16 +52,6 @@ record ReportedPeer(long storeId, PeerReport report) {
     return byLast != 0 ? byLast : Long.compareUnsigned(commit(), other.commit());
   }
 
-  /**
-   * Whether this peer is a learner, as it sees itself, and the other may hold entries that it
-   * lacks.
-   */
-  boolean isLearnerBehind(ReportedPeer other) {
-    return (other.reach() > reach() || other.commit() > commit())
-        && region().getPeersList().stream()
-            .anyMatch(peer -> peer.getStoreId() == storeId && peer.getRole() == PeerRole.Learner);
-  }
-
   private long term() {
     return report.getRaftState().getHardState().getTerm();
   }

@@ -64,27 +64,6 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aLaggingLearnerWithANewerTermIsNotForcedToLead() {
-    cluster.addLiving(1, 2);
-    cluster.addLost(3);
-    cluster.place(
-        SimRecoveryCluster.region(
-            10,
-            "",
-            "",
-            3,
-            SimRecoveryCluster.peer(1, PeerRole.Learner),
-            SimRecoveryCluster.peer(2, PeerRole.Learner),
-            SimRecoveryCluster.peer(3, PeerRole.Voter)));
-    cluster.at(1, 10).term++;
-    cluster.at(2, 10).lastIndex += 8;
-    cluster.recovery.begin(Set.of(3L), 600, false);
-
-    assertThat(cluster.run()).isEqualTo(RecoveryStage.FAILED);
-    assertThat(cluster.recovery.show().getLast().info()).contains("lags another survivor");
-  }
-
-  @Test
   void aColumnarLearnerWithTheBestLogIsGivenUpFirst() {
     cluster.addLiving(1);
     cluster.addLost(2, 3);

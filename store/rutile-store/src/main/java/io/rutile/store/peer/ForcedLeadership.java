@@ -12,7 +12,6 @@ import io.rutile.raft.core.RaftNode;
 import io.rutile.store.apply.PeerChanges;
 import io.rutile.store.region.RegionImage;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -69,33 +68,24 @@ final class ForcedLeadership {
   }
 
   void enter(Set<Long> failedStores, Runnable done) {
-    String hazard = hazard(failedStores);
-    if (hazard != null) {
-      LOG.atWarn()
-          .addKeyValue("region_id", replica.regionId())
-          .log("unsafe recovery: cannot enter force leader state, " + hazard);
-      done.run();
-      return;
-    }
-    Set<Long> failed = new HashSet<>();
-    for (Peer member : replica.image().region().getPeersList()) {
-      if (failedStores.contains(member.getStoreId()) && RegionImage.isVoter(member)) {
-        failed.add(member.getId());
-      }
-    }
-    if (failed.isEmpty() || failed.contains(replica.peerId()) || replica.isInstalling()) {
+    // Learners too, since an entry that is not applied yet may promote one.
+    Set<Long> failed =
+        replica.image().region().getPeersList().stream()
+            .filter(member -> failedStores.contains(member.getStoreId()))
+            .map(Peer::getId)
+            .collect(Collectors.toSet());
+    String obstacle = obstacle(failed);
+    if (obstacle != null) {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
           .addKeyValue("failed_stores", failedStores)
-          .log(
-              "unsafe recovery: cannot enter force leader state, this peer has failed or is"
-                  + " restoring a snapshot, or no voter has failed");
+          .log("unsafe recovery: cannot enter force leader state, " + obstacle);
       done.run();
       return;
     }
     LOG.atWarn()
         .addKeyValue("region_id", replica.regionId())
-        .addKeyValue("failed_voters", failed)
+        .addKeyValue("failed_peers", failed)
         .log("unsafe recovery: entering force leader state");
     demoting = null;
     replica.setRecovering(true);
@@ -103,19 +93,19 @@ final class ForcedLeadership {
     waitWith(done);
   }
 
-  /** Why leading could destroy surviving data; null if it could not. */
-  private @Nullable String hazard(Set<Long> failedStores) {
-    List<Peer> others =
-        replica.image().region().getPeersList().stream()
-            .filter(peer ->
-                peer.getId() != replica.peerId() && !failedStores.contains(peer.getStoreId()))
-            .toList();
-    boolean learner = !RegionImage.isVoter(self());
-    if (learner && !others.stream().allMatch(RegionImage::isVoter)) {
-      // Learners are not asked to vote, so nothing would compare the two logs.
-      return "another learner survives and may have more data";
+  /** Why this peer must not lead without the failed ones; null if it may. */
+  private @Nullable String obstacle(Set<Long> failed) {
+    if (failed.isEmpty() || failed.contains(replica.peerId())) {
+      return "this peer has failed, or no other has";
     }
-    return (learner || others.stream().noneMatch(RegionImage::isVoter)) && isBeingRemoved()
+    if (replica.isInstalling()) {
+      return "this peer is applying a snapshot";
+    }
+    boolean anotherVoterSurvives =
+        replica.image().region().getPeersList().stream()
+            .filter(RegionImage::isVoter)
+            .anyMatch(peer -> peer.getId() != replica.peerId() && !failed.contains(peer.getId()));
+    return !(RegionImage.isVoter(self()) && anotherVoterSurvives) && isBeingRemoved()
         ? "this peer would commit its own removal"
         : null;
   }

@@ -33,7 +33,8 @@ final class PeerDescription {
   }
 
   /**
-   * For a recovery that chooses who survives.
+   * For unsafe recovery. PD ranks the survivors by term, then by index, so the term is that of the
+   * last entry: the current one would favor a lagging peer that has only heard of a new leader.
    *
    * @param forced whether the peer leads without a majority
    */
@@ -45,8 +46,7 @@ final class PeerDescription {
                 .setLastIndex(status.lastIndex())
                 .setHardState(
                     HardState.newBuilder()
-                        .setTerm(status.term())
-                        .setVote(status.vote())
+                        .setTerm(Math.max(replica.node().lastTerm(), replica.appliedTerm()))
                         .setCommit(status.commit())))
         .setRegionState(
             RegionLocalState.newBuilder()
