@@ -11,8 +11,9 @@ import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.settings.ElectionConfig;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -40,8 +41,11 @@ final class LeaderHandover {
   /** An offer that the store makes on its own is repeated after this long. */
   private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+  /**
+   * @param accepted the applied index of each peer that has accepted
+   */
   private record Offer(
-      List<Long> successors, long term, boolean urgent, long sentNanos, Set<Long> accepted) {}
+      List<Long> successors, long term, boolean urgent, long sentNanos, Map<Long, Long> accepted) {}
 
   private final Replica replica;
   private final AdminQueue admin;
@@ -119,7 +123,7 @@ final class LeaderHandover {
         openOffer() != null && replica.store().quarantine().isProvenCorrupt(replica.image());
     long priority = lastResort ? LeaderOffers.CORRUPT : 0;
     long term = replica.node().term();
-    offer = new Offer(successors, term, urgent, replica.host().turnNanos(), new HashSet<>());
+    offer = new Offer(successors, term, urgent, replica.host().turnNanos(), new HashMap<>());
     for (long successor : successors) {
       links.send(
           Message.newBuilder()
@@ -147,11 +151,11 @@ final class LeaderHandover {
         || !open.successors().contains(answer.getFrom())) {
       return;
     }
-    open.accepted().add(answer.getFrom());
-    Predicate<PeerProgress> accepted = progress -> open.accepted().contains(progress.id());
+    open.accepted().put(answer.getFrom(), answer.getIndex());
+    Predicate<PeerProgress> accepted = progress -> open.accepted().containsKey(progress.id());
     if (!open.urgent()) {
       closest(accepted.and(this::isReady)).ifPresent(ready -> transferWithLocks(ready.id()));
-    } else if (helpsWithStall(open.accepted())) {
+    } else if (helpsWithStall(open.accepted().keySet())) {
       closest(accepted.and(progress -> !needsSnapshot(progress))).ifPresent(this::transferTo);
     }
   }
@@ -223,8 +227,15 @@ final class LeaderHandover {
   private boolean needsSnapshot(PeerProgress successor) {
     // Appends in flight may be lost. While probing, as after an election, nothing has matched yet.
     long needed =
-        successor.state() == ProgressState.REPLICATE ? successor.match() + 1 : successor.next();
+        successor.state() == ProgressState.REPLICATE ? successor.match() + 1 : probedIndex(successor);
     return successor.state() == ProgressState.SNAPSHOT || needed < replica.storage().firstIndex();
+  }
+
+  /** A new leader probes at the end of its own log, so an acceptance says more. */
+  private long probedIndex(PeerProgress successor) {
+    Offer open = openOffer();
+    Long applied = open == null ? null : open.accepted().get(successor.id());
+    return applied == null ? successor.next() : Math.max(applied, successor.match()) + 1;
   }
 
   private boolean isReady(PeerProgress successor) {
