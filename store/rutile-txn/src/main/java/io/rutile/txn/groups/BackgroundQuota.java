@@ -151,7 +151,7 @@ public final class BackgroundQuota {
   public CompletableFuture<Void> afterWorking(long nanos) {
     CompletableFuture<Void> turn = new CompletableFuture<>();
     if (isPaced()) {
-      take(nanos);
+      charge(nanos);
       if (admit(jobs, () -> turn.complete(null))) {
         return turn;
       }
@@ -227,12 +227,13 @@ public final class BackgroundQuota {
       try {
         task.run();
       } finally {
-        take(clock.monotonicNanos() - began);
+        charge(clock.monotonicNanos() - began);
       }
     };
   }
 
-  private synchronized void take(long nanos) {
+  /** Charges time that has been used. */
+  public synchronized void charge(long nanos) {
     taken.add(TimeUnit.NANOSECONDS.toMicros(nanos));
     fill();
     long cost = Math.max(nanos, MIN_STEP_NANOS);
