@@ -29,7 +29,7 @@ import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import io.rutile.txn.testing.OpenCursors;
 import io.rutile.txn.testing.QueuePool;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -42,13 +42,13 @@ import org.jspecify.annotations.Nullable;
 
 /** {@link ChangeFeeds} over one region in memory, on one thread and in virtual time. */
 final class CdcFixture {
-  static final Region REGION = Region.newBuilder().setId(SingleEngineGate.REGION_ID).build();
+  static final Region REGION = Region.newBuilder().setId(SingleEngineKv.REGION_ID).build();
 
   final ManualTimers timers = new ManualTimers(0);
   final ChangeFeeds feeds;
   final OpenCursors cursors = new OpenCursors();
   private final KvEngine engine = cursors.track(KvEngine.class, new MemoryKvEngine());
-  private final SingleEngineGate gate = new SingleEngineGate(engine);
+  private final SingleEngineKv raftKv = new SingleEngineKv(engine);
 
   long safePoint;
   long onDemandTs;
@@ -102,7 +102,7 @@ final class CdcFixture {
                 switch (method.getName()) {
                   case "region" -> Optional.of(status);
                   case "snapshot" ->
-                      gate.snapshot((RegionContext) arguments[0], (ReadGuard) arguments[1]);
+                      raftKv.snapshot((RegionContext) arguments[0], (ReadGuard) arguments[1]);
                   default -> throw new UnsupportedOperationException(method.getName());
                 });
   }
@@ -113,7 +113,7 @@ final class CdcFixture {
 
   /** Writes to the engine; the caller decides when CDC hears of it. */
   AppliedBatch write(List<Modify> modifies, boolean onePc) {
-    Applied applied = gate.apply(WriteBatchData.of(modifies));
+    Applied applied = raftKv.apply(WriteBatchData.of(modifies));
     return new AppliedBatch(REGION, applied.term(), applied.index(), onePc, modifies, List.of());
   }
 

@@ -20,7 +20,7 @@ import io.rutile.region.WriteBatchData;
 import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,14 +30,14 @@ import org.junit.jupiter.api.Test;
 class DuplicateScanTest {
   private static final int VALUE_BYTES = 300 << 10;
 
-  private final SingleEngineGate gate = new SingleEngineGate(new MemoryKvEngine());
+  private final SingleEngineKv raftKv = new SingleEngineKv(new MemoryKvEngine());
   private final MemoryQuota quota = new MemoryQuota(4 << 20);
 
   private void commit(char key, long ts, WriteType type) {
     byte[] versioned = KeyCodec.encode(new byte[] {(byte) key}, ts);
     byte[] record = new Write(type, ts, null, false, null, LastChange.UNKNOWN, 0).encode();
     Applied unused =
-        gate.apply(
+        raftKv.apply(
             WriteBatchData.of(
                 List.of(
                     new Modify.Put(Cf.DEFAULT, versioned, new byte[VALUE_BYTES]),
@@ -45,8 +45,8 @@ class DuplicateScanTest {
   }
 
   private RegionSnapshot snapshot() {
-    Context context = Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
-    return Clock.system().join(gate.snapshot(RegionContext.of(context), ReadGuard.LEADER));
+    Context context = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
+    return Clock.system().join(raftKv.snapshot(RegionContext.of(context), ReadGuard.LEADER));
   }
 
   private List<String> scan() {
@@ -84,7 +84,7 @@ class DuplicateScanTest {
     Modify collected = new Modify.Delete(Cf.WRITE, KeyCodec.encode(new byte[] {'b'}, 11));
     Runnable compaction =
         () -> {
-          Applied unused = gate.apply(WriteBatchData.of(List.of(collected)));
+          Applied unused = raftKv.apply(WriteBatchData.of(List.of(collected)));
         };
     assertThat(scan(filtered, compaction)).endsWith("b12", "b11");
   }

@@ -1,9 +1,9 @@
 package io.rutile.region;
 
 import io.rutile.base.collect.SortedTree;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
-import io.rutile.engine.api.HotRow;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,10 +43,10 @@ public interface RegionSnapshot extends EngineReader, AutoCloseable {
 
   /**
    * What a read found out about the newest state of a row in this snapshot, for others that ask
-   * {@link RegionGate#hotRows}; see {@link HotRows} for the keys. Neither array may change any
-   * more.
+   * {@link RaftKv#rowCacheReader}; see {@link RowCacheReader} for the keys. Neither array may
+   * change any more.
    */
-  default void keep(Cf cf, byte[] encodedKey, HotRow row) {
+  default void keep(Cf cf, byte[] encodedKey, CachedRow row) {
     // A snapshot of an engine that keeps no rows.
   }
 

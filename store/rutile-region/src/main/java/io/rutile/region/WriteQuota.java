@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
  * themselves; none is refused. Without a limit a write passes at the cost of one look. Safe for use
  * by any thread.
  */
-public final class WriteQuota implements RegionGate {
-  private final RegionGate gate;
+public final class WriteQuota implements RaftKv {
+  private final RaftKv raftKv;
   private final RateLimiter limiter;
   private final Timers timers;
   private volatile long bytesPerSecond;
   private volatile long delayNanosMax;
 
-  public WriteQuota(RegionGate gate, Clock clock, Timers timers) {
-    this.gate = gate;
+  public WriteQuota(RaftKv raftKv, Clock clock, Timers timers) {
+    this.raftKv = raftKv;
     this.limiter = new RateLimiter(() -> bytesPerSecond, clock);
     this.timers = timers;
   }
@@ -37,22 +37,22 @@ public final class WriteQuota implements RegionGate {
 
   @Override
   public CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard) {
-    return gate.snapshot(context, guard);
+    return raftKv.snapshot(context, guard);
   }
 
   @Override
-  public @Nullable HotRows hotRows(RegionContext context) {
-    return gate.hotRows(context);
+  public @Nullable RowCacheReader rowCacheReader(RegionContext context) {
+    return raftKv.rowCacheReader(context);
   }
 
   @Override
   public Throwable onReadFailure(long regionId, Throwable failure) {
-    return gate.onReadFailure(regionId, failure);
+    return raftKv.onReadFailure(regionId, failure);
   }
 
   @Override
   public CompletionStage<Void> setFlashback(RegionContext context, long startTs) {
-    return gate.setFlashback(context, startTs);
+    return raftKv.setFlashback(context, startTs);
   }
 
   @Override
@@ -60,14 +60,14 @@ public final class WriteQuota implements RegionGate {
       RegionContext context, WriteBatchData data, Runnable onProposed) {
     long delay = bytesPerSecond == 0 ? 0 : limiter.reserveOnCredit(bytes(data), delayNanosMax);
     if (delay <= 0) {
-      return gate.propose(context, data, onProposed);
+      return raftKv.propose(context, data, onProposed);
     }
     CompletableFuture<Applied> done = new CompletableFuture<>();
     timers.after(
         delay,
         () ->
             Async.whenComplete(
-                gate.propose(context, data, onProposed),
+                raftKv.propose(context, data, onProposed),
                 (applied, failure) -> {
                   if (failure == null) {
                     done.complete(applied);

@@ -44,7 +44,7 @@ class WriteQuotaTest {
         RegionContext.of(Context.getDefaultInstance()), WriteBatchData.of(List.of(put)), () -> {});
   }
 
-  private final class Recording implements RegionGate {
+  private final class Recording implements RaftKv {
     @Override
     public CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard) {
       return new CompletableFuture<>();

@@ -13,13 +13,13 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.region.Applied;
-import io.rutile.region.HotRows;
 import io.rutile.region.Modify;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.region.RowCacheReader;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.store.agent.Mailbox;
@@ -37,9 +37,9 @@ import io.rutile.store.peer.RequestChecks;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.peer.WriteRequest;
-import io.rutile.store.read.ClampedSnapshot;
-import io.rutile.store.read.HotRegion;
 import io.rutile.store.read.ReadProgress;
+import io.rutile.store.read.RegionRowCacheReader;
+import io.rutile.store.read.StoreRegionSnapshot;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
@@ -131,7 +131,7 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
-  public @Nullable HotRows hotRows(RegionContext context) {
+  public @Nullable RowCacheReader rowCacheReader(RegionContext context) {
     CachedRows kept = rows;
     if (kept == null || RequestChecks.store(context.proto(), store.storeId()) != null) {
       return null;
@@ -145,7 +145,7 @@ final class MultiRaftStore implements Store {
         || !view.leasedAt(now())) {
       return null;
     }
-    return new HotRegion(
+    return new RegionRowCacheReader(
         kept,
         handle,
         view,
@@ -232,7 +232,7 @@ final class MultiRaftStore implements Store {
       return null;
     }
     store.metrics().localRead(began, ended);
-    return new ClampedSnapshot(data, handle, view, version);
+    return new StoreRegionSnapshot(data, handle, view, version);
   }
 
   /** Why a region cannot be read at once, in TiKV's words. */

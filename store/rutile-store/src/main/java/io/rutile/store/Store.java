@@ -8,8 +8,8 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.region.Applied;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
-import io.rutile.region.RegionGate;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.Quarantine;
@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionStage;
  * One store: its regions, and the peers of them that live here. Safe for use by any thread; nothing
  * but {@link #close()} blocks.
  */
-public interface Store extends RegionGate, AutoCloseable {
+public interface Store extends RaftKv, AutoCloseable {
   /**
    * Opens a store on its data: makes itself known to the placement driver, founds the cluster when
    * nobody has, and starts its threads. Blocks until that is done.

@@ -4,7 +4,7 @@ import io.rutile.base.rate.RateLimiter;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.agent.Workers;
 import io.rutile.store.disk.DiskActivity;
-import io.rutile.store.disk.PatientEngine;
+import io.rutile.store.disk.DiskFullRetryEngine;
 import io.rutile.store.disk.Standstill;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
@@ -58,7 +58,7 @@ public record StoreAssembly(
         new StoreContext(
             storeId,
             settings,
-            new PatientEngine(options.engine(), disk, activity),
+            new DiskFullRetryEngine(options.engine(), disk, activity),
             options.raftLog(),
             directory,
             new Quarantine(directory),

@@ -179,7 +179,9 @@ class UnsafeRecoveryTest {
       step(cluster, 3, demote(cluster, status(cluster, 3, id).region(), 0, 1, 2));
       assertThat(client.get("a")).isEqualTo("2");
       long applied = status(cluster, 3, id).appliedIndex();
-      assertThat(cluster.runUntil(() -> status(cluster, 4, id).appliedIndex() >= applied, 60 * SECOND)).isTrue();
+      assertThat(
+              cluster.runUntil(() -> status(cluster, 4, id).appliedIndex() >= applied, 60 * SECOND))
+          .isTrue();
     }
   }
 

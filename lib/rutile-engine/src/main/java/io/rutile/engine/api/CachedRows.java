@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /** The read side of an engine's row cache, which {@link EngineSnapshot#keep} fills. Thread-safe. */
 public interface CachedRows {
   /** The row as it is now, or null if it is not cached. The key has no data prefix. */
-  @Nullable HotRow find(Cf cf, byte[] key);
+  @Nullable CachedRow find(Cf cf, byte[] key);
 
   /** Memory that the cached rows take. */
   long sizeBytes();

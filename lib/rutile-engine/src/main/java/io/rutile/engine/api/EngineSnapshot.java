@@ -13,7 +13,7 @@ public interface EngineSnapshot extends EngineReader, AutoCloseable {
    *
    * @param key without the data prefix, and in the write CF without a timestamp
    */
-  default void keep(Cf cf, byte[] key, HotRow row) {
+  default void keep(Cf cf, byte[] key, CachedRow row) {
     // An engine without a row cache.
   }
 

@@ -1,10 +1,10 @@
 package io.rutile.engine.index;
 
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.ForwardingReader;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.rowcache.RowCache;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,7 @@ final class IndexedSnapshot extends ForwardingReader implements EngineSnapshot {
   }
 
   @Override
-  public void keep(Cf cf, byte[] key, HotRow row) {
+  public void keep(Cf cf, byte[] key, CachedRow row) {
     if (rows != null) {
       rows.offer(rowTime, cf, key, row);
     }

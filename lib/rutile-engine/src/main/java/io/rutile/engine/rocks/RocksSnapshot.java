@@ -144,7 +144,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
       if (cursor == null) {
         cursor = engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, use);
       }
-      return new LentCursor(this, cf, pool, cursor);
+      return new PooledSeekIterator(this, cf, pool, cursor);
     } finally {
       gate().exit(slot);
     }

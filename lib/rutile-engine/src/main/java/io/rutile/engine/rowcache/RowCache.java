@@ -1,9 +1,9 @@
 package io.rutile.engine.rowcache;
 
 import io.rutile.base.codec.BytesHash;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.batch.WriteTracker;
 import java.util.Arrays;
@@ -67,7 +67,7 @@ public final class RowCache implements CachedRows, WriteTracker {
   }
 
   @Override
-  public @Nullable HotRow find(Cf cf, byte[] key) {
+  public @Nullable CachedRow find(Cf cf, byte[] key) {
     long hash = BytesHash.of(key);
     return shardOf(hash).find(hash, cf, key);
   }
@@ -77,7 +77,7 @@ public final class RowCache implements CachedRows, WriteTracker {
    *
    * @param time what {@link #now} said before the snapshot was taken
    */
-  public void offer(long time, Cf cf, byte[] key, HotRow row) {
+  public void offer(long time, Cf cf, byte[] key, CachedRow row) {
     long hash = BytesHash.of(key);
     if (key.length + row.value().length <= ROW_BYTES_MAX
         && (shardOf(hash).isMostlyEmpty() || offeredBefore(hash))) {

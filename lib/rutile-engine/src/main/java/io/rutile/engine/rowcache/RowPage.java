@@ -1,8 +1,8 @@
 package io.rutile.engine.rowcache;
 
 import io.rutile.base.codec.BytesHash;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.HotRow;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -28,7 +28,7 @@ final class RowPage {
   private final ByteBuffer bytes = ByteBuffer.allocateDirect(BYTES);
   private int end;
 
-  static int sizeOf(byte[] key, HotRow row) {
+  static int sizeOf(byte[] key, CachedRow row) {
     return KEY + key.length + row.value().length;
   }
 
@@ -38,7 +38,7 @@ final class RowPage {
   }
 
   /** Adds a row for which there is room; returns its offset. */
-  int add(Cf cf, byte[] key, HotRow row) {
+  int add(Cf cf, byte[] key, CachedRow row) {
     int at = end;
     byte[] value = row.value();
     bytes
@@ -58,13 +58,13 @@ final class RowPage {
   }
 
   /** A copy of the row, which counts as asked for. Readers may race: they all write the same. */
-  HotRow read(int at) {
+  CachedRow read(int at) {
     if (!isAskedFor(at)) {
       bytes.put(at, (byte) 1);
     }
     byte[] value = new byte[bytes.getChar(at + VALUE_LENGTH)];
     bytes.get(at + KEY + bytes.getChar(at + KEY_LENGTH), value);
-    return new HotRow(bytes.getLong(at + VERSION), value);
+    return new CachedRow(bytes.getLong(at + VERSION), value);
   }
 
   boolean isAskedFor(int at) {

@@ -1,7 +1,7 @@
 package io.rutile.engine.rowcache;
 
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.HotRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.StampedLock;
@@ -52,7 +52,7 @@ final class RowShard {
     return pages.size() < pagesMax / 4;
   }
 
-  @Nullable HotRow find(long hash, Cf cf, byte[] key) {
+  @Nullable CachedRow find(long hash, Cf cf, byte[] key) {
     long stamp = lock.tryReadLock();
     if (stamp == 0) {
       return null;
@@ -76,7 +76,7 @@ final class RowShard {
    *
    * @param time what {@link WriteMarks#now} said before the row's snapshot was taken
    */
-  void offer(long time, long hash, Cf cf, byte[] key, HotRow row) {
+  void offer(long time, long hash, Cf cf, byte[] key, CachedRow row) {
     long stamp = lock.tryWriteLock();
     if (stamp == 0) {
       return;

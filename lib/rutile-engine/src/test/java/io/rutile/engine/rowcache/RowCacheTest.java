@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.codec.BytesHash;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.index.IndexOptions;
@@ -71,19 +71,19 @@ class RowCacheTest {
   }
 
   /** Offers twice: a row that is offered for the first time may not be kept. */
-  private static void keep(EngineSnapshot snapshot, Cf cf, String key, HotRow row) {
+  private static void keep(EngineSnapshot snapshot, Cf cf, String key, CachedRow row) {
     snapshot.keep(cf, bytes(key), row);
     snapshot.keep(cf, bytes(key), row);
   }
 
   private void keepNow(Cf cf, String key, String value) {
     try (EngineSnapshot snapshot = engine.snapshot()) {
-      keep(snapshot, cf, key, new HotRow(0, bytes(value)));
+      keep(snapshot, cf, key, new CachedRow(0, bytes(value)));
     }
   }
 
   private @Nullable String found(Cf cf, String key) {
-    HotRow row = rows.find(cf, bytes(key));
+    CachedRow row = rows.find(cf, bytes(key));
     return row == null ? null : new String(row.value(), StandardCharsets.US_ASCII);
   }
 
@@ -140,9 +140,9 @@ class RowCacheTest {
   void whatAnOlderSnapshotHoldsIsNotKept() {
     try (EngineSnapshot old = engine.snapshot()) {
       put(Cf.DEFAULT, bytes("k"), "2");
-      keep(old, Cf.DEFAULT, "k", new HotRow(0, bytes("1")));
+      keep(old, Cf.DEFAULT, "k", new CachedRow(0, bytes("1")));
       assertThat(found(Cf.DEFAULT, "k")).isNull();
-      keep(old, Cf.DEFAULT, "untouched", new HotRow(0, bytes("1")));
+      keep(old, Cf.DEFAULT, "untouched", new CachedRow(0, bytes("1")));
       assertThat(found(Cf.DEFAULT, "untouched")).isEqualTo("1");
     }
   }
@@ -172,7 +172,7 @@ class RowCacheTest {
           assertThat(found(Cf.DEFAULT, "k")).isNull();
           EngineSnapshot snapshot = engine.snapshot();
           taken.add(snapshot);
-          keep(snapshot, Cf.DEFAULT, "k", new HotRow(0, bytes("during")));
+          keep(snapshot, Cf.DEFAULT, "k", new CachedRow(0, bytes("during")));
           assertThat(found(Cf.DEFAULT, "k")).isNull();
         };
     put(Cf.DEFAULT, bytes("k"), "2");
@@ -180,7 +180,7 @@ class RowCacheTest {
     assertThat(taken).hasSize(2);
     for (EngineSnapshot snapshot : taken) {
       // What was taken while the write was under way may miss it.
-      keep(snapshot, Cf.DEFAULT, "k", new HotRow(0, bytes("late")));
+      keep(snapshot, Cf.DEFAULT, "k", new CachedRow(0, bytes("late")));
       assertThat(found(Cf.DEFAULT, "k")).isNull();
       snapshot.close();
     }
@@ -238,7 +238,7 @@ class RowCacheTest {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < 12 * keys; i++) {
       byte[] key = bytes("key" + random.nextInt(keys));
-      large.offer(large.marks().now(), Cf.DEFAULT, key, new HotRow(0, bytes("v")));
+      large.offer(large.marks().now(), Cf.DEFAULT, key, new CachedRow(0, bytes("v")));
     }
     int found = 0;
     for (int i = 0; i < keys; i++) {
@@ -338,7 +338,7 @@ class RowCacheTest {
       if (value == null) {
         return 0;
       }
-      keep(snapshot, Cf.DEFAULT, name, new HotRow(0, value));
+      keep(snapshot, Cf.DEFAULT, name, new CachedRow(0, value));
       return Long.parseLong(new String(value, StandardCharsets.US_ASCII));
     }
   }

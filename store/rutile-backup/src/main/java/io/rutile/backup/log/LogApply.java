@@ -12,8 +12,8 @@ import io.rutile.proto.importsstpb.KVMeta;
 import io.rutile.proto.importsstpb.RewriteRule;
 import io.rutile.region.Applied;
 import io.rutile.region.Modify;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
-import io.rutile.region.RegionGate;
 import io.rutile.region.WriteBatchData;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteCodec;
@@ -39,7 +39,7 @@ public final class LogApply {
   /** Marks records that change feeds must not carry: their time is over. */
   private static final long BY_RESTORE = 1L << 16;
 
-  private final RegionGate store;
+  private final RaftKv store;
   private final StorageOpener storages;
   private final SealedKeys sealer;
   private final Clock clock;
@@ -50,11 +50,7 @@ public final class LogApply {
   private int batchBytes;
 
   public LogApply(
-      RegionGate store,
-      StorageOpener storages,
-      SealedKeys sealer,
-      Clock clock,
-      ApplyRequest request) {
+      RaftKv store, StorageOpener storages, SealedKeys sealer, Clock clock, ApplyRequest request) {
     this.store = store;
     this.storages = storages;
     this.sealer = sealer;

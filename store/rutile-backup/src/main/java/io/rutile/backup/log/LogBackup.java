@@ -11,7 +11,7 @@ import io.rutile.proto.logbackuppb.FlushEvent;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.metapb.Region;
-import io.rutile.region.RegionGate;
+import io.rutile.region.RaftKv;
 import io.rutile.region.observe.AppliedBatch;
 import io.rutile.region.observe.RegionObserver;
 import java.util.List;
@@ -38,7 +38,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
    */
   public record Parts(
       long storeId,
-      RegionGate gate,
+      RaftKv raftKv,
       APIVersion api,
       TaskBoard board,
       LogCluster cluster,

@@ -158,7 +158,7 @@ final class ObservedRegions {
                     .build())
             .withDeadlineNanos(parts.clock().monotonicNanos() + SNAPSHOT_TIMEOUT.toNanos());
     try {
-      return parts.clock().join(parts.gate().snapshot(context, ReadGuard.LEADER));
+      return parts.clock().join(parts.raftKv().snapshot(context, ReadGuard.LEADER));
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }

@@ -27,9 +27,9 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.region.Applied;
 import io.rutile.region.Modify;
+import io.rutile.region.RaftKv;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
-import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.observe.AppliedBatch;
@@ -39,7 +39,7 @@ import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
 import io.rutile.txn.testing.OpenCursors;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -59,7 +59,7 @@ import java.util.function.Predicate;
  * between ticks, so each call of a job runs exactly one. The fixture is the store's clock, its
  * regions and the rest of its cluster.
  */
-final class LogFixture implements Clock, RegionGate, LogCluster {
+final class LogFixture implements Clock, RaftKv, LogCluster {
   static final long STORE = 1;
   static final long LIMIT_BYTES = 4096;
   static final String SECRET = "wJalrXUtnFEMI";
@@ -284,9 +284,9 @@ final class LogFixture implements Clock, RegionGate, LogCluster {
     log.onApplied(List.of(new AppliedBatch(region, 1, 1, false, modifies, List.of())));
   }
 
-  private RegionGate gate(RegionContext context) {
+  private RaftKv raftKv(RegionContext context) {
     Region region = requireNonNull(regions.get(context.regionId()));
-    return new SingleEngineGate(
+    return new SingleEngineKv(
         engine,
         region.getId(),
         region.getStartKey().toByteArray(),
@@ -297,13 +297,13 @@ final class LogFixture implements Clock, RegionGate, LogCluster {
   public CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard) {
     return unreadable.contains(context.regionId())
         ? CompletableFuture.failedFuture(new IllegalStateException("bad block"))
-        : gate(context).snapshot(context, guard);
+        : raftKv(context).snapshot(context, guard);
   }
 
   @Override
   public CompletionStage<Applied> propose(
       RegionContext context, WriteBatchData data, Runnable onProposed) {
-    return gate(context).propose(context, data, onProposed);
+    return raftKv(context).propose(context, data, onProposed);
   }
 
   // Time.

@@ -227,7 +227,9 @@ final class LeaderHandover {
   private boolean needsSnapshot(PeerProgress successor) {
     // Appends in flight may be lost. While probing, as after an election, nothing has matched yet.
     long needed =
-        successor.state() == ProgressState.REPLICATE ? successor.match() + 1 : probedIndex(successor);
+        successor.state() == ProgressState.REPLICATE
+            ? successor.match() + 1
+            : probedIndex(successor);
     return successor.state() == ProgressState.SNAPSHOT || needed < replica.storage().firstIndex();
   }
 

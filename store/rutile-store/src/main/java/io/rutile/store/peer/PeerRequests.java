@@ -14,7 +14,7 @@ import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.store.apply.WriteFlags;
-import io.rutile.store.read.ClampedSnapshot;
+import io.rutile.store.read.StoreRegionSnapshot;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.transport.ReadIndexContext;
@@ -213,7 +213,7 @@ final class PeerRequests {
     } else {
       long version = replica.handle().appliedIndex();
       EngineSnapshot data = replica.store().engine().snapshot();
-      request.done().complete(new ClampedSnapshot(data, replica.handle(), view, version));
+      request.done().complete(new StoreRegionSnapshot(data, replica.handle(), view, version));
     }
   }
 

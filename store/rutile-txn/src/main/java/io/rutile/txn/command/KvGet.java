@@ -6,16 +6,16 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.RutileException;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.HotRow;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.ExecDetailsV2;
 import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.IsolationLevel;
-import io.rutile.region.HotRows;
 import io.rutile.region.ReadGuard;
+import io.rutile.region.RowCacheReader;
 import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
@@ -76,8 +76,10 @@ public final class KvGet implements ReadCommand<GetResponse> {
    * memory are looked at before. A row at hand bears no lock, and a lock that comes later belongs
    * to a transaction that commits above max_ts.
    */
-  public @Nullable GetResponse hot(
-      ConcurrencyView concurrency, HotRows rows, Function<ReadStatistics, ExecDetailsV2> details) {
+  public @Nullable GetResponse fromCache(
+      ConcurrencyView concurrency,
+      RowCacheReader rows,
+      Function<ReadStatistics, ExecDetailsV2> details) {
     if (spec.isolation() == IsolationLevel.RCCheckTS) {
       return null;
     }
@@ -86,7 +88,7 @@ public final class KvGet implements ReadCommand<GetResponse> {
     } catch (RutileException e) {
       return null;
     }
-    HotRow row = rows.find(Cf.WRITE, encodedKey);
+    CachedRow row = rows.find(Cf.WRITE, encodedKey);
     if (row == null || Long.compareUnsigned(row.version(), spec.readTs()) > 0) {
       return null;
     }
@@ -110,7 +112,7 @@ public final class KvGet implements ReadCommand<GetResponse> {
         env.memory().reserveRow(row.value().length);
         response.setValue(unsafeWrap(row.value()));
         if (getter.gotNewest() && spec.fillCache()) {
-          env.snapshot().keep(Cf.WRITE, encodedKey, new HotRow(row.commitTs(), row.value()));
+          env.snapshot().keep(Cf.WRITE, encodedKey, new CachedRow(row.commitTs(), row.value()));
         }
         if (request.getNeedCommitTs()) {
           response.setCommitTs(row.commitTs());

@@ -4,10 +4,10 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
+import io.rutile.region.RaftKv;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.WriteBatchData.DiskFull;
@@ -74,16 +74,16 @@ public final class RawCollector implements GcJob {
 
   private final GcRuntime gc;
   private final GcMetrics metrics;
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final LedRegions leaders;
   private final GarbageSweep sweep;
   private final Map<Long, Mark> marks = new HashMap<>();
   private Runnable onDone = () -> {};
 
-  public RawCollector(GcRuntime gc, RegionGate gate, LedRegions leaders, GarbageSweep sweep) {
+  public RawCollector(GcRuntime gc, RaftKv raftKv, LedRegions leaders, GarbageSweep sweep) {
     this.gc = gc;
     this.metrics = gc.metrics();
-    this.gate = gate;
+    this.raftKv = raftKv;
     this.leaders = leaders;
     this.sweep = sweep;
   }
@@ -152,7 +152,9 @@ public final class RawCollector implements GcJob {
 
     private void takeSnapshot() {
       CompletableFuture<RegionSnapshot> taken =
-          gate.snapshot(RegionContext.of(region.context()), ReadGuard.LEADER).toCompletableFuture();
+          raftKv
+              .snapshot(RegionContext.of(region.context()), ReadGuard.LEADER)
+              .toCompletableFuture();
       Async.whenComplete(
           taken,
           (snapshot, failure) ->
@@ -205,7 +207,8 @@ public final class RawCollector implements GcJob {
     private void write(GarbageSweep.Batch batch, long term) {
       wrote = true;
       CompletableFuture<Applied> applied =
-          gate.propose(
+          raftKv
+              .propose(
                   RegionContext.of(region.context()).withTerm(term),
                   WriteBatchData.of(batch.modifies()).withDiskFull(DiskFull.ALMOST_FULL))
               .toCompletableFuture();

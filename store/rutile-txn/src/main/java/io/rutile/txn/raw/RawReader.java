@@ -2,9 +2,9 @@ package io.rutile.txn.raw;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionErrors;
@@ -43,7 +43,7 @@ final class RawReader {
   }
 
   /** Like {@link #get}; the entry is worth keeping for the next who asks. */
-  @Nullable RawValue getHot(byte[] userKey) {
+  @Nullable RawValue getCached(byte[] userKey) {
     if (format.versioned() || cf != Cf.DEFAULT) {
       return get(userKey);
     }
@@ -53,7 +53,7 @@ final class RawReader {
       return null;
     }
     if (options.fillCache()) {
-      snapshot.keep(cf, key, new HotRow(0, stored));
+      snapshot.keep(cf, key, new CachedRow(0, stored));
     }
     return format.visible(stored, nowSeconds);
   }

@@ -4,8 +4,8 @@ import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.error.RutileException;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.ChecksumAlgorithm;
@@ -24,10 +24,10 @@ import io.rutile.proto.kvrpcpb.RawGetKeyTTLResponse;
 import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
 import io.rutile.proto.kvrpcpb.RawScanResponse;
-import io.rutile.region.HotRows;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.region.RowCacheReader;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.read.Encoded;
@@ -64,14 +64,14 @@ public final class RawReads {
    * The answer to a get if its row is at hand; null when it is not, or when the request has to be
    * refused.
    */
-  public @Nullable RawGetResponse hot(RawGet request, HotRows rows) {
+  public @Nullable RawGetResponse fromCache(RawGet request, RowCacheReader rows) {
     byte[] key = request.key();
     if (format.versioned()
         || !isDefault(request.family())
         || settings.gate().rawKey("raw_get", request.context().getApiVersion(), key) != null) {
       return null;
     }
-    HotRow row = rows.find(Cf.DEFAULT, format.encodeKey(key));
+    CachedRow row = rows.find(Cf.DEFAULT, format.encodeKey(key));
     if (row == null) {
       return null;
     }
@@ -88,7 +88,7 @@ public final class RawReads {
         context,
         () -> RawException.check(settings.gate().rawKey("raw_get", context.getApiVersion(), key)),
         (snapshot, memory) -> {
-          RawValue value = reader(snapshot, request.family(), context).getHot(key);
+          RawValue value = reader(snapshot, request.family(), context).getCached(key);
           if (value == null) {
             return NOT_FOUND;
           }

@@ -23,9 +23,9 @@ import io.rutile.proto.kvrpcpb.RawDeleteResponse;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.region.Modify;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionGate;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.WriteBatchData.DiskFull;
 import io.rutile.txn.keymode.ApiVersionGate;
@@ -46,7 +46,7 @@ import java.util.function.Supplier;
  * any thread.
  */
 public final class RawService {
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final TxnScheduler scheduler;
   private final RawSettings settings;
   private final RawFormat format;
@@ -58,13 +58,13 @@ public final class RawService {
    * @param timestamps used with API V2 only
    */
   public RawService(
-      RegionGate gate,
+      RaftKv raftKv,
       TxnScheduler scheduler,
       ApiVersionGate apiVersion,
       int maxKeySize,
       Clock clock,
       CausalTimestamps timestamps) {
-    this.gate = gate;
+    this.raftKv = raftKv;
     this.scheduler = scheduler;
     this.settings = RawSettings.of(apiVersion, maxKeySize, clock);
     this.format = settings.format();
@@ -304,7 +304,7 @@ public final class RawService {
       Context context, WriteBatchData data, R success, Function<Error, R> regionErrors) {
     CompletableFuture<R> reply = new CompletableFuture<>();
     Async.whenComplete(
-        gate.propose(
+        raftKv.propose(
             RegionContext.withDeadline(context, settings.clock()),
             data.withDiskFull(DiskFull.ALMOST_FULL)),
         (applied, failure) -> {

@@ -4,9 +4,9 @@ import io.rutile.base.error.Async;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.errorpb.ServerIsBusy;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
-import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.groups.TaskPriority;
 import io.rutile.txn.request.Dispatcher;
@@ -26,22 +26,23 @@ import org.jspecify.annotations.Nullable;
  * (a read index, a lagging follower), it frees the thread and resumes on the pool.
  *
  * <p>A read that is abandoned inline restarts on the pool. While background work is paced, a long
- * read is charged to its quota, and the response waits until that is repaid, which slows its client.
+ * read is charged to its quota, and the response waits until that is repaid, which slows its
+ * client.
  *
  * <p>Threads: any may start reads. A response completes on the thread that ran or refused the read.
  */
 public final class ReadExecutor {
   private static final String BUSY = "scheduler is busy";
 
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final Dispatcher dispatcher;
   private final MemoryQuota memory;
 
   /**
    * @param memory limits what all responses hold together
    */
-  public ReadExecutor(RegionGate gate, Dispatcher dispatcher, MemoryQuota memory) {
-    this.gate = gate;
+  public ReadExecutor(RaftKv raftKv, Dispatcher dispatcher, MemoryQuota memory) {
+    this.raftKv = raftKv;
     this.dispatcher = dispatcher;
     this.memory = memory;
   }
@@ -90,7 +91,7 @@ public final class ReadExecutor {
    */
   public <R> void executeAll(List<Read<R>> reads, Sink<R> sink) {
     Context context = reads.getFirst().context();
-    ReadGroup<R> group = new ReadGroup<>(gate, reads, sink);
+    ReadGroup<R> group = new ReadGroup<>(raftKv, reads, sink);
     RegionErrorException busy = refusal(context);
     if (busy == null) {
       admit(group, dispatcher.accept(context, priorityOf(context)), group.isShort());
@@ -146,7 +147,7 @@ public final class ReadExecutor {
       return;
     }
     CompletableFuture<RegionSnapshot> snapshot =
-        gate.snapshot(request.region(), group.first().guard()).toCompletableFuture();
+        raftKv.snapshot(request.region(), group.first().guard()).toCompletableFuture();
     if (snapshot.isDone()) {
       read(group, request, snapshot, inline);
     } else {
@@ -185,7 +186,8 @@ public final class ReadExecutor {
   }
 
   /** Responses wait only while memory is plentiful, so that pacing gets no request refused. */
-  private void finishLongRead(RequestContext request, long beganNanos, long bytes, Runnable respond) {
+  private void finishLongRead(
+      RequestContext request, long beganNanos, long bytes, Runnable respond) {
     if (!dispatcher.chargeLongRead(request, beganNanos)
         || memory.usedBytes() + bytes > memory.limitBytes() / 4) {
       respond.run();

@@ -5,8 +5,8 @@ import io.rutile.base.error.RutileException;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.IncompleteReadException;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.request.RequestContext;
@@ -27,15 +27,15 @@ final class ReadGroup<R> {
   /** The values of the first keys. */
   private record Prefetch(Cf cf, List<byte[]> keys, byte[] @Nullable [] values) {}
 
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final List<Read<R>> reads;
   private final ReadExecutor.Sink<R> sink;
 
   /** Positions of the reads that are open, in order. */
   private int[] open;
 
-  ReadGroup(RegionGate gate, List<Read<R>> reads, ReadExecutor.Sink<R> sink) {
-    this.gate = gate;
+  ReadGroup(RaftKv raftKv, List<Read<R>> reads, ReadExecutor.Sink<R> sink) {
+    this.raftKv = raftKv;
     this.reads = reads;
     this.sink = sink;
     this.open = new int[reads.size()];
@@ -111,7 +111,7 @@ final class ReadGroup<R> {
           return null;
         }
         memory.close();
-        refuse(index, gate.onReadFailure(snapshot.regionId(), e));
+        refuse(index, raftKv.onReadFailure(snapshot.regionId(), e));
         sink.settled();
         continue;
       }

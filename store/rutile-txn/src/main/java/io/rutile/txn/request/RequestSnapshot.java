@@ -4,10 +4,10 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.collect.SortedTree;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.engine.api.CacheOnlyReads;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ForwardingReader;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.IncompleteReadException;
 import io.rutile.engine.api.NeighborLookup;
@@ -164,7 +164,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   }
 
   @Override
-  public void keep(Cf cf, byte[] key, HotRow row) {
+  public void keep(Cf cf, byte[] key, CachedRow row) {
     snapshot.keep(cf, key, row);
   }
 

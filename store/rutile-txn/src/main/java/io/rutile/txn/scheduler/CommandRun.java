@@ -104,7 +104,7 @@ final class CommandRun<R extends Message> {
     deadline = timeout;
     if (begun.get()) {
       timeout.cancel();
-    } else if (scheduler.parts().gate().hotRows(context) == null) {
+    } else if (scheduler.parts().raftKv().rowCacheReader(context) == null) {
       // The region cannot be read at once. Perhaps it cannot be written either.
       dispatcher.resume(request, this::checkRegion);
     }
@@ -115,7 +115,7 @@ final class CommandRun<R extends Message> {
       return;
     }
     Async.whenComplete(
-        scheduler.parts().gate().snapshot(context, ReadGuard.LEADER),
+        scheduler.parts().raftKv().snapshot(context, ReadGuard.LEADER),
         (snapshot, failure) -> {
           RegionErrorException error = null;
           if (snapshot != null) {
@@ -169,7 +169,7 @@ final class CommandRun<R extends Message> {
       return;
     }
     CompletableFuture<RegionSnapshot> snapshot =
-        scheduler.parts().gate().snapshot(context, ReadGuard.LEADER).toCompletableFuture();
+        scheduler.parts().raftKv().snapshot(context, ReadGuard.LEADER).toCompletableFuture();
     if (snapshot.isDone()) {
       prepare(snapshot, inline);
     } else {
@@ -301,7 +301,7 @@ final class CommandRun<R extends Message> {
     CompletableFuture<Applied> proposal =
         scheduler
             .parts()
-            .gate()
+            .raftKv()
             .propose(context.withTerm(term), data, onProposed)
             .toCompletableFuture();
     Async.whenComplete(
@@ -323,7 +323,7 @@ final class CommandRun<R extends Message> {
   }
 
   /**
-   * The gate tells of a region error only when the write will not be applied, or when this store
+   * The RaftKv tells of a region error only when the write will not be applied, or when this store
    * serves nothing of the region until the write has been settled. Of any other failure nothing is
    * known: the locks stay in memory, so that no reader passes them by.
    */
@@ -362,7 +362,7 @@ final class CommandRun<R extends Message> {
 
   private void fail(Throwable failure) {
     try {
-      switch (scheduler.parts().gate().onReadFailure(context.regionId(), failure)) {
+      switch (scheduler.parts().raftKv().onReadFailure(context.regionId(), failure)) {
         case RegionErrorException e -> answer(work.regionError(e.error()), null);
         case RutileException e -> answer(work.refused(e), null);
         default -> answer(null, failure);

@@ -6,9 +6,9 @@ import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.CommandPri;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
-import io.rutile.region.RegionGate;
 import io.rutile.txn.command.WriteResult;
 import io.rutile.txn.groups.TaskPriority;
 import io.rutile.txn.latch.Latches;
@@ -46,7 +46,7 @@ public final class TxnScheduler {
    * @param memory limits what commands read
    */
   public record Parts(
-      RegionGate gate,
+      RaftKv raftKv,
       Dispatcher dispatcher,
       Clock clock,
       Timers timers,

@@ -7,9 +7,9 @@ import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionGate;
 import io.rutile.txn.command.Command;
 import io.rutile.txn.command.FlashbackRewrite;
 import io.rutile.txn.command.FlashbackRollbackLocks;
@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Safe for use by any thread.
  */
 final class FlashbackRequests {
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final TxnGate checks;
   private final Clock clock;
 
-  FlashbackRequests(RegionGate gate, TxnGate checks, Clock clock) {
-    this.gate = gate;
+  FlashbackRequests(RaftKv raftKv, TxnGate checks, Clock clock) {
+    this.raftKv = raftKv;
     this.checks = checks;
     this.clock = clock;
   }
@@ -101,7 +101,7 @@ final class FlashbackRequests {
   }
 
   private CompletionStage<Void> change(Command<?> command, long startTs) {
-    return gate.setFlashback(RegionContext.withDeadline(command.context(), clock), startTs);
+    return raftKv.setFlashback(RegionContext.withDeadline(command.context(), clock), startTs);
   }
 
   private static <R extends Message> void refuse(

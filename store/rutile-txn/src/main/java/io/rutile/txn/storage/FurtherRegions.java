@@ -4,9 +4,9 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.RaftKv;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
-import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.command.ReadPreparation;
 import io.rutile.txn.concurrency.ConcurrencyView;
@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  * itself. Any thread may ask.
  */
 public final class FurtherRegions {
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final ConcurrencyView concurrency;
 
-  FurtherRegions(RegionGate gate, ConcurrencyView concurrency) {
-    this.gate = gate;
+  FurtherRegions(RaftKv raftKv, ConcurrencyView concurrency) {
+    this.raftKv = raftKv;
     this.concurrency = concurrency;
   }
 
@@ -51,7 +51,7 @@ public final class FurtherRegions {
     if (context.getStaleRead() || context.getReplicaRead()) {
       return new Answer(null, keys);
     }
-    RegionGate.Leading leading = gate.leading(encodedKey);
+    RaftKv.Leading leading = raftKv.leading(encodedKey);
     if (leading == null) {
       return new Answer(null, new KeyRange(encodedKey, Bytes.next(encodedKey)));
     }
@@ -72,7 +72,7 @@ public final class FurtherRegions {
             .clearTerm()
             .build();
     CompletableFuture<RegionSnapshot> taken =
-        gate.snapshot(RegionContext.of(asked), ReadGuard.LEADER).toCompletableFuture();
+        raftKv.snapshot(RegionContext.of(asked), ReadGuard.LEADER).toCompletableFuture();
     if (!taken.isDone()) {
       Async.thenAccept(taken, RegionSnapshot::close);
       return null;

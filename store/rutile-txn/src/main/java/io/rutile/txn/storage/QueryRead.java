@@ -5,8 +5,8 @@ import io.rutile.base.error.RutileException;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
-import io.rutile.txn.read.AnswerRoom;
 import io.rutile.txn.read.Read;
+import io.rutile.txn.read.ResponseBackpressure;
 import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.usage.Tracker;
@@ -16,7 +16,10 @@ import io.rutile.txn.usage.Tracker;
  * until there is room for its answer.
  */
 record QueryRead<R extends Message>(
-    TxnRead<R> read, AnswerRoom room, QueryMetrics metrics, QueryMetrics.Kind kind)
+    TxnRead<R> read,
+    ResponseBackpressure backpressure,
+    QueryMetrics metrics,
+    QueryMetrics.Kind kind)
     implements Read<R> {
   @Override
   public Context context() {
@@ -30,12 +33,12 @@ record QueryRead<R extends Message>(
 
   @Override
   public boolean isShort() {
-    return read.isShort() && room.isAvailable();
+    return read.isShort() && backpressure.isAvailable();
   }
 
   @Override
   public void awaitRoom() {
-    room.await();
+    backpressure.await();
   }
 
   @Override

@@ -12,9 +12,9 @@ import io.rutile.proto.kvrpcpb.DeleteRangeResponse;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
 import io.rutile.region.Modify;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
-import io.rutile.region.RegionGate;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.WriteBatchData.DiskFull;
 import io.rutile.txn.error.TxnError;
@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 final class RangeRequests {
   private static final String UNBOUNDED = "the range needs a start key and an end key";
 
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final RangeDestroyer destroyer;
   private final TxnGate checks;
   private final Clock clock;
 
-  RangeRequests(RegionGate gate, RangeDestroyer destroyer, TxnGate checks, Clock clock) {
-    this.gate = gate;
+  RangeRequests(RaftKv raftKv, RangeDestroyer destroyer, TxnGate checks, Clock clock) {
+    this.raftKv = raftKv;
     this.destroyer = destroyer;
     this.checks = checks;
     this.clock = clock;
@@ -63,7 +63,7 @@ final class RangeRequests {
     WriteBatchData data = WriteBatchData.of(modifies).withDiskFull(DiskFull.ALMOST_FULL);
     CompletableFuture<DeleteRangeResponse> reply = new CompletableFuture<>();
     Async.whenComplete(
-        gate.propose(RegionContext.withDeadline(context, clock), data),
+        raftKv.propose(RegionContext.withDeadline(context, clock), data),
         (applied, failure) -> completeDelete(reply, failure));
     return reply;
   }

@@ -24,7 +24,7 @@ import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
 import io.rutile.proto.kvrpcpb.RawScanResponse;
-import io.rutile.region.RegionGate;
+import io.rutile.region.RaftKv;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.raw.RawPut;
 import io.rutile.txn.raw.RawReads;
@@ -40,15 +40,15 @@ import java.util.concurrent.CompletionStage;
 
 /** {@link RawKv}: reads go to the read pool, writes to {@link RawService}. */
 final class RawKvFacade implements RawKv {
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final ReadPools pools;
   private final ReadExecutor executor;
   private final RawReads reads;
   private final RawService writes;
   private final SchedulerMetrics metrics;
 
-  RawKvFacade(RegionGate gate, ReadPools pools, RawService service, SchedulerMetrics metrics) {
-    this.gate = gate;
+  RawKvFacade(RaftKv raftKv, ReadPools pools, RawService service, SchedulerMetrics metrics) {
+    this.raftKv = raftKv;
     this.pools = pools;
     this.executor = pools.shortReads();
     this.reads = service.reads();
@@ -59,10 +59,10 @@ final class RawKvFacade implements RawKv {
   @Override
   public CompletionStage<RawGetResponse> get(RawGetRequest request) {
     RawGet get = RawGet.of(request);
-    RawGetResponse hot = HotGets.one(gate, get, get.context(), reads::hot);
-    if (hot != null) {
+    RawGetResponse cached = CachedGets.one(raftKv, get, get.context(), reads::fromCache);
+    if (cached != null) {
       metrics.request("raw_get");
-      return CompletableFuture.completedFuture(hot);
+      return CompletableFuture.completedFuture(cached);
     }
     return read("raw_get", reads.get(get));
   }
@@ -71,7 +71,8 @@ final class RawKvFacade implements RawKv {
   public void getAll(List<RawGet> requests, BatchSink<RawGetResponse> sink) {
     metrics.requests("raw_get", requests.size());
     int[] left =
-        new HotGets<>(gate, requests.size(), RawGet::context, reads::hot).run(requests, sink);
+        new CachedGets<>(raftKv, requests.size(), RawGet::context, reads::fromCache)
+            .run(requests, sink);
     if (left.length == 0) {
       return;
     }

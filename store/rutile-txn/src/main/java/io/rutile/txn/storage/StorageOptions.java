@@ -9,7 +9,7 @@ import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.kvrpcpb.APIVersion;
-import io.rutile.region.RegionGate;
+import io.rutile.region.RaftKv;
 import io.rutile.txn.deadlock.DeadlockTransport;
 import io.rutile.txn.pool.TaskPools;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import java.util.Map;
  */
 public record StorageOptions(
     Settings settings,
-    RegionGate gate,
+    RaftKv raftKv,
     KvEngine engine,
     TimestampOracle oracle,
     DeadlockTransport deadlocks,
@@ -41,7 +41,7 @@ public record StorageOptions(
   /** Options without a limit of memory. */
   public StorageOptions(
       Settings settings,
-      RegionGate gate,
+      RaftKv raftKv,
       KvEngine engine,
       TimestampOracle oracle,
       DeadlockTransport deadlocks,
@@ -51,7 +51,7 @@ public record StorageOptions(
       MetricRegistry metrics) {
     this(
         settings,
-        gate,
+        raftKv,
         engine,
         oracle,
         deadlocks,

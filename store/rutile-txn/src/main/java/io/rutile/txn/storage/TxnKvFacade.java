@@ -55,8 +55,8 @@ import io.rutile.proto.kvrpcpb.TxnHeartBeatResponse;
 import io.rutile.proto.kvrpcpb.TxnStatus;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
-import io.rutile.region.HotRows;
-import io.rutile.region.RegionGate;
+import io.rutile.region.RaftKv;
+import io.rutile.region.RowCacheReader;
 import io.rutile.txn.command.AcquirePessimisticLock;
 import io.rutile.txn.command.BatchRollback;
 import io.rutile.txn.command.BufferBatchGet;
@@ -110,7 +110,7 @@ final class TxnKvFacade implements TxnKv {
    * @param ranges requests below transactions
    */
   record Parts(
-      RegionGate gate,
+      RaftKv raftKv,
       ReadPools pools,
       TxnScheduler scheduler,
       TxnRead.Services services,
@@ -133,14 +133,15 @@ final class TxnKvFacade implements TxnKv {
   TxnKvFacade(Parts parts) {
     this.parts = parts;
     this.services = parts.services();
-    this.noteBefore = parts.gate()::wantsBefore;
+    this.noteBefore = parts.raftKv()::wantsBefore;
   }
 
   @Override
   public CompletionStage<GetResponse> get(GetRequest request) {
-    GetResponse hot = HotGets.one(parts.gate(), request, request.getContext(), this::hotGet);
-    return hot != null
-        ? CompletableFuture.completedFuture(hot)
+    GetResponse cached =
+        CachedGets.one(parts.raftKv(), request, request.getContext(), this::cachedGet);
+    return cached != null
+        ? CompletableFuture.completedFuture(cached)
         : parts.pools().shortReads().execute(getRead(request));
   }
 
@@ -153,8 +154,8 @@ final class TxnKvFacade implements TxnKv {
     return parts.checks().keys(command.tag(), command.context(), List.of(request.getKey()));
   }
 
-  /** The answer to a get if its row is at hand; see {@link HotGets}. */
-  private @Nullable GetResponse hotGet(GetRequest request, HotRows rows) {
+  /** The answer to a get if its row is at hand; see {@link CachedGets}. */
+  private @Nullable GetResponse cachedGet(GetRequest request, RowCacheReader rows) {
     if (services.retention().mayRefuse(request.getVersion())) {
       return null;
     }
@@ -164,7 +165,7 @@ final class TxnKvFacade implements TxnKv {
     }
     long started = parts.clock().monotonicNanos();
     GetResponse response =
-        command.hot(
+        command.fromCache(
             services.concurrency(),
             rows,
             statistics -> services.trackers().cacheHit(request.getContext(), statistics, started));
@@ -177,7 +178,7 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public void getAll(List<GetRequest> requests, BatchSink<GetResponse> sink) {
     int[] left =
-        new HotGets<>(parts.gate(), requests.size(), GetRequest::getContext, this::hotGet)
+        new CachedGets<>(parts.raftKv(), requests.size(), GetRequest::getContext, this::cachedGet)
             .run(requests, sink);
     if (left.length == 0) {
       return;

@@ -34,8 +34,8 @@ import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.raw.RawService;
 import io.rutile.txn.raw.RawVersionSweep;
 import io.rutile.txn.raw.TtlChecker;
-import io.rutile.txn.read.AnswerRoom;
 import io.rutile.txn.read.ReadExecutor;
+import io.rutile.txn.read.ResponseBackpressure;
 import io.rutile.txn.request.Dispatcher;
 import io.rutile.txn.resolvedts.PipelinedTxns;
 import io.rutile.txn.scheduler.EngineFlowControl;
@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  * facades {@link RawKv} and {@link TxnKv} in front of them.
  *
  * <p>Owns the threads {@code read-i}, {@code scheduler-i} and {@code gc-worker-0}. Close it before
- * the gate and the engine: it answers what it has taken in first.
+ * the RaftKv and the engine: it answers what it has taken in first.
  */
 public final class TxnStorage implements AutoCloseable {
   private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -81,7 +81,7 @@ public final class TxnStorage implements AutoCloseable {
   private final TxnKvFacade txn;
   private final TaskPool queryPool;
   private final ReadExecutor queries;
-  private final AnswerRoom room;
+  private final ResponseBackpressure backpressure;
   private final TxnGate checks;
   private final RetentionGuard retention;
   private final SchedulerMetrics metrics;
@@ -142,7 +142,7 @@ public final class TxnStorage implements AutoCloseable {
     flow =
         new EngineFlowControl(
             options.clock(), options.metrics(), EngineFlowControl.Settings.defaults());
-    clientWrites = new WriteQuota(options.gate(), options.clock(), options.timers());
+    clientWrites = new WriteQuota(options.raftKv(), options.clock(), options.timers());
     lockTables = new LockTables(options.timers(), options.metrics());
     TxnStatusCache statuses = new TxnStatusCache(settings.writes().txnStatusCapacity());
     scheduler =
@@ -164,10 +164,10 @@ public final class TxnStorage implements AutoCloseable {
                 settings.writes().pendingWriteThreshold(),
                 settings.writes().memoryQuota()));
     setLocks(settings.locks());
-    var reads = new ReadExecutor(options.gate(), dispatcher("read", readPool), options.memory());
-    queries = new ReadExecutor(options.gate(), dispatcher("query", queryPool), options.memory());
+    var reads = new ReadExecutor(options.raftKv(), dispatcher("read", readPool), options.memory());
+    queries = new ReadExecutor(options.raftKv(), dispatcher("query", queryPool), options.memory());
     ReadPools readPools = new ReadPools(reads, queries);
-    room = new AnswerRoom(options.memory(), options.clock());
+    backpressure = new ResponseBackpressure(options.memory(), options.clock());
     ApiVersionGate apiVersion = new ApiVersionGate(settings.apiVersion());
     rawService =
         new RawService(
@@ -177,7 +177,7 @@ public final class TxnStorage implements AutoCloseable {
             settings.writes().maxKeySize(),
             options.clock(),
             new BatchedCausalTimestamps(options.oracle()::allocate, options.clock()));
-    raw = new RawKvFacade(options.gate(), readPools, rawService, metrics);
+    raw = new RawKvFacade(options.raftKv(), readPools, rawService, metrics);
     gcWorker = options.pools().create("gc-worker", 1, RangeDestroyer.MAX_QUEUED);
     destroyer = new RangeDestroyer(options.engine(), gcWorker);
     retention = new RetentionGuard(options.engine(), options.clock());
@@ -186,7 +186,7 @@ public final class TxnStorage implements AutoCloseable {
     txn =
         new TxnKvFacade(
             new TxnKvFacade.Parts(
-                options.gate(),
+                options.raftKv(),
                 readPools,
                 scheduler,
                 readServices,
@@ -194,8 +194,8 @@ public final class TxnStorage implements AutoCloseable {
                 pipelined,
                 lockManager,
                 checks,
-                new RangeRequests(options.gate(), destroyer, checks, options.clock()),
-                new FlashbackRequests(options.gate(), checks, options.clock()),
+                new RangeRequests(options.raftKv(), destroyer, checks, options.clock()),
+                new FlashbackRequests(options.raftKv(), checks, options.clock()),
                 options.clock(),
                 metrics));
     registerGauges(options.metrics());
@@ -290,7 +290,7 @@ public final class TxnStorage implements AutoCloseable {
     started.protectWith(retention);
     started.start(
         options.settings().apiVersion() == APIVersion.V2
-            ? new RawCollector(started.runtime(), options.gate(), led, new RawVersionSweep())
+            ? new RawCollector(started.runtime(), options.raftKv(), led, new RawVersionSweep())
             : GcJob.NONE);
     return started;
   }
@@ -319,7 +319,8 @@ public final class TxnStorage implements AutoCloseable {
     QueryMetrics.Kind kind = queryMetrics.kind(command.tag());
     long arrived = read.tracker().arrivedNanos();
     kind.arrived();
-    CompletionStage<R> answer = queries.execute(new QueryRead<>(read, room, queryMetrics, kind));
+    CompletionStage<R> answer =
+        queries.execute(new QueryRead<>(read, backpressure, queryMetrics, kind));
     Async.whenComplete(
         answer, (response, failure) -> kind.answered(options.clock().monotonicNanos() - arrived));
     return answer;
@@ -332,7 +333,7 @@ public final class TxnStorage implements AutoCloseable {
 
   /** Regions of this store that such a read needs beside its own. */
   public FurtherRegions furtherRegions() {
-    return new FurtherRegions(options.gate(), concurrency);
+    return new FurtherRegions(options.raftKv(), concurrency);
   }
 
   /** Memory locks and max_ts, for replication's hooks and for coprocessor reads. */

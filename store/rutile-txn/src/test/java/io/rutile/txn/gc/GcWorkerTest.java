@@ -12,7 +12,7 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.testing.QueuePool;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class GcWorkerTest {
   private final MetricRegistry metrics = new MetricRegistry();
   private final List<Long> sweptAt = new ArrayList<>();
   private long safePoint;
-  private long regionId = SingleEngineGate.REGION_ID;
+  private long regionId = SingleEngineKv.REGION_ID;
   private long extraIndex;
 
   @AfterEach
@@ -95,7 +95,7 @@ class GcWorkerTest {
     GcWorker worker = start(GcSettings.defaults());
     assertThat(records()).isEqualTo(before);
     assertThat(text()).contains("tikv_gcworker_gc_task_fail_vec{task=\"gc\"} 1");
-    regionId = SingleEngineGate.REGION_ID;
+    regionId = SingleEngineKv.REGION_ID;
     poll();
     assertThat(records()).isLessThan(before);
     worker.close();
@@ -105,12 +105,12 @@ class GcWorkerTest {
   void aWriteOfAnOldTermIsNotTaken() {
     history.addKeys(new Random(4), 10);
     long before = records();
-    history.gate.holdProposals();
+    history.raftKv.holdProposals();
     safePoint = VersionHistory.END_TS;
     GcWorker worker = start(settings(2, 1));
-    assertThat(history.gate.heldProposals()).isEqualTo(1);
-    history.gate.nextTerm();
-    history.gate.releaseProposals();
+    assertThat(history.raftKv.heldProposals()).isEqualTo(1);
+    history.raftKv.nextTerm();
+    history.raftKv.releaseProposals();
     timers.advanceNanos(Duration.ofHours(1).toNanos());
     assertThat(records()).as("later rounds go on in the new term").isLessThan(before);
     worker.close();
@@ -165,7 +165,7 @@ class GcWorkerTest {
                 metrics),
             settings,
             () -> false);
-    worker.start(new RawCollector(worker.runtime(), history.gate, this::led, counting));
+    worker.start(new RawCollector(worker.runtime(), history.raftKv, this::led, counting));
     return worker;
   }
 

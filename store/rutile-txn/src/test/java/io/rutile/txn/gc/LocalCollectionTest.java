@@ -11,7 +11,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.txn.testing.CompactingEngine;
 import io.rutile.txn.testing.QueuePool;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ class LocalCollectionTest {
   private final MemoryKvEngine memory = new MemoryKvEngine();
   private final VersionFilter filter = new VersionFilter();
   private final CompactingEngine engine = new CompactingEngine(memory, filter);
-  private final VersionHistory history = new VersionHistory(memory, new SingleEngineGate(engine));
+  private final VersionHistory history = new VersionHistory(memory, new SingleEngineKv(engine));
   private final ManualTimers timers = new ManualTimers(1_700_000_000_000L);
   private MetricRegistry metrics = new MetricRegistry();
   private boolean restoring;

@@ -19,7 +19,7 @@ import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import io.rutile.txn.testing.CompactingEngine;
 import io.rutile.txn.testing.QueuePool;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ class VersionFilterTest {
     Reports reports = new Reports(remover(engine, counts));
     filter.bind(engine, reports, counts);
     filter.setOn(true);
-    try (VersionHistory history = new VersionHistory(memory, new SingleEngineGate(engine))) {
+    try (VersionHistory history = new VersionHistory(memory, new SingleEngineKv(engine))) {
       history.addKeys(random, 8);
       long safePoint = 0;
       while (safePoint < VersionHistory.END_TS) {
@@ -138,7 +138,7 @@ class VersionFilterTest {
     filter.bind(engine, reports, counts);
     filter.setOn(true);
     filter.setSafePoints(SafePoints.ofCluster(20));
-    try (VersionHistory history = new VersionHistory(memory, new SingleEngineGate(engine))) {
+    try (VersionHistory history = new VersionHistory(memory, new SingleEngineKv(engine))) {
       byte[] row = KeyCodec.dataKey(history.newKey());
       put(memory, row, 10, new Write(WriteType.DELETE, 9, null));
       compactAll(engine);
@@ -195,7 +195,7 @@ class VersionFilterTest {
     GcMetrics counts = new GcMetrics(metrics);
     Random random = new Random(7);
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), filter);
-        VersionHistory history = new VersionHistory(engine, new SingleEngineGate(engine))) {
+        VersionHistory history = new VersionHistory(engine, new SingleEngineKv(engine))) {
       Reports reports = new Reports(remover(engine, counts));
       filter.bind(engine, reports, counts);
       filter.setOn(true);

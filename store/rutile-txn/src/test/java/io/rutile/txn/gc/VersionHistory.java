@@ -20,7 +20,7 @@ import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,18 +32,18 @@ final class VersionHistory implements AutoCloseable {
   static final long END_TS = 250;
 
   final KvEngine engine;
-  final SingleEngineGate gate;
+  final SingleEngineKv raftKv;
   private final List<byte[]> keys = new ArrayList<>();
 
   VersionHistory() {
     engine = new MemoryKvEngine();
-    gate = new SingleEngineGate(engine);
+    raftKv = new SingleEngineKv(engine);
   }
 
-  /** A history in an engine that {@code gate} writes to. */
-  VersionHistory(KvEngine engine, SingleEngineGate gate) {
+  /** A history in an engine that {@code raftKv} writes to. */
+  VersionHistory(KvEngine engine, SingleEngineKv raftKv) {
     this.engine = engine;
-    this.gate = gate;
+    this.raftKv = raftKv;
   }
 
   /** A key, encoded, that has no records yet. */
@@ -80,11 +80,11 @@ final class VersionHistory implements AutoCloseable {
   }
 
   void write(List<Modify> modifies) {
-    TestStorage.await(gate.propose(context(), WriteBatchData.of(modifies)));
+    TestStorage.await(raftKv.propose(context(), WriteBatchData.of(modifies)));
   }
 
   RegionSnapshot snapshot() {
-    return TestStorage.await(gate.snapshot(context(), ReadGuard.LEADER));
+    return TestStorage.await(raftKv.snapshot(context(), ReadGuard.LEADER));
   }
 
   /** Counts the writes that went by replication. */

@@ -72,7 +72,7 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.ReadStatistics;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -87,7 +87,7 @@ import java.util.TreeSet;
  */
 public final class CommandExecutor implements ScriptExecutor {
   private final KvEngine engine = IndexedEngine.over(new MemoryKvEngine(), IndexOptions.SMALL);
-  private final SingleEngineGate gate = new SingleEngineGate(engine);
+  private final SingleEngineKv raftKv = new SingleEngineKv(engine);
   private final ConcurrencyView concurrency;
   private final Map<Long, Long> committed = new HashMap<>();
   private final List<Runnable> held = new ArrayList<>();
@@ -141,8 +141,8 @@ public final class CommandExecutor implements ScriptExecutor {
         held.forEach(Runnable::run);
         held.clear();
       }
-      case "unsynced" -> gate.setMaxTsSynced(false);
-      case "synced" -> gate.setMaxTsSynced(true);
+      case "unsynced" -> raftKv.setMaxTsSynced(false);
+      case "synced" -> raftKv.setMaxTsSynced(true);
       case String gc when gc.startsWith("gc ") ->
           collectGarbage(ScriptLine.timestamp(gc.substring(3)));
       default -> {
@@ -212,11 +212,11 @@ public final class CommandExecutor implements ScriptExecutor {
         GcAction.collect(changes, snapshot, key.toByteArray(), safePoint, Long.MAX_VALUE);
       }
     }
-    gate.apply(WriteBatchData.of(changes.modifies()));
+    raftKv.apply(WriteBatchData.of(changes.modifies()));
   }
 
   private void apply(WriteResult<?> result) {
-    gate.apply(WriteBatchData.of(result.modifies()));
+    raftKv.apply(WriteBatchData.of(result.modifies()));
     result.guards().forEach(ConcurrencyView.Guard::close);
     for (TxnOutcome outcome : result.statuses()) {
       if (outcome.commitTs() != 0) {
@@ -226,7 +226,8 @@ public final class CommandExecutor implements ScriptExecutor {
   }
 
   public RegionSnapshot snapshot(ReadGuard guard) {
-    return gate.snapshot(RegionContext.of(Context.getDefaultInstance()), guard)
+    return raftKv
+        .snapshot(RegionContext.of(Context.getDefaultInstance()), guard)
         .toCompletableFuture()
         .join();
   }

@@ -17,7 +17,7 @@ import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.scan.RowBlocks;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** Rows in blocks: where a fill stops, in which order they come, and what a lock does. */
 class BlockScannerTest {
   private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+      Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
 
   private final TestStorage store = new TestStorage(APIVersion.V1);
 
@@ -79,7 +79,7 @@ class BlockScannerTest {
   private List<List<String>> fills(boolean backward, String start, String end, int rows) {
     List<List<String>> fills = new ArrayList<>();
     try (RegionSnapshot snapshot =
-            await(store.gate().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
+            await(store.raftKv().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
         BlockScanner scanner = scanner(snapshot, backward)) {
       scanner.begin(start.getBytes(UTF_8), end.getBytes(UTF_8));
       RowBlock block = new RowBlock();
@@ -114,7 +114,7 @@ class BlockScannerTest {
     ReadStatistics statistics = new ReadStatistics();
     RowBlock block = new RowBlock();
     try (RegionSnapshot snapshot =
-            await(store.gate().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
+            await(store.raftKv().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
         BlockScanner scanner =
             new RowBlocks(snapshot, ReadSpec.at(store.tso()), false, false, statistics)) {
       far.forEach(key -> scanner.get(key.getBytes(UTF_8), block));
@@ -141,7 +141,7 @@ class BlockScannerTest {
     long committed = put("a");
     put("b");
     try (RegionSnapshot snapshot =
-            await(store.gate().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
+            await(store.raftKv().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
         BlockScanner scanner = scanner(snapshot, false)) {
       RowBlock block = new RowBlock();
       assertThat(scanner.get("b".getBytes(UTF_8), block)).isTrue();
@@ -162,7 +162,7 @@ class BlockScannerTest {
     put("a");
     lock(store.tso(), "b");
     try (RegionSnapshot snapshot =
-            await(store.gate().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
+            await(store.raftKv().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
         BlockScanner scanner = scanner(snapshot, false)) {
       RowBlock block = new RowBlock();
       scanner.begin("a".getBytes(UTF_8), "z".getBytes(UTF_8));

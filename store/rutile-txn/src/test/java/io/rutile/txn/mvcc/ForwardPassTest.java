@@ -21,7 +21,7 @@ import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.request.RequestSnapshot;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -103,7 +103,7 @@ class ForwardPassTest {
   }
 
   private static RegionSnapshot snapshot(KvEngine engine) {
-    return new SingleEngineGate(engine)
+    return new SingleEngineKv(engine)
         .snapshot(RegionContext.of(Context.getDefaultInstance()), ReadGuard.LEADER)
         .toCompletableFuture()
         .join();

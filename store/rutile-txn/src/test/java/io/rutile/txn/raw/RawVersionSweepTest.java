@@ -16,7 +16,7 @@ import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
 import io.rutile.txn.gc.GarbageSweep;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,17 +34,17 @@ class RawVersionSweepTest {
   void theNewestVersionsStayWhatTheyWere(long seed) {
     Random random = new Random(seed);
     try (MemoryKvEngine engine = new MemoryKvEngine()) {
-      SingleEngineGate gate = new SingleEngineGate(engine);
-      write(gate, history(random));
+      SingleEngineKv raftKv = new SingleEngineKv(engine);
+      write(raftKv, history(random));
       for (long safePoint = 10; safePoint < 120; safePoint += 30) {
-        TreeMap<String, String> before = newest(gate);
-        TreeMap<String, String> kept = versionsAbove(gate, safePoint);
-        collect(gate, safePoint, 1 + random.nextInt(3), 1 + random.nextInt(60));
-        assertThat(newest(gate)).as("newest at safe point %s", safePoint).isEqualTo(before);
-        assertThat(versionsAbove(gate, safePoint)).isEqualTo(kept);
-        assertThat(collect(gate, safePoint, 100, 1 << 20)).as("second pass").isZero();
+        TreeMap<String, String> before = newest(raftKv);
+        TreeMap<String, String> kept = versionsAbove(raftKv, safePoint);
+        collect(raftKv, safePoint, 1 + random.nextInt(3), 1 + random.nextInt(60));
+        assertThat(newest(raftKv)).as("newest at safe point %s", safePoint).isEqualTo(before);
+        assertThat(versionsAbove(raftKv, safePoint)).isEqualTo(kept);
+        assertThat(collect(raftKv, safePoint, 100, 1 << 20)).as("second pass").isZero();
       }
-      assertThat(versionsAbove(gate, 0).size()).isEqualTo(newest(gate).size());
+      assertThat(versionsAbove(raftKv, 0).size()).isEqualTo(newest(raftKv).size());
     }
   }
 
@@ -68,23 +68,24 @@ class RawVersionSweepTest {
     return modifies;
   }
 
-  private static void write(SingleEngineGate gate, List<Modify> modifies) {
-    TestStorage.await(gate.propose(CONTEXT, WriteBatchData.of(modifies)));
+  private static void write(SingleEngineKv raftKv, List<Modify> modifies) {
+    TestStorage.await(raftKv.propose(CONTEXT, WriteBatchData.of(modifies)));
   }
 
-  private long collect(SingleEngineGate gate, long safePoint, int maxKeys, long maxBytes) {
+  private long collect(SingleEngineKv raftKv, long safePoint, int maxKeys, long maxBytes) {
     long removed = 0;
     byte[] from = null;
     do {
       GarbageSweep.Batch batch;
-      try (RegionSnapshot snapshot = TestStorage.await(gate.snapshot(CONTEXT, ReadGuard.LEADER))) {
+      try (RegionSnapshot snapshot =
+          TestStorage.await(raftKv.snapshot(CONTEXT, ReadGuard.LEADER))) {
         batch =
             sweep.next(
                 snapshot,
                 from == null ? snapshot.startKey() : from,
                 new GarbageSweep.Aim(safePoint, NOW_SECONDS, maxKeys, maxBytes, 1000));
       }
-      write(gate, batch.modifies());
+      write(raftKv, batch.modifies());
       removed += batch.removed();
       from = batch.next();
     } while (from != null);
@@ -92,11 +93,11 @@ class RawVersionSweepTest {
   }
 
   /** The visible value of each raw key. */
-  private static TreeMap<String, String> newest(SingleEngineGate gate) {
+  private static TreeMap<String, String> newest(SingleEngineKv raftKv) {
     TreeMap<String, String> values = new TreeMap<>();
     TreeMap<String, Boolean> seen = new TreeMap<>();
     scan(
-        gate,
+        raftKv,
         (key, ts, stored) -> {
           if (seen.putIfAbsent(key, true) == null) {
             RawValue value = RawFormatV2.INSTANCE.visible(stored, NOW_SECONDS);
@@ -108,10 +109,10 @@ class RawVersionSweepTest {
     return values;
   }
 
-  private static TreeMap<String, String> versionsAbove(SingleEngineGate gate, long safePoint) {
+  private static TreeMap<String, String> versionsAbove(SingleEngineKv raftKv, long safePoint) {
     TreeMap<String, String> versions = new TreeMap<>();
     scan(
-        gate,
+        raftKv,
         (key, ts, stored) -> {
           if (ts > safePoint) {
             versions.put(key + "@" + ts, new String(stored));
@@ -124,8 +125,8 @@ class RawVersionSweepTest {
     void visit(String key, long ts, byte[] stored);
   }
 
-  private static void scan(SingleEngineGate gate, Visitor visitor) {
-    try (RegionSnapshot snapshot = TestStorage.await(gate.snapshot(CONTEXT, ReadGuard.LEADER));
+  private static void scan(SingleEngineKv raftKv, Visitor visitor) {
+    try (RegionSnapshot snapshot = TestStorage.await(raftKv.snapshot(CONTEXT, ReadGuard.LEADER));
         EngineIterator rows =
             snapshot.iterator(Cf.DEFAULT, Bytes.EMPTY, new byte[] {'s'}, ReadOptions.DEFAULT)) {
       for (boolean valid = rows.seekToFirst(); valid; valid = rows.next()) {

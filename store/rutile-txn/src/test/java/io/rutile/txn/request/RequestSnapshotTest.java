@@ -21,7 +21,7 @@ import io.rutile.txn.mvcc.RowBlock;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import io.rutile.txn.scan.RowBlocks;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.file.Path;
 import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.AfterAll;
@@ -83,7 +83,7 @@ class RequestSnapshotTest {
   private static int scan(int ranges, long rowsEach, boolean backward, Runnable cancellation) {
     RowBlock rows = new RowBlock();
     try (RegionSnapshot region =
-            new SingleEngineGate(engine)
+            new SingleEngineKv(engine)
                 .snapshot(RegionContext.of(Context.getDefaultInstance()), ReadGuard.LEADER)
                 .toCompletableFuture()
                 .join();

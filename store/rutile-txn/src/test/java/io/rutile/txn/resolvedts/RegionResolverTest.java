@@ -19,7 +19,7 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockType;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.List;
 import java.util.Random;
@@ -33,7 +33,7 @@ class RegionResolverTest {
   private static final long NOW = 1000;
 
   private final MemoryKvEngine engine = new MemoryKvEngine();
-  private final SingleEngineGate gate = new SingleEngineGate(engine);
+  private final SingleEngineKv raftKv = new SingleEngineKv(engine);
   private final PipelinedTxns pipelined = new PipelinedTxns();
   private final MemoryQuota quota = new MemoryQuota(64 << 10);
   private final RegionResolver resolver = new RegionResolver(pipelined::floor, quota);
@@ -263,11 +263,11 @@ class RegionResolverTest {
   }
 
   private RegionSnapshot snapshot() {
-    return TestStorage.await(gate.snapshot(CONTEXT, ReadGuard.LEADER));
+    return TestStorage.await(raftKv.snapshot(CONTEXT, ReadGuard.LEADER));
   }
 
   private void apply(Modify modify) {
-    Applied where = TestStorage.await(gate.propose(CONTEXT, WriteBatchData.of(List.of(modify))));
+    Applied where = TestStorage.await(raftKv.propose(CONTEXT, WriteBatchData.of(List.of(modify))));
     resolver.onApplied(where.index(), List.of(modify));
   }
 

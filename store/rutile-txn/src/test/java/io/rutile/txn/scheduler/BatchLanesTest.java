@@ -11,7 +11,7 @@ import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class BatchLanesTest {
   private static final int BATCHES = 30;
   private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+      Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
 
   private final TestStorage store = new TestStorage(APIVersion.V1);
   private final List<CompletionStage<PrewriteResponse>> responses = new ArrayList<>();
@@ -34,7 +34,7 @@ class BatchLanesTest {
 
   @Test
   void onlyLargeBatchesOfOneTransactionWaitForEachOther() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     sendTransaction(BatchLanes.LARGE_BYTES);
     assertThat(proposals()).isEqualTo(BatchLanes.LANES_PER_THREAD);
 
@@ -44,7 +44,7 @@ class BatchLanesTest {
     sendTransaction(100);
     assertThat(proposals()).isEqualTo(2 * BatchLanes.LANES_PER_THREAD + BATCHES);
 
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     for (CompletionStage<PrewriteResponse> response : responses) {
       assertThat(await(response).getErrorsList()).isEmpty();
       assertThat(await(response).hasRegionError()).isFalse();
@@ -78,6 +78,6 @@ class BatchLanesTest {
             .setPrimaryLock(ByteString.copyFromUtf8("unlocked"))
             .build();
     assertThat(await(store.storage().txn().txnHeartBeat(unknown)).hasError()).isTrue();
-    return store.gate().heldProposals();
+    return store.raftKv().heldProposals();
   }
 }

@@ -28,7 +28,7 @@ import io.rutile.proto.kvrpcpb.PrewriteRequest.ForUpdateTSConstraint;
 import io.rutile.proto.kvrpcpb.PrewriteRequest.PessimisticAction;
 import io.rutile.proto.kvrpcpb.ResolveLockRequest;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class BadTxnRequestTest {
   private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+      Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final ByteString OUTSIDE = ByteString.copyFromUtf8("a");
   private static final int UNKNOWN = 99;

@@ -17,7 +17,7 @@ import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** Writes that a region does not take in the state that it is in, and those that it takes still. */
 class CommandRefusalTest {
   private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+      Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
   private final TestStorage store = new TestStorage(APIVersion.V1);
@@ -134,15 +134,15 @@ class CommandRefusalTest {
 
   @Test
   void whoWaitsForLatchesInARegionThatIsNotHereIsToldSoAtOnce() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     var first = txn().prewrite(prewriteOf(store.tso()).build());
     Context elsewhere = CONTEXT.toBuilder().setRegionId(99).build();
     var second = txn().prewrite(prewriteOf(store.tso()).setContext(elsewhere).build());
     assertThat(await(second).getRegionError().hasRegionNotFound()).isTrue();
-    while (store.gate().heldProposals() == 0) {
+    while (store.raftKv().heldProposals() == 0) {
       Thread.onSpinWait();
     }
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(first).getErrorsList()).isEmpty();
   }
 
@@ -150,7 +150,7 @@ class CommandRefusalTest {
   void anAlmostFullDiskTakesWhatKeepsATransactionAliveAndEndsIt() {
     long start = store.tso();
     prewrite(start);
-    store.gate().setAlmostFull(true);
+    store.raftKv().setAlmostFull(true);
     assertThat(prewrite(start).hasRegionError()).as("repeated, writes nothing").isFalse();
     var prolonged = await(txn().txnHeartBeat(heartBeatOf(start, 9_000)));
     assertThat(prolonged.hasRegionError()).isFalse();
@@ -162,7 +162,7 @@ class CommandRefusalTest {
   /** A command that breaks off must not keep its latches: all later ones of the key would wait. */
   @Test
   void aCommandThatBreaksOffIsAnsweredAndTheNextOneGoesOn() {
-    store.gate().breakNextSnapshot(new StackOverflowError("expected by the test"));
+    store.raftKv().breakNextSnapshot(new StackOverflowError("expected by the test"));
     assertThat(txn().prewrite(prewriteOf(store.tso()).build()))
         .failsWithin(Duration.ofSeconds(20))
         .withThrowableThat()
@@ -172,7 +172,7 @@ class CommandRefusalTest {
 
   @Test
   void aReadThatBreaksOffIsAnswered() {
-    store.gate().breakNextSnapshot(new StackOverflowError("expected by the test"));
+    store.raftKv().breakNextSnapshot(new StackOverflowError("expected by the test"));
     GetRequest get =
         GetRequest.newBuilder().setContext(CONTEXT).setKey(KEY).setVersion(store.tso()).build();
     assertThat(txn().get(get))

@@ -15,7 +15,7 @@ import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.mvcc.ReadSpec;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -86,7 +86,7 @@ class FurtherRegionsTest {
   /** The lock is not in the snapshot yet, and the transaction may commit below the read. */
   @Test
   void aLockInMemoryIsInTheWayOfAllThatIsReadLater() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     ByteString key = ByteString.copyFromUtf8("fine");
     var prewrite =
         store
@@ -94,18 +94,18 @@ class FurtherRegionsTest {
             .txn()
             .prewrite(
                 PrewriteRequest.newBuilder()
-                    .setContext(Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID))
+                    .setContext(Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID))
                     .setStartVersion(store.tso())
                     .setLockTtl(3_000)
                     .setPrimaryLock(key)
                     .setUseAsyncCommit(true)
                     .addMutations(Mutation.newBuilder().setOp(Op.Put).setKey(key).setValue(key))
                     .build());
-    while (store.gate().heldProposals() == 0) {
+    while (store.raftKv().heldProposals() == 0) {
       Thread.onSpinWait();
     }
     assertThat(refused("g")).containsExactly(encoded("f"), encoded("h"));
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(prewrite).getErrorsList()).isEmpty();
     assertThat(opens("g")).isTrue();
   }
@@ -113,9 +113,9 @@ class FurtherRegionsTest {
   @Test
   void aFlashbackKeepsLaterReadsOut() {
     RegionContext region = RegionContext.of(Context.getDefaultInstance());
-    store.gate().setFlashback(region, store.tso());
+    store.raftKv().setFlashback(region, store.tso());
     assertThat(refused("g")).containsExactly(START, END);
-    store.gate().setFlashback(region, 0);
+    store.raftKv().setFlashback(region, 0);
     assertThat(opens("g")).isTrue();
   }
 }

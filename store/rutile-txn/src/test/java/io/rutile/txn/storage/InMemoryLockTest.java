@@ -14,23 +14,23 @@ import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockCodec;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Pessimistic locks that the leader keeps in memory. */
 class InMemoryLockTest extends PessimisticLockFixture {
-  private static final long REGION = SingleEngineGate.REGION_ID;
+  private static final long REGION = SingleEngineKv.REGION_ID;
 
   @Test
   void lockAndRollbackProposeNothing() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     lock(10, "k");
     assertThat(onlyError(send(lockOf(20, "k", NO_WAIT))).getLocked().getLockVersion())
         .isEqualTo(10);
     rollback(10, "k");
     lock(20, "k");
-    assertThat(store.gate().heldProposals()).isZero();
+    assertThat(store.raftKv().heldProposals()).isZero();
   }
 
   @Test
@@ -79,7 +79,8 @@ class InMemoryLockTest extends PessimisticLockFixture {
     lock(10, "k");
     var inMemoryLocks =
         store.storage().lockTables().capture(CONTEXT.toBuilder().setRegionId(REGION).build());
-    try (var snapshot = await(store.gate().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER))) {
+    try (var snapshot =
+        await(store.raftKv().snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER))) {
       await(store.storage().handOverLocks(REGION));
       assertThat(inMemory()).isZero();
       assertThat(inMemoryLocks.apply(snapshot).size()).isEqualTo(1);
@@ -100,7 +101,7 @@ class InMemoryLockTest extends PessimisticLockFixture {
   @Test
   void aLockEndsWithItsTerm() {
     lock(10, "k");
-    store.gate().nextTerm();
+    store.raftKv().nextTerm();
     lock(20, "k");
   }
 
@@ -115,9 +116,9 @@ class InMemoryLockTest extends PessimisticLockFixture {
   @Test
   void aLockEndsWithAFlashback() {
     lock(10, "k");
-    await(store.gate().setFlashback(RegionContext.of(CONTEXT), 50));
+    await(store.raftKv().setFlashback(RegionContext.of(CONTEXT), 50));
     assertThat(listed()).isEmpty();
-    await(store.gate().setFlashback(RegionContext.of(CONTEXT), 0));
+    await(store.raftKv().setFlashback(RegionContext.of(CONTEXT), 0));
     lock(60, "k");
   }
 
@@ -139,11 +140,11 @@ class InMemoryLockTest extends PessimisticLockFixture {
   @Test
   void aHandoverDoesNotOverwriteAPrewriteInFlight() {
     lock(10, "k");
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     var prewrite = store.storage().txn().prewrite(prewriteOf(10, "k", "v"));
     awaitProposals(1);
     var handover = store.storage().handOverLocks(REGION);
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     await(prewrite);
     await(handover);
     assertThat(stored("k").isPessimistic()).isFalse();

@@ -31,7 +31,7 @@ import io.rutile.txn.deadlock.DeadlockTransport;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.request.RequestScope;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 class InlineReadTest {
   private static final long READ_TS = 100;
   private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+      Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
   private static final ByteString VALUE = ByteString.copyFromUtf8("value");
 
   private final ManualTimers clock = new ManualTimers(1_700_000_000_000L);
@@ -66,7 +66,7 @@ class InlineReadTest {
         TxnStorage.start(
             new StorageOptions(
                 StorageOptions.Settings.defaults(APIVersion.V1, 2),
-                new SingleEngineGate(engine),
+                new SingleEngineKv(engine),
                 engine,
                 count -> CompletableFuture.completedFuture(READ_TS),
                 DeadlockTransport.NONE,

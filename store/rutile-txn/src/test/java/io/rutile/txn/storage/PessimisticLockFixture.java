@@ -17,7 +17,7 @@ import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
 import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest.PessimisticAction;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,8 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 
 /** A transaction layer over one region, and requests for pessimistic locks. */
 abstract class PessimisticLockFixture {
-  static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+  static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
   static final long NO_WAIT = -1;
   static final long SERVER_TIME = 0;
 
@@ -140,7 +139,7 @@ abstract class PessimisticLockFixture {
   }
 
   void awaitProposals(int count) {
-    while (store.gate().heldProposals() < count) {
+    while (store.raftKv().heldProposals() < count) {
       Thread.onSpinWait();
     }
   }

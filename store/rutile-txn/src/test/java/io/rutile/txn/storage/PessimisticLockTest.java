@@ -14,7 +14,7 @@ import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 import io.rutile.txn.deadlock.KeyHash;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -272,7 +272,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
   void waitersOfARegionThatIsNoLongerLedAreSentElsewhere() {
     lock(10, "k");
     var waiting = sendWaiting(lockOf(20, "k", SERVER_TIME));
-    store.storage().onRegionLost(SingleEngineGate.REGION_ID);
+    store.storage().onRegionLost(SingleEngineKv.REGION_ID);
     assertThat(await(waiting).getRegionError().hasNotLeader()).isTrue();
   }
 }

@@ -23,11 +23,11 @@ class PipelinedLockTest extends PessimisticLockFixture {
 
   @Test
   void aLockIsAnsweredOnceProposedAndMadeGoodWhenItGotLost() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     lock(10, "k");
-    assertThat(store.gate().heldProposals()).isEqualTo(1);
+    assertThat(store.raftKv().heldProposals()).isEqualTo(1);
     var other = send(lockOf(20, "k", NO_WAIT));
-    store.gate().loseProposals();
+    store.raftKv().loseProposals();
     assertThat(await(other).getErrorsList()).as("the lock got lost").isEmpty();
     rollback(20, "k");
     write(10, 30, "k", "v");
@@ -35,17 +35,17 @@ class PipelinedLockTest extends PessimisticLockFixture {
 
   @Test
   void aLockThatWasAnsweredIsListedAndTakenBackThoughItIsNotAppliedYet() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     lock(10, "k");
     ScanLockRequest list =
         ScanLockRequest.newBuilder().setContext(CONTEXT).setMaxVersion(20).build();
     var listed = store.storage().txn().scanLock(list).toCompletableFuture();
     assertThat(listed).isNotDone();
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(listed).getLocksList())
         .extracting(LockInfo::getLockVersion)
         .containsExactly(10L);
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     lock(11, "j");
     var takenBack =
         store
@@ -57,14 +57,14 @@ class PipelinedLockTest extends PessimisticLockFixture {
                     .setStartVersion(11)
                     .setForUpdateTs(11)
                     .build());
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(takenBack).getErrorsList()).isEmpty();
     assertThat(await(store.storage().txn().scanLock(list)).getLocksCount()).isEqualTo(1);
   }
 
   @Test
   void sharersAndThoseWhoWantNoPipeliningAreAnsweredOnceTheirLockIsApplied() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     var sharer = send(shared(10, 10));
     awaitProposals(1);
     store
@@ -75,7 +75,7 @@ class PipelinedLockTest extends PessimisticLockFixture {
     awaitProposals(2);
     assertThat(sharer).isNotDone();
     assertThat(alone).isNotDone();
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(sharer).getErrorsList()).isEmpty();
     assertThat(await(alone).getErrorsList()).isEmpty();
   }

@@ -65,14 +65,14 @@ class RawCompareAndSwapTest extends RawKvCases {
   @Test
   void compareAndSwapsOfOneKeyRunOneAfterTheOther() {
     put("k", "1");
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     var first = raw().compareAndSwap(cas("k", "2").setPreviousValue(bytes("1")).build());
     var second = raw().compareAndSwap(cas("k", "3").setPreviousValue(bytes("2")).build());
-    while (store.gate().heldProposals() == 0) {
+    while (store.raftKv().heldProposals() == 0) {
       Thread.onSpinWait();
     }
     assertThat(second.toCompletableFuture()).isNotDone();
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(first).getSucceed()).isTrue();
     assertThat(await(second).getSucceed()).isTrue();
     assertThat(value("k")).isEqualTo("3");

@@ -11,7 +11,7 @@ import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.txn.raw.RawGet;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Raw gets that share a frame, and those answered from rows at hand. */
 class RawGetAllTest {
   private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+      Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
 
   private TestStorage store = new TestStorage(APIVersion.V1);
 
@@ -98,13 +98,13 @@ class RawGetAllTest {
     put("a", "1");
     assertThat(get("a").getValue()).isEqualTo(bytes("1"));
     assertThat(getNow("a")).isEqualTo(RawGetResponse.newBuilder().setValue(bytes("1")).build());
-    assertThat(store.gate().hits()).isOne();
+    assertThat(store.raftKv().hits()).isOne();
     assertThat(getNow("b")).isNull();
     put("a", "2");
     assertThat(getNow("a")).isNull();
     assertThat(get("a").getValue()).isEqualTo(bytes("2"));
     assertThat(getNow("a")).isNotNull();
-    store.gate().setLeased(false);
+    store.raftKv().setLeased(false);
     assertThat(getNow("a")).isNull();
   }
 

@@ -17,7 +17,7 @@ import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ abstract class RawKvCases {
 
   Context context() {
     return Context.newBuilder()
-        .setRegionId(SingleEngineGate.REGION_ID)
+        .setRegionId(SingleEngineKv.REGION_ID)
         .setApiVersion(version == APIVersion.V2 ? APIVersion.V2 : APIVersion.V1)
         .build();
   }

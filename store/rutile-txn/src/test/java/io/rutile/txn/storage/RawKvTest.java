@@ -132,7 +132,7 @@ class RawKvTest extends RawKvCases {
 
   @Test
   void r3PutsThatBreakTogetherAreUndetermined() {
-    store.gate().failNextProposal(new IllegalStateException("broken"));
+    store.raftKv().failNextProposal(new IllegalStateException("broken"));
     List<RawPutResponse> answers =
         putAll(List.of(rawPut(context(), "a", "1"), rawPut(context(), "b", "2")));
     assertThat(answers).allMatch(answer -> answer.getRegionError().hasUndeterminedResult());
@@ -361,9 +361,9 @@ class RawKvTest extends RawKvCases {
   @Test
   void rawWritesOfVersion2WaitForMaxTs() {
     open(APIVersion.V2);
-    store.gate().setMaxTsSynced(false);
+    store.raftKv().setMaxTsSynced(false);
     assertThat(put("k", "v", 0).getRegionError().hasMaxTimestampNotSynced()).isTrue();
-    store.gate().setMaxTsSynced(true);
+    store.raftKv().setMaxTsSynced(true);
     put("k", "v");
     assertThat(value("k")).isEqualTo("v");
   }

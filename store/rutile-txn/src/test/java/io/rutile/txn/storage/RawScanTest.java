@@ -7,7 +7,7 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.proto.kvrpcpb.RawBatchScanRequest;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,7 +91,7 @@ class RawScanTest extends RawKvCases {
   void r6BatchScanHearsOfItsRegionBeforeItsRanges() {
     RawBatchScanRequest request =
         RawBatchScanRequest.newBuilder()
-            .setContext(context().toBuilder().setRegionId(SingleEngineGate.REGION_ID + 1))
+            .setContext(context().toBuilder().setRegionId(SingleEngineKv.REGION_ID + 1))
             .addRanges(KeyRange.newBuilder().setStartKey(key("k")).setEndKey(key("k")))
             .setEachLimit(9)
             .build();

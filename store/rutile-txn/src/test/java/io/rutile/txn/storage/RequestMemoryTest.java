@@ -33,7 +33,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.request.RequestScope;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ class RequestMemoryTest {
           .toList();
   private static final ByteString END = ByteString.copyFromUtf8("l");
   private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+      Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
 
   private final MemoryQuota memory = new MemoryQuota(1 << 20);
   private final TestStorage store = new TestStorage(APIVersion.V1, memory);

@@ -26,7 +26,7 @@ import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.proto.kvrpcpb.ScanResponse;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
 import io.rutile.region.RegionErrors;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 /** Transactions through the facade: what depends on how commands run, not on what they decide. */
 class TxnKvTest {
   private static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+      Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
 
   private TestStorage store = new TestStorage(APIVersion.V1);
 
@@ -208,10 +208,10 @@ class TxnKvTest {
   /** The lock of an async commit blocks readers before it is in the engine. */
   @Test
   void t18ReadersAreBlockedBetweenMemoryLockAndApply() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     long start = store.tso();
     var prewrite = txn().prewrite(prewriteOf(start, "k", "v").setUseAsyncCommit(true).build());
-    while (store.gate().heldProposals() == 0) {
+    while (store.raftKv().heldProposals() == 0) {
       Thread.onSpinWait();
     }
     long later = store.tso();
@@ -238,7 +238,7 @@ class TxnKvTest {
                         .setVersion(later)
                         .build()));
     assertThat(scan.getError().hasLocked()).isTrue();
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     PrewriteResponse response = await(prewrite);
     assertThat(response.getMinCommitTs()).isGreaterThan(start);
     assertThat(get("k", store.tso()).getError().hasLocked()).isTrue();
@@ -269,10 +269,10 @@ class TxnKvTest {
 
   @Test
   void t22AsyncCommitWaitsUntilMaxTsIsKnown() {
-    store.gate().setMaxTsSynced(false);
+    store.raftKv().setMaxTsSynced(false);
     PrewriteRequest.Builder request = prewriteOf(store.tso(), "k", "v").setUseAsyncCommit(true);
     assertThat(prewrite(request).getRegionError().hasMaxTimestampNotSynced()).isTrue();
-    store.gate().setMaxTsSynced(true);
+    store.raftKv().setMaxTsSynced(true);
     assertThat(prewrite(request).getMinCommitTs()).isPositive();
   }
 
@@ -303,22 +303,22 @@ class TxnKvTest {
 
   @Test
   void commandsOfOneKeyRunOneAfterTheOther() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     long start = store.tso();
     var first = txn().prewrite(prewriteOf(start, "k", "v").build());
     var second = txn().prewrite(prewriteOf(store.tso(), "k", "w").build());
-    while (store.gate().heldProposals() == 0) {
+    while (store.raftKv().heldProposals() == 0) {
       Thread.onSpinWait();
     }
     assertThat(second.toCompletableFuture()).isNotDone();
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(first).getErrorsList()).isEmpty();
     assertThat(await(second).getErrors(0).getLocked().getLockVersion()).isEqualTo(start);
   }
 
   @Test
   void pendingWritesBeyondTheThresholdAreRefusedButNotThoseOfHighPriority() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     store.storage().setWriteLimits(1, 256L << 20);
     var held = txn().prewrite(prewriteOf(store.tso(), "a", "1").build());
     PrewriteRequest.Builder next = prewriteOf(store.tso(), "b", "2");
@@ -326,10 +326,10 @@ class TxnKvTest {
         .isEqualTo("scheduler is busy");
     next.setContext(CONTEXT.toBuilder().setPriority(CommandPri.High));
     CompletableFuture<PrewriteResponse> urgent = txn().prewrite(next.build()).toCompletableFuture();
-    while (store.gate().heldProposals() < 2) {
+    while (store.raftKv().heldProposals() < 2) {
       Thread.onSpinWait();
     }
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(held).getErrorsList()).isEmpty();
     assertThat(await(urgent).getErrorsList()).isEmpty();
     assertThat(prewrite(prewriteOf(store.tso(), "c", "3")).hasRegionError()).isFalse();
@@ -337,7 +337,7 @@ class TxnKvTest {
 
   @Test
   void commandsThatWaitForLatchesAreRefusedAtTheirDeadline() {
-    store.gate().holdProposals();
+    store.raftKv().holdProposals();
     var first = txn().prewrite(prewriteOf(store.tso(), "k", "v").build());
     PrewriteRequest.Builder late = prewriteOf(store.tso(), "k", "w");
     late.setContext(CONTEXT.toBuilder().setMaxExecutionDurationMs(100));
@@ -345,10 +345,10 @@ class TxnKvTest {
     store.clock().advanceNanos(TimeUnit.MILLISECONDS.toNanos(200));
     assertThat(await(second).getRegionError().getServerIsBusy().getReason())
         .isEqualTo("deadline is exceeded");
-    while (store.gate().heldProposals() == 0) {
+    while (store.raftKv().heldProposals() == 0) {
       Thread.onSpinWait();
     }
-    store.gate().releaseProposals();
+    store.raftKv().releaseProposals();
     assertThat(await(first).getErrorsList()).isEmpty();
     assertThat(prewrite(prewriteOf(store.tso(), "k", "x")).getErrors(0).hasLocked())
         .as("the latches are free again")
@@ -516,7 +516,7 @@ class TxnKvTest {
   }
 
   private GetResponse getAfterAsyncPrewriteThatFails(RuntimeException failure) {
-    store.gate().failNextProposal(failure);
+    store.raftKv().failNextProposal(failure);
     CompletableFuture<PrewriteResponse> prewrite =
         txn()
             .prewrite(prewriteOf(store.tso(), "k", "v").setUseAsyncCommit(true).build())

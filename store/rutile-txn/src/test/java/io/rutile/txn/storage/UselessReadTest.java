@@ -13,7 +13,7 @@ import io.rutile.proto.kvrpcpb.RawBatchGetRequest;
 import io.rutile.proto.kvrpcpb.RawBatchPutRequest;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
 import io.rutile.txn.request.RequestScope;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +37,7 @@ class UselessReadTest {
   private static final int LOOKS = 5;
   private static final Context CONTEXT =
       Context.newBuilder()
-          .setRegionId(SingleEngineGate.REGION_ID)
+          .setRegionId(SingleEngineKv.REGION_ID)
           .setApiVersion(APIVersion.V2)
           .setMaxExecutionDurationMs(1000)
           .build();

@@ -2,11 +2,11 @@ package io.rutile.txn.testing;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
@@ -27,11 +27,11 @@ public record EngineRegionSnapshot(
 
   /** Takes what reads say about the newest state of rows. */
   public interface Keeper {
-    void keep(Cf cf, byte[] encodedKey, HotRow row);
+    void keep(Cf cf, byte[] encodedKey, CachedRow row);
   }
 
   @Override
-  public void keep(Cf cf, byte[] encodedKey, HotRow row) {
+  public void keep(Cf cf, byte[] encodedKey, CachedRow row) {
     keeper.keep(cf, encodedKey, row);
   }
 

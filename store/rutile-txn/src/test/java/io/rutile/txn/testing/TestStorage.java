@@ -28,7 +28,7 @@ public final class TestStorage implements AutoCloseable {
   private final MemoryKvEngine engine = new MemoryKvEngine();
   private final ManualTimers clock = new ManualTimers(START_MILLIS);
   private final AtomicLong oracle = new AtomicLong(TimeStamp.compose(START_MILLIS, 0));
-  private final SingleEngineGate gate;
+  private final SingleEngineKv raftKv;
   private final TxnStorage storage;
 
   public TestStorage(APIVersion version) {
@@ -46,12 +46,12 @@ public final class TestStorage implements AutoCloseable {
   }
 
   private TestStorage(APIVersion version, byte[] start, byte[] end, MemoryQuota memory) {
-    gate = new SingleEngineGate(engine, start, end);
+    raftKv = new SingleEngineKv(engine, start, end);
     storage =
         TxnStorage.start(
             new StorageOptions(
                 StorageOptions.Settings.defaults(version, 2),
-                gate,
+                raftKv,
                 engine,
                 count -> CompletableFuture.completedFuture(oracle.addAndGet(count)),
                 DeadlockTransport.NONE,
@@ -66,8 +66,8 @@ public final class TestStorage implements AutoCloseable {
     return storage;
   }
 
-  public SingleEngineGate gate() {
-    return gate;
+  public SingleEngineKv raftKv() {
+    return raftKv;
   }
 
   public ManualTimers clock() {

@@ -1,9 +1,9 @@
 package io.rutile.bench.jmh;
 
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.index.IndexOptions;
 import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
@@ -55,7 +55,7 @@ public class RowCacheBenchmark {
         map.put(names[i], value);
         // A row is taken in when it is offered again.
         for (int offers = 0; offers < 2; offers++) {
-          snapshot.keep(Cf.DEFAULT, keys[i], new HotRow(0, value));
+          snapshot.keep(Cf.DEFAULT, keys[i], new CachedRow(0, value));
         }
       }
     }
@@ -67,7 +67,7 @@ public class RowCacheBenchmark {
   }
 
   @Benchmark
-  public @Nullable HotRow find() {
+  public @Nullable CachedRow find() {
     return rows.find(Cf.DEFAULT, keys[random.nextInt(KEYS)]);
   }
 }

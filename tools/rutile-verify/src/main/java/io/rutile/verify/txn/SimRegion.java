@@ -5,15 +5,15 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
-import io.rutile.region.HotRows;
 import io.rutile.region.Modify;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.region.RowCacheReader;
 import io.rutile.region.WriteBatchData;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -33,7 +33,7 @@ final class SimRegion {
   private static final long LEADERLESS_MAX_NANOS = 30 * SimOptions.MILLI;
 
   private final TxnSim sim;
-  private final SingleEngineGate machine;
+  private final SingleEngineKv machine;
   private final Deque<Entry> log = new ArrayDeque<>();
   final long id;
   final byte[] start;
@@ -46,7 +46,7 @@ final class SimRegion {
     this.id = id;
     this.start = start;
     this.end = end;
-    this.machine = new SingleEngineGate(engine, id, start, end);
+    this.machine = new SingleEngineKv(engine, id, start, end);
   }
 
   List<String> keys() {
@@ -89,8 +89,8 @@ final class SimRegion {
   }
 
   /** Rows that a request on {@code store} finds at hand. */
-  @Nullable HotRows hotRows(SimStore store, RegionContext context) {
-    return store == leader ? machine.hotRows(context) : null;
+  @Nullable RowCacheReader rowCacheReader(SimStore store, RegionContext context) {
+    return store == leader ? machine.rowCacheReader(context) : null;
   }
 
   CompletableFuture<Applied> propose(

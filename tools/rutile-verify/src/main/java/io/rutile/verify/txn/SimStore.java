@@ -4,12 +4,12 @@ import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.Applied;
-import io.rutile.region.HotRows;
+import io.rutile.region.RaftKv;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrors;
-import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.region.RowCacheReader;
 import io.rutile.region.WriteBatchData;
 import io.rutile.txn.deadlock.DeadlockTransport;
 import io.rutile.txn.storage.StorageOptions;
@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** One life of a store: the real transaction layer over the regions that this store leads. */
-final class SimStore implements RegionGate {
+final class SimStore implements RaftKv {
   /** Few latches, so that keys share some. */
   private static final int LATCH_SLOTS = 16;
 
@@ -88,9 +88,9 @@ final class SimStore implements RegionGate {
   }
 
   @Override
-  public @Nullable HotRows hotRows(RegionContext context) {
+  public @Nullable RowCacheReader rowCacheReader(RegionContext context) {
     SimRegion region = sim.region(context.regionId());
-    return region == null ? null : region.hotRows(this, context);
+    return region == null ? null : region.rowCacheReader(this, context);
   }
 
   private static <T extends @Nullable Object> CompletableFuture<T> unknown(RegionContext context) {

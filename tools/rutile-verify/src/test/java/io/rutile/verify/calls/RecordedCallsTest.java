@@ -20,7 +20,7 @@ import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnKv;
 import io.rutile.txn.storage.TxnStorage;
 import io.rutile.txn.testing.QueuePool;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -63,7 +63,7 @@ class RecordedCallsTest {
       TxnStorage.start(
           new StorageOptions(
               StorageOptions.Settings.defaults(APIVersion.V1, 1),
-              new SingleEngineGate(engine),
+              new SingleEngineKv(engine),
               engine,
               count ->
                   CompletableFuture.completedFuture(

@@ -3,7 +3,7 @@ package io.rutile.verify.engine;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -11,8 +11,7 @@ import java.util.stream.IntStream;
 
 /** The keys of a history: few enough that its operations meet. */
 final class KeySpace {
-  static final Context CONTEXT =
-      Context.newBuilder().setRegionId(SingleEngineGate.REGION_ID).build();
+  static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
   static final KeySpace TXN = new KeySpace("k", 80);
   static final KeySpace RAW = new KeySpace("r", 40);
 

@@ -15,13 +15,13 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.raft.core.LeaderLease;
 import io.rutile.region.Applied;
-import io.rutile.region.HotRows;
+import io.rutile.region.RaftKv;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
-import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.region.RowCacheReader;
 import io.rutile.region.WriteBatchData;
-import io.rutile.store.read.ClampedSnapshot;
+import io.rutile.store.read.StoreRegionSnapshot;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
@@ -37,7 +37,7 @@ import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnKv;
 import io.rutile.txn.storage.TxnStorage;
-import io.rutile.txn.testing.SingleEngineGate;
+import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -56,7 +56,7 @@ final class StackUnderTest implements AutoCloseable {
   private final ManualTimers timers = new ManualTimers(StoreModel.START_MILLIS);
   private final DeferredPool pool = new DeferredPool();
 
-  private final SingleEngineGate writes;
+  private final SingleEngineKv writes;
   private final TxnStorage storage;
   private final String options;
   private final boolean inline;
@@ -80,7 +80,7 @@ final class StackUnderTest implements AutoCloseable {
         IndexedEngine.over(
             RocksKvEngine.open(directory, RocksConfig.small().with(rocks), filter), indexes);
 
-    writes = new SingleEngineGate(engine);
+    writes = new SingleEngineKv(engine);
     storage =
         TxnStorage.start(
             new StorageOptions(
@@ -174,8 +174,8 @@ final class StackUnderTest implements AutoCloseable {
   }
 
   /** Reads through a store's own snapshots, and applies writes at once. */
-  private final class Gate implements RegionGate {
-    private final RegionHandle handle = new RegionHandle(SingleEngineGate.REGION_ID, 1, 0);
+  private final class Gate implements RaftKv {
+    private final RegionHandle handle = new RegionHandle(SingleEngineKv.REGION_ID, 1, 0);
 
     @Override
     public CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard) {
@@ -195,12 +195,12 @@ final class StackUnderTest implements AutoCloseable {
               new LeaderLease(0, 0),
               new SafeTs(handle::appliedIndex));
       return CompletableFuture.completedFuture(
-          new ClampedSnapshot(engine.snapshot(), handle, view, engine.changes()));
+          new StoreRegionSnapshot(engine.snapshot(), handle, view, engine.changes()));
     }
 
     @Override
-    public @Nullable HotRows hotRows(RegionContext context) {
-      return writes.hotRows(context);
+    public @Nullable RowCacheReader rowCacheReader(RegionContext context) {
+      return writes.rowCacheReader(context);
     }
 
     @Override

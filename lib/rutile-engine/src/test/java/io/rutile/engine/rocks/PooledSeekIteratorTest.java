@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class LentCursorTest {
+class PooledSeekIteratorTest {
   private static final byte[] FILTERED = key(0);
 
   @TempDir private Path directory;
@@ -49,7 +49,7 @@ class LentCursorTest {
   }
 
   @Seeds(3)
-  void aPooledCursorThatIsAlreadyAtTheRowFindsTheSameVersions(long seed) {
+  void aPooledSeekIteratorThatIsAlreadyAtTheRowFindsTheSameVersions(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     TreeSet<byte[]> stored = new TreeSet<>(Bytes.ORDER);
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small());

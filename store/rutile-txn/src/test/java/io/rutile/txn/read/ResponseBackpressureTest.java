@@ -7,7 +7,7 @@ import io.rutile.base.memory.MemoryQuota;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-class AnswerRoomTest {
+class ResponseBackpressureTest {
   private final MemoryQuota memory = new MemoryQuota(100);
 
   /** How much clients take of their answers each time that somebody waits. */
@@ -36,32 +36,33 @@ class AnswerRoomTest {
         }
       };
 
-  private final AnswerRoom room = new AnswerRoom(memory, clock);
+  private final ResponseBackpressure backpressure = new ResponseBackpressure(memory, clock);
 
   @Test
   void waitsWhileClientsTakeTheirAnswers() {
     memory.charge(50);
-    room.await();
+    backpressure.await();
     assertThat(nanos).isZero();
 
     taken = 1;
     memory.charge(40);
-    room.await();
+    backpressure.await();
     assertThat(memory.usedBytes()).isEqualTo(50);
   }
 
   @Test
   void goesOnWhereClientsDoNotRead() {
     memory.charge(80);
-    room.await();
+    backpressure.await();
     long gaveUp = nanos;
-    assertThat(gaveUp).isBetween(AnswerRoom.PATIENCE_NANOS, 2 * AnswerRoom.PATIENCE_NANOS);
-    room.await();
+    assertThat(gaveUp)
+        .isBetween(ResponseBackpressure.PATIENCE_NANOS, 2 * ResponseBackpressure.PATIENCE_NANOS);
+    backpressure.await();
     assertThat(nanos).isEqualTo(gaveUp);
 
     nanos += TimeUnit.SECONDS.toNanos(1);
     taken = 1;
-    room.await();
+    backpressure.await();
     assertThat(memory.usedBytes()).isEqualTo(50);
   }
 }

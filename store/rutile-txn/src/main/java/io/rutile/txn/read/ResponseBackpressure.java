@@ -5,14 +5,13 @@ import io.rutile.base.memory.MemoryQuota;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Holds queries back while answers that clients are still taking fill half of the memory for
- * messages. Answers of queries may be large, and many at once would fill all of it, upon which the
- * store refuses gets too.
+ * Delays queries while unsent responses fill half of the memory quota. Many large responses at once
+ * would fill all of it, and the store would then refuse gets too.
  *
- * <p>It waits only while that memory gets less. Where clients do not read, queries go on after a
- * moment, and for a while without another one. Safe for use by any thread that may block.
+ * <p>It waits only while usage is falling. If clients do not read, queries continue after a short
+ * wait, and skip it for a while. Thread-safe; may block.
  */
-public final class AnswerRoom {
+public final class ResponseBackpressure {
   /** Longer than a transport that goes on needs to pass something on. */
   static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -25,7 +24,7 @@ public final class AnswerRoom {
   /** Nobody waits before this time. */
   private volatile long restsUntilNanos;
 
-  public AnswerRoom(MemoryQuota memory, Clock clock) {
+  public ResponseBackpressure(MemoryQuota memory, Clock clock) {
     this.memory = memory;
     this.clock = clock;
     this.restsUntilNanos = clock.monotonicNanos();

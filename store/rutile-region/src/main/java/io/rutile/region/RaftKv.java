@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * broken; but a read of a replica that meets a lock in the leader's memory fails with the lock, as
  * if it stood in the data.
  */
-public interface RegionGate {
+public interface RaftKv {
   /**
    * A consistent snapshot of the region that satisfies {@code guard}. With a valid lease the stage
    * is complete on return. The caller closes the snapshot.
@@ -29,7 +29,7 @@ public interface RegionGate {
    * Rows for linearizable reads on the leader that cost no snapshot. Null when the region cannot
    * serve such a read at once, whatever the reason: {@link #snapshot} tells.
    */
-  default @Nullable HotRows hotRows(RegionContext context) {
+  default @Nullable RowCacheReader rowCacheReader(RegionContext context) {
     return null;
   }
 

@@ -2,11 +2,11 @@ package io.rutile.store.read;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.raftserverpb.RaftApplyState;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * range. Counts what is read, and how often; the sums go to the region's load when it is closed.
  * Any thread may read; the counts may miss a few reads made by several threads at once.
  */
-public final class ClampedSnapshot implements RegionSnapshot {
+public final class StoreRegionSnapshot implements RegionSnapshot {
   private final EngineSnapshot data;
   private final RegionHandle handle;
   private final RegionImage image;
@@ -50,7 +50,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
   private byte @Nullable [] from;
   private byte[] to = Bytes.EMPTY;
 
-  public ClampedSnapshot(
+  public StoreRegionSnapshot(
       EngineSnapshot data, RegionHandle handle, ReadView view, long dataVersion) {
     this.data = data;
     this.handle = handle;
@@ -169,7 +169,7 @@ public final class ClampedSnapshot implements RegionSnapshot {
   }
 
   @Override
-  public void keep(Cf cf, byte[] key, HotRow row) {
+  public void keep(Cf cf, byte[] key, CachedRow row) {
     data.keep(cf, key, row);
   }
 

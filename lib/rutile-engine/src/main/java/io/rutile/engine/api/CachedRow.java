@@ -6,4 +6,4 @@ package io.rutile.engine.api;
  * @param version what distinguishes it from older ones: the commit_ts of a transactional row that
  *     bears no lock, 0 of a raw one
  */
-public record HotRow(long version, byte[] value) {}
+public record CachedRow(long version, byte[] value) {}

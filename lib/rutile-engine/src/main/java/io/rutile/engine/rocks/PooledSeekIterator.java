@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * gives up instead, and a cursor with the bounds of what is looked for takes its place until the
  * next seek. Used by one thread.
  */
-final class LentCursor implements EngineIterator {
+final class PooledSeekIterator implements EngineIterator {
   private final RocksSnapshot owner;
   private final Cf cf;
   private final int pool;
@@ -25,7 +25,7 @@ final class LentCursor implements EngineIterator {
 
   private int prefix;
 
-  LentCursor(RocksSnapshot owner, Cf cf, int pool, RocksCursor cursor) {
+  PooledSeekIterator(RocksSnapshot owner, Cf cf, int pool, RocksCursor cursor) {
     this.owner = owner;
     this.cf = cf;
     this.pool = pool;

@@ -3,9 +3,9 @@ package io.rutile.txn.storage;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.RegionEpoch;
-import io.rutile.region.HotRows;
+import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
-import io.rutile.region.RegionGate;
+import io.rutile.region.RowCacheReader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -14,19 +14,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers those point gets whose rows are at hand, on the calling thread: no snapshot, no other
- * thread, no wait. Whatever is not quite usual about a request or its region is left to the read
- * pool, which also finds the right words to refuse it.
+ * Answers point gets from the row cache, on the calling thread and without a snapshot. A miss, or
+ * any unusual request or region state, takes the general read path, which also reports errors.
  *
  * <p>One instance serves one frame; owned by the thread that hands it over.
  */
-final class HotGets<Q, R> {
+final class CachedGets<Q, R> {
   /** Responses are not reserved here, so the read pool serves the rest of a huge frame. */
   private static final int RESPONSES_MAX = 1024;
 
-  private final RegionGate gate;
+  private final RaftKv raftKv;
   private final Function<Q, Context> contexts;
-  private final BiFunction<Q, HotRows, @Nullable R> answer;
+  private final BiFunction<Q, RowCacheReader, @Nullable R> answer;
   private final List<R> responses;
   private final int[] answered;
   private final int[] left;
@@ -40,12 +39,12 @@ final class HotGets<Q, R> {
    *
    * @param answer the response from rows at hand, or null
    */
-  HotGets(
-      RegionGate gate,
+  CachedGets(
+      RaftKv raftKv,
       int requests,
       Function<Q, Context> contexts,
-      BiFunction<Q, HotRows, @Nullable R> answer) {
-    this.gate = gate;
+      BiFunction<Q, RowCacheReader, @Nullable R> answer) {
+    this.raftKv = raftKv;
     this.contexts = contexts;
     this.answer = answer;
     this.responses = new ArrayList<>(requests);
@@ -55,25 +54,28 @@ final class HotGets<Q, R> {
 
   /** The answer to a get that came alone, or null when it is left to the read pool. */
   static <Q, R> @Nullable R one(
-      RegionGate gate, Q request, Context context, BiFunction<Q, HotRows, @Nullable R> answer) {
+      RaftKv raftKv,
+      Q request,
+      Context context,
+      BiFunction<Q, RowCacheReader, @Nullable R> answer) {
     if (context.getReplicaRead() || context.getStaleRead()) {
       return null;
     }
-    HotRows rows = gate.hotRows(RegionContext.of(context));
+    RowCacheReader rows = raftKv.rowCacheReader(RegionContext.of(context));
     R response = rows == null ? null : answer.apply(request, rows);
     return response != null && rows != null && rows.confirm() ? response : null;
   }
 
   /** Answers what it can; returns the positions of the other requests. */
   int[] run(List<Q> requests, BatchSink<R> sink) {
-    HotRows rows = null;
+    RowCacheReader rows = null;
     Context last = null;
     for (int i = 0; i < requests.size(); i++) {
       Q request = requests.get(i);
       Context context = contexts.apply(request);
       if (last == null || !sameRegion(last, context)) {
         endRun(rows);
-        rows = gate.hotRows(RegionContext.of(context));
+        rows = raftKv.rowCacheReader(RegionContext.of(context));
         last = context;
       }
       R response =
@@ -97,7 +99,7 @@ final class HotGets<Q, R> {
     return Arrays.copyOf(left, leftCount);
   }
 
-  private void endRun(@Nullable HotRows rows) {
+  private void endRun(@Nullable RowCacheReader rows) {
     if (responses.size() > runStart && rows != null && !rows.confirm()) {
       for (int i = runStart; i < responses.size(); i++) {
         left[leftCount++] = answered[i];

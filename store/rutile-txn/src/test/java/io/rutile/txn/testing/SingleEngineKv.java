@@ -3,21 +3,21 @@ package io.rutile.txn.testing;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
-import io.rutile.engine.api.HotRow;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
-import io.rutile.region.HotRows;
 import io.rutile.region.Modify;
+import io.rutile.region.RaftKv;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrors;
-import io.rutile.region.RegionGate;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.region.RowCacheReader;
 import io.rutile.region.WriteBatchData;
 import io.rutile.region.WriteTimeline;
 import java.lang.reflect.Proxy;
@@ -36,12 +36,12 @@ import org.jspecify.annotations.Nullable;
  * name the region by {@link #REGION_ID} or not at all. Proposals can be held back, to look at what
  * is visible before they are applied.
  */
-public final class SingleEngineGate implements RegionGate {
+public final class SingleEngineKv implements RaftKv {
   public static final long REGION_ID = 1;
 
   private record RowKey(Cf cf, String key) {}
 
-  private record KeptRow(long index, HotRow row) {}
+  private record KeptRow(long index, CachedRow row) {}
 
   private record Held(WriteBatchData data, CompletableFuture<Applied> reply) {}
 
@@ -62,17 +62,17 @@ public final class SingleEngineGate implements RegionGate {
   private final Map<RowKey, KeptRow> rows = new ConcurrentHashMap<>();
   private final AtomicInteger hits = new AtomicInteger();
 
-  public SingleEngineGate(KvEngine engine) {
+  public SingleEngineKv(KvEngine engine) {
     this(engine, Bytes.EMPTY, Bytes.EMPTY);
   }
 
   /** A region of the encoded keys [start, end). */
-  public SingleEngineGate(KvEngine engine, byte[] start, byte[] end) {
+  public SingleEngineKv(KvEngine engine, byte[] start, byte[] end) {
     this(engine, REGION_ID, start, end);
   }
 
   /** One of several regions on an engine. */
-  public SingleEngineGate(KvEngine engine, long regionId, byte[] start, byte[] end) {
+  public SingleEngineKv(KvEngine engine, long regionId, byte[] start, byte[] end) {
     this.engine = engine;
     this.regionId = regionId;
     this.start = start;
@@ -189,14 +189,14 @@ public final class SingleEngineGate implements RegionGate {
   }
 
   @Override
-  public @Nullable HotRows hotRows(RegionContext context) {
+  public @Nullable RowCacheReader rowCacheReader(RegionContext context) {
     if (context.regionId() != regionId) {
       return null;
     }
-    return new HotRows() {
+    return new RowCacheReader() {
       @Override
-      public @Nullable HotRow find(Cf cf, byte[] encodedKey) {
-        HotRow row = cached(cf, encodedKey);
+      public @Nullable CachedRow find(Cf cf, byte[] encodedKey) {
+        CachedRow row = cached(cf, encodedKey);
         if (row != null) {
           hits.incrementAndGet();
         }
@@ -210,7 +210,7 @@ public final class SingleEngineGate implements RegionGate {
     };
   }
 
-  private @Nullable HotRow cached(Cf cf, byte[] encodedKey) {
+  private @Nullable CachedRow cached(Cf cf, byte[] encodedKey) {
     CachedRows cache = engine.cachedRows();
     if (cache != null) {
       return Bytes.inRange(encodedKey, start, end) ? cache.find(cf, encodedKey) : null;

@@ -14,7 +14,7 @@ import java.util.List;
  * since a crash in its midst has to be survived as well. Reads, and files that are built beside the
  * engine, are as they are. Writes and syncs are tracked in {@link DiskActivity}.
  */
-public final class PatientEngine extends ForwardingEngine {
+public final class DiskFullRetryEngine extends ForwardingEngine {
   private final KvEngine engine;
   private final StoreDisk disk;
   private final DiskActivity activity;
@@ -22,7 +22,7 @@ public final class PatientEngine extends ForwardingEngine {
   /**
    * @param engine belongs to the caller, who closes it
    */
-  public PatientEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
+  public DiskFullRetryEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);
     this.engine = engine;
     this.disk = disk;

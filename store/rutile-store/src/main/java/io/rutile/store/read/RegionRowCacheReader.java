@@ -1,10 +1,10 @@
 package io.rutile.store.read;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.HotRow;
-import io.rutile.region.HotRows;
+import io.rutile.region.RowCacheReader;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
@@ -13,11 +13,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The kept rows of one region under its leader's lease. As with snapshots, the view and its lease
+ * The cached rows of one region under its leader's lease. As with snapshots, the view and its lease
  * are tested after the rows were read. Counts what is read; the sums go to the region's heartbeat.
  * Owned by one thread.
  */
-public final class HotRegion implements HotRows {
+public final class RegionRowCacheReader implements RowCacheReader {
   private final CachedRows rows;
   private final RegionHandle handle;
   private final ReadView view;
@@ -31,7 +31,8 @@ public final class HotRegion implements HotRows {
    * @param leased whether {@code view} is still the region's and its lease valid at the time of the
    *     call; a view that was replaced may have given keys to another region
    */
-  public HotRegion(CachedRows rows, RegionHandle handle, ReadView view, BooleanSupplier leased) {
+  public RegionRowCacheReader(
+      CachedRows rows, RegionHandle handle, ReadView view, BooleanSupplier leased) {
     this.rows = rows;
     this.handle = handle;
     this.view = view;
@@ -40,11 +41,11 @@ public final class HotRegion implements HotRows {
   }
 
   @Override
-  public @Nullable HotRow find(Cf cf, byte[] encodedKey) {
+  public @Nullable CachedRow find(Cf cf, byte[] encodedKey) {
     if (!view.image().contains(encodedKey)) {
       return null;
     }
-    HotRow row = rows.find(cf, encodedKey);
+    CachedRow row = rows.find(cf, encodedKey);
     if (row != null) {
       readKeys++;
       lastKey = encodedKey;
