@@ -151,7 +151,7 @@ public final class BackgroundQuota {
   public CompletableFuture<Void> afterWorking(long nanos) {
     CompletableFuture<Void> turn = new CompletableFuture<>();
     if (isPaced()) {
-      charge(nanos);
+      take(nanos);
       if (admit(jobs, () -> turn.complete(null))) {
         return turn;
       }
@@ -227,13 +227,12 @@ public final class BackgroundQuota {
       try {
         task.run();
       } finally {
-        charge(clock.monotonicNanos() - began);
+        take(clock.monotonicNanos() - began);
       }
     };
   }
 
-  /** Charges time that has been used. */
-  public synchronized void charge(long nanos) {
+  private synchronized void take(long nanos) {
     taken.add(TimeUnit.NANOSECONDS.toMicros(nanos));
     fill();
     long cost = Math.max(nanos, MIN_STEP_NANOS);

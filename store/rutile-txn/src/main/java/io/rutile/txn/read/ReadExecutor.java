@@ -25,9 +25,8 @@ import org.jspecify.annotations.Nullable;
  * one thread: its checks, the snapshot, the read and the response. If it must wait for the snapshot
  * (a read index, a lagging follower), it frees the thread and resumes on the pool.
  *
- * <p>A read that is abandoned inline restarts on the pool. While background work is paced, a long
- * read is charged to its quota, and the response waits until that is repaid, which slows its
- * client.
+ * <p>A read restarts at most twice: on the pool if it is abandoned inline, and as background work
+ * if it turns out long while that is paced.
  *
  * <p>Threads: any may start reads. A response completes on the thread that ran or refused the read.
  */
@@ -163,16 +162,12 @@ public final class ReadExecutor {
       RequestContext request,
       CompletableFuture<RegionSnapshot> taken,
       boolean inline) {
-    long began = inline ? 0 : dispatcher.nowNanos();
+    boolean budgeted = inline || dispatcher.demotesLongReads(request);
     try (RegionSnapshot region = taken.join();
-        RequestSnapshot snapshot = RequestSnapshot.forRead(region, inline, () -> check(request));
+        RequestSnapshot snapshot = RequestSnapshot.forRead(region, budgeted, () -> check(request));
         RequestMemory gathered = new RequestMemory(memory)) {
-      Runnable respond =
-          failIfCancelled(group, request) ? null : group.read(request, snapshot, gathered, inline);
-      if (respond != null) {
-        long bytes = gathered.reservedBytes();
-        gathered.close();
-        finishLongRead(request, began, bytes, respond);
+      if (!failIfCancelled(group, request)) {
+        group.read(request, snapshot, gathered, inline);
       }
     } catch (CompletionException e) {
       group.failAll(Async.unwrap(e));
@@ -182,24 +177,9 @@ public final class ReadExecutor {
     } else if (inline) {
       dispatcher.onInlineAbandoned();
       admit(group, request, false);
+    } else if (!group.isEmpty()) {
+      admit(group, request.inBackground(), false);
     }
-  }
-
-  /** Responses wait only while memory is plentiful, so that pacing gets no request refused. */
-  private void finishLongRead(
-      RequestContext request, long beganNanos, long bytes, Runnable respond) {
-    if (!dispatcher.chargeLongRead(request, beganNanos)
-        || memory.usedBytes() + bytes > memory.limitBytes() / 4) {
-      respond.run();
-      return;
-    }
-    memory.charge(bytes);
-    dispatcher.resumeAtPace(
-        request,
-        () -> {
-          memory.release(bytes);
-          respond.run();
-        });
   }
 
   private boolean failIfCancelled(ReadGroup<?> group, RequestContext request) {

@@ -79,12 +79,8 @@ final class ReadGroup<R> {
     }
   }
 
-  /**
-   * Answers all reads, or leaves them open from the first one that is abandoned.
-   *
-   * @return if the reads were long, a task that sends the last response, which the caller must run
-   */
-  @Nullable Runnable read(
+  /** Answers all reads, or leaves them open from the first one that is abandoned. */
+  void read(
       RequestContext request, RequestSnapshot snapshot, RequestMemory memory, boolean cacheOnly) {
     Prefetch prefetch = cacheOnly ? null : prefetch(snapshot);
     for (int position = 0; position < open.length; position++) {
@@ -92,7 +88,7 @@ final class ReadGroup<R> {
       if (request.isBacklogged()) {
         leaveOpen(position);
         failAll(RequestContext.backloggedError());
-        return null;
+        return;
       }
       R response;
       try {
@@ -106,9 +102,9 @@ final class ReadGroup<R> {
                 ? CacheOnlyReads.call(() -> read.read(snapshot, memory))
                 : read.read(snapshot, memory);
       } catch (RuntimeException | Error e) {
-        if (cacheOnly && (e instanceof IncompleteReadException || snapshot.isOverBudget())) {
+        if (e instanceof IncompleteReadException || snapshot.isOverBudget()) {
           leaveOpen(position);
-          return null;
+          return;
         }
         memory.close();
         refuse(index, raftKv.onReadFailure(snapshot.regionId(), e));
@@ -117,14 +113,7 @@ final class ReadGroup<R> {
       }
       if (snapshot.isOverBudget()) {
         leaveOpen(position);
-        return null;
-      }
-      if (position == open.length - 1 && snapshot.isLong()) {
-        end();
-        return () -> {
-          sink.answered(index, response);
-          sink.settled();
-        };
+        return;
       }
       // The writer accounts for a large response from here on, so the next read starts at zero.
       boolean large = memory.isLarge();
@@ -137,7 +126,6 @@ final class ReadGroup<R> {
       }
     }
     end();
-    return null;
   }
 
   private void leaveOpen(int position) {

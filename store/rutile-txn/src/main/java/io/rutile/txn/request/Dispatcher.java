@@ -143,29 +143,10 @@ public final class Dispatcher {
     backoff.onAbandoned();
   }
 
-  public long nowNanos() {
-    return clock.monotonicNanos();
-  }
-
-  /**
-   * Charges a long foreground read to the background quota, while that is paced.
-   *
-   * @return whether it was charged
-   */
-  public boolean chargeLongRead(RequestContext request, long beganNanos) {
+  /** Whether a read that turns out long should restart {@link RequestContext#inBackground}. */
+  public boolean demotesLongReads(RequestContext request) {
     TaskPriority priority = request.priority();
-    if (!groups.quota().isPaced() || priority.background() || priority.queue() == Priority.HIGH) {
-      return false;
-    }
-    groups.quota().charge(nowNanos() - beganNanos);
-    return true;
-  }
-
-  /** Continues a request on the pool once the background quota allows. Never refused. */
-  public void resumeAtPace(RequestContext request, Runnable step) {
-    if (!groups.quota().admit(() -> resume(request, step))) {
-      resume(request, step);
-    }
+    return groups.quota().isPaced() && !priority.background() && priority.queue() != Priority.HIGH;
   }
 
   /** Why a read should end at once: its deadline, its client or the store's stop; else null. */

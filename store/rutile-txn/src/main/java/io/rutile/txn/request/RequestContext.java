@@ -22,6 +22,11 @@ public record RequestContext(RegionContext region, TaskPriority priority, Reques
     return new RequestContext(region, changed, scope);
   }
 
+  /** The same request, charged to the background quota. */
+  public RequestContext inBackground() {
+    return withPriority(new TaskPriority(priority.queue(), true));
+  }
+
   /** Whether its client has so many unread responses that it should be refused. */
   public boolean isBacklogged() {
     return scope.isBacklogged();

@@ -58,10 +58,6 @@ public final class RequestMemory implements MemoryAccount, AutoCloseable {
     return quota.limitBytes();
   }
 
-  public long reservedBytes() {
-    return reserved;
-  }
-
   /** Whether it has reserved enough to count against the quota. */
   public boolean isLarge() {
     return acquired > 0;

@@ -62,7 +62,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   /**
    * @param budgeted whether a long read ends with {@link IncompleteReadException}, so that it can
-   *     restart on the pool
+   *     restart where long reads belong
    * @param cancellation throws if the read is cancelled
    */
   public static RequestSnapshot forRead(
@@ -92,11 +92,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   /** If so, the request's outcome is void, even if it has caught the exception. */
   public boolean isOverBudget() {
-    return budgeted && isLong();
-  }
-
-  public boolean isLong() {
-    return checkedSteps > BUDGET_STEPS;
+    return budgeted && checkedSteps > BUDGET_STEPS;
   }
 
   private void step(int count) {

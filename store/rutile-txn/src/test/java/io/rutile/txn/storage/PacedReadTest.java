@@ -23,56 +23,33 @@ import org.junit.jupiter.api.Test;
 
 class PacedReadTest {
   private static final int ROWS = 10_000;
-  private static final RawScanRequest ALL = RawScanRequest.newBuilder().setLimit(ROWS).build();
 
-  private final MemoryQuota memory = new MemoryQuota(64 << 20);
-  private final TestStorage store = new TestStorage(APIVersion.V1, memory);
-  private final RawKv raw = store.storage().raw();
-  private final RawBatchPutRequest.Builder put = RawBatchPutRequest.newBuilder();
+  @Test
+  void aLongScanWaitsForThePaceAndAShortOneDoesNot() {
+    try (TestStorage store = new TestStorage(APIVersion.V1)) {
+      RawKv raw = store.storage().raw();
+      RawBatchPutRequest.Builder put = RawBatchPutRequest.newBuilder();
+      for (int i = 0; i < ROWS; i++) {
+        ByteString key = ByteString.copyFromUtf8("k" + (ROWS + i));
+        put.addPairsBuilder().setKey(key).setValue(key);
+      }
+      await(raw.batchPut(put.build()));
+      BackgroundQuota quota = store.storage().resourceGroups().quota();
+      quota.pace(0.1);
+      var _ = quota.afterWorking(TimeUnit.SECONDS.toNanos(1));
 
-  @BeforeEach
-  void loadAndExhaustThePace() {
-    for (int i = 0; i < ROWS; i++) {
-      ByteString key = ByteString.copyFromUtf8("k" + (ROWS + i));
-      put.addPairsBuilder().setKey(key).setValue(key);
+      RawScanRequest all = RawScanRequest.newBuilder().setLimit(ROWS).build();
+      CompletableFuture<RawScanResponse> slow = raw.scan(all).toCompletableFuture();
+      RawScanRequest tail = all.toBuilder().setStartKey(put.getPairs(ROWS - 100).getKey()).build();
+      assertThat(await(raw.scan(tail)).getKvsCount()).isEqualTo(100);
+      Context urgent = Context.newBuilder().setPriority(CommandPri.High).build();
+      assertThat(await(raw.scan(all.toBuilder().setContext(urgent).build())).getKvsCount())
+          .isEqualTo(ROWS);
+      Awaitility.await().until(() -> store.storage().queryPool().handled() == 3);
+      assertThat(slow).isNotDone();
+
+      store.clock().advanceNanos(TimeUnit.SECONDS.toNanos(10));
+      assertThat(await(slow).getKvsList()).isEqualTo(put.getPairsList());
     }
-    await(raw.batchPut(put.build()));
-    BackgroundQuota quota = store.storage().resourceGroups().quota();
-    quota.pace(0.1);
-    quota.charge(TimeUnit.SECONDS.toNanos(1));
-  }
-
-  @AfterEach
-  void stop() {
-    store.close();
-  }
-
-  @Test
-  void aLongScanRunsOnceAndItsResponseWaitsForThePace() {
-    CompletableFuture<RawScanResponse> slow = raw.scan(ALL).toCompletableFuture();
-    Awaitility.await().until(() -> store.storage().queryPool().handled() == 1);
-    assertThat(slow).isNotDone();
-    assertThat(memory.usedBytes()).isGreaterThan(put.build().getSerializedSize());
-
-    // A restarted scan would miss this row.
-    await(raw.delete(RawDeleteRequest.newBuilder().setKey(put.getPairs(0).getKey()).build()));
-    store.clock().advanceNanos(TimeUnit.SECONDS.toNanos(10));
-    assertThat(await(slow).getKvsList()).isEqualTo(put.getPairsList());
-    assertThat(memory.usedBytes()).isZero();
-  }
-
-  @Test
-  void shortAndHighPriorityScansDoNotWait() {
-    RawScanRequest tail = ALL.toBuilder().setStartKey(put.getPairs(ROWS - 100).getKey()).build();
-    assertThat(await(raw.scan(tail)).getKvsCount()).isEqualTo(100);
-    Context urgent = Context.newBuilder().setPriority(CommandPri.High).build();
-    assertThat(await(raw.scan(ALL.toBuilder().setContext(urgent).build())).getKvsCount())
-        .isEqualTo(ROWS);
-  }
-
-  @Test
-  void noResponseWaitsWhileMemoryIsScarce() {
-    memory.charge(memory.limitBytes() / 4);
-    assertThat(await(raw.scan(ALL)).getKvsCount()).isEqualTo(ROWS);
   }
 }
