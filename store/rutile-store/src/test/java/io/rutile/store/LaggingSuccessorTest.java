@@ -57,16 +57,36 @@ class LaggingSuccessorTest {
   void aTransferToItDoesNotBlockWrites() {
     cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
     truncateLog();
+    assertTransferDoesNotBlockWrites();
+  }
+
+  @Test
+  void aTransferToItByANewLeaderDoesNotBlockWrites() {
+    cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
+    truncateLog();
+    // It hears of the new leader, but its rejections of that leader's appends are lost.
+    cluster.network().cutRaft(cluster.storeId(2), cluster.storeId(1));
+    transferTo(1);
+    assertThat(cluster.runUntil(() -> leader() == 1, 10 * SECOND)).isTrue();
+    cluster.runNanos(SECOND / 10);
+    assertTransferDoesNotBlockWrites();
+  }
+
+  private void assertTransferDoesNotBlockWrites() {
     cluster.network().heal();
     cluster.network().delaySnapshots(60 * SECOND);
-    long regionId = ReplicationTest.where(cluster, "a").getRegion().getId();
-    ReplicationTest.transferLeader(
-        cluster, regionId, cluster.store(2).region(regionId).orElseThrow().peer());
+    transferTo(2);
     cluster.runNanos(SECOND / 2);
 
     long began = cluster.clock().monotonicNanos();
     client.put("a", "new");
     assertThat(cluster.clock().monotonicNanos() - began).isLessThan(SECOND);
+  }
+
+  private void transferTo(int store) {
+    long regionId = ReplicationTest.where(cluster, "a").getRegion().getId();
+    ReplicationTest.transferLeader(
+        cluster, regionId, cluster.store(store).region(regionId).orElseThrow().peer());
   }
 
   private void truncateLog() {
