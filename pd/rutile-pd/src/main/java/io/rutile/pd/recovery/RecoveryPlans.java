@@ -1,7 +1,6 @@
 package io.rutile.pd.recovery;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.text.Texts;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
@@ -68,6 +67,7 @@ final class RecoveryPlans {
       RecoverySurvey survey, AffectedRegions affected, boolean afterMerge, Set<Long> failedStores) {
     RecoveryPlans made = new RecoveryPlans(survey);
     Map<Long, Set<Long>> failedByStore = new TreeMap<>();
+    Map<Long, Set<Long>> vacatedByStore = new TreeMap<>();
     for (ReportedPeer peer : survey.newest()) {
       boolean done = survey.canElect(peer.region()) || survey.forcedLeader(peer.regionId()) != null;
       if (done || (afterMerge && !peer.report().getHasCommitMerge())) {
@@ -77,9 +77,16 @@ final class RecoveryPlans {
         throw RecoveryException.stuck("unexpected commit merge state of region " + peer.regionId());
       }
       ReportedPeer best = survey.bestPeer(peer.region());
+      // A plan has one list of failed stores, so a region that needs another waits for a later
+      // step.
+      Set<Long> vacated = survey.vacatedStores(best.region());
+      if (!vacatedByStore.computeIfAbsent(best.storeId(), _ -> vacated).equals(vacated)) {
+        continue;
+      }
       Set<Long> failed =
           failedByStore.computeIfAbsent(best.storeId(), id -> new TreeSet<>(failedStores));
       failed.addAll(survey.lostStores(best.region()));
+      failed.addAll(vacated);
       made.of(best.storeId()).getForceLeaderBuilder().addEnterForceLeaders(peer.regionId());
       affected.add(best.region());
     }
@@ -102,7 +109,7 @@ final class RecoveryPlans {
 
   /**
    * Forced leaders demote the lost voters; peers of regions that newer ones have replaced, and that
-   * cannot go away by themselves, are removed.
+   * cannot go away by themselves, are removed, unless they hold the last copy of some keys.
    */
   static Map<Long, RecoveryPlan> demotions(RecoverySurvey survey, AffectedRegions affected) {
     RecoveryPlans made = new RecoveryPlans(survey);
@@ -119,7 +126,9 @@ final class RecoveryPlans {
     }
     for (List<ReportedPeer> peers : survey.allPeers()) {
       for (ReportedPeer peer : peers) {
-        if (!survey.isValid(peer.regionId()) && !survey.canElect(peer.region())) {
+        if (!survey.isValid(peer.regionId())
+            && !survey.canElect(peer.region())
+            && !survey.holdsUncoveredKeys(peer)) {
           made.of(peer.storeId()).addTombstones(peer.regionId());
           affected.add(peer.region());
         }
@@ -151,8 +160,8 @@ final class RecoveryPlans {
     if (!end.isEmpty() || survey.newest().isEmpty()) {
       created.add(emptyRegion(survey, end, ByteString.EMPTY, store, ids));
     }
+    checkNobodyThere(survey);
     for (Region region : created) {
-      checkNobodyThere(survey, region);
       made.of(region.getPeers(0).getStoreId()).addCreates(region);
       affected.addCreated(region);
     }
@@ -184,18 +193,19 @@ final class RecoveryPlans {
         .build();
   }
 
-  private static void checkNobodyThere(RecoverySurvey survey, Region empty) {
-    byte[] start = empty.getStartKey().toByteArray();
-    byte[] end = empty.getEndKey().toByteArray();
+  private static void checkNobodyThere(RecoverySurvey survey) {
+    Map<Long, Set<Long>> regionsByStore = new TreeMap<>();
     for (List<ReportedPeer> peers : survey.allPeers()) {
       for (ReportedPeer peer : peers) {
-        if (peer.isInitialized() && RecoverySurvey.overlaps(peer.region(), start, end)) {
-          throw RecoveryException.stuck(
-              Texts.format(
-                  "a peer of region %d on store %d overlaps a range that no region covers",
-                  peer.regionId(), peer.storeId()));
+        if (survey.holdsUncoveredKeys(peer)) {
+          regionsByStore.computeIfAbsent(peer.storeId(), _ -> new TreeSet<>()).add(peer.regionId());
         }
       }
+    }
+    if (!regionsByStore.isEmpty()) {
+      throw RecoveryException.stuck(
+          "stale peers hold the last copy of keys that no region covers; their regions by store: "
+              + regionsByStore);
     }
   }
 

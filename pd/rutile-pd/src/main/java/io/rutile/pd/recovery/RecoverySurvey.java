@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,9 @@ final class RecoverySurvey {
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();
   private final TreeMap<byte[], ReportedPeer> newest = new TreeMap<>(Bytes.ORDER);
   private final Set<Long> valid = new HashSet<>();
+
+  /** The peers that have missed a split or a merge. */
+  private final List<ReportedPeer> outdated;
 
   /**
    * @param reports of every living store
@@ -53,6 +57,14 @@ final class RecoverySurvey {
     }
     candidates.sort((a, b) -> b.compareEpoch(a));
     candidates.forEach(this::insert);
+    outdated = peers.values().stream().flatMap(List::stream).filter(this::isOutdated).toList();
+  }
+
+  private boolean isOutdated(ReportedPeer peer) {
+    return peer.isInitialized()
+        && (!isValid(peer.regionId())
+            || peer.region().getRegionEpoch().getVersion()
+                < latest(peersOf(peer.regionId())).region().getRegionEpoch().getVersion());
   }
 
   private static ReportedPeer latest(List<ReportedPeer> ofRegion) {
@@ -82,9 +94,27 @@ final class RecoverySurvey {
   }
 
   /** Whether the region has keys of [start, end). */
-  static boolean overlaps(Region region, byte[] start, byte[] end) {
+  private static boolean overlaps(Region region, byte[] start, byte[] end) {
     return Bytes.overlap(
         region.getStartKey().toByteArray(), region.getEndKey().toByteArray(), start, end);
+  }
+
+  /** Whether a stale peer has keys that none of the newest regions has. */
+  boolean holdsUncoveredKeys(ReportedPeer peer) {
+    return peer.isInitialized() && !covers(peer.region());
+  }
+
+  private boolean covers(Region region) {
+    byte[] at = region.getStartKey().toByteArray();
+    byte[] end = region.getEndKey().toByteArray();
+    do {
+      Map.Entry<byte[], ReportedPeer> holder = newest.floorEntry(at);
+      if (holder == null || !overlaps(holder.getValue().region(), at, end)) {
+        return false;
+      }
+      at = holder.getValue().region().getEndKey().toByteArray();
+    } while (at.length > 0 && (end.length == 0 || Bytes.compare(at, end) < 0));
+    return true;
   }
 
   /** The regions in their newest form, in order of their keys. */
@@ -129,7 +159,7 @@ final class RecoverySurvey {
     int failed = 0;
     for (Peer peer : region.getPeersList()) {
       if (peer.getRole() == PeerRole.Voter || peer.getRole() == joint) {
-        if (failedStore.test(peer.getStoreId())) {
+        if (failedStore.test(peer.getStoreId()) || hasLeft(region, peer)) {
           failed++;
         } else {
           alive++;
@@ -137,6 +167,30 @@ final class RecoverySurvey {
       }
     }
     return failed < alive;
+  }
+
+  /** The stores that have not failed, but no longer have their voter of the region. */
+  Set<Long> vacatedStores(Region region) {
+    return region.getPeersList().stream()
+        .filter(peer -> peer.getRole() != PeerRole.Learner && !failedStore.test(peer.getStoreId()))
+        .filter(peer -> hasLeft(region, peer))
+        .map(Peer::getStoreId)
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * A survivor that was down may still list a peer that has since moved to a lost store. A missing
+   * peer is gone for good unless its store has an older region that may yet split it off.
+   */
+  private boolean hasLeft(Region region, Peer peer) {
+    if (!isValid(region.getId()) || !isMissing(region.getId(), peer)) {
+      return false;
+    }
+    byte[] start = region.getStartKey().toByteArray();
+    byte[] end = region.getEndKey().toByteArray();
+    return outdated.stream()
+        .noneMatch(
+            other -> other.storeId() == peer.getStoreId() && overlaps(other.region(), start, end));
   }
 
   /** The lost stores among those that the region had peers on. */

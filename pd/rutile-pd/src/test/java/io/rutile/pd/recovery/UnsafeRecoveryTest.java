@@ -149,6 +149,61 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  void aStalePeerWithTheLastCopyOfARangeIsLeftToTheOperator() {
+    cluster.addLiving(1, 2);
+    cluster.addLost(3, 4);
+    cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 3, 4));
+    cluster.place(SimRecoveryCluster.voters(11, "", "m", 4, 2, 3, 4));
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    assertThat(cluster.run()).isEqualTo(RecoveryStage.FAILED);
+    assertThat(cluster.recovery.show().getLast().info()).endsWith("regions by store: {1=[10]}");
+    assertThat(cluster.stores.get(1L)).containsOnlyKeys(10L);
+
+    cluster.stores.get(1L).clear();
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+    assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
+  }
+
+  @Test
+  void aVoterThatHasMovedAwayIsGivenUpForItsRegionOnly() {
+    cluster.addLiving(1, 2);
+    cluster.addLost(3, 4);
+    cluster.place(1, SimRecoveryCluster.voters(10, "", "m", 3, 1, 2, 3));
+    cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3, 4));
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    cluster.report(2, 1);
+    RecoveryPlan first = cluster.report(1, 1);
+    assertThat(first.getForceLeader().getEnterForceLeadersList()).containsExactly(10L);
+    assertThat(first.getForceLeader().getFailedStoresList()).containsExactly(2L, 3L, 4L);
+    cluster.carryOut(1, first);
+    cluster.report(2, 2);
+    RecoveryPlan second = cluster.report(1, 2);
+    assertThat(second.getForceLeader().getEnterForceLeadersList()).containsExactly(11L);
+    assertThat(second.getForceLeader().getFailedStoresList()).containsExactly(3L, 4L);
+    cluster.carryOut(1, second);
+    cluster.report(1, 3);
+
+    assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
+    assertThat(cluster.at(1, 10).region.getPeersList())
+        .filteredOn(peer -> peer.getRole() == PeerRole.Voter)
+        .hasSize(1);
+  }
+
+  @Test
+  void aVoterThatASplitMayStillCreateIsNotGivenUp() {
+    cluster.addLiving(1, 2);
+    cluster.addLost(3);
+    cluster.place(2, SimRecoveryCluster.voters(10, "", "", 3, 1, 2, 3));
+    cluster.place(1, SimRecoveryCluster.voters(10, "m", "", 4, 1, 2, 3));
+    cluster.place(1, SimRecoveryCluster.voters(11, "", "m", 4, 1, 2, 3));
+    cluster.recovery.begin(Set.of(3L), 600, false);
+    cluster.run();
+    assertThat(stages()).containsExactly("collect report", "Unsafe recovery finished");
+  }
+
+  @Test
   void aJointStateNeedsBothConfigurations() {
     cluster.addLiving(1, 2);
     cluster.addLost(3, 4);
@@ -256,7 +311,7 @@ class UnsafeRecoveryTest {
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FAILED);
     assertThat(cluster.recovery.show().getLast().info())
-        .contains("a peer of region 10 on store 2 overlaps a range that no region covers");
+        .contains("keys that no region covers; their regions by store: {2=[10]}");
   }
 
   @Test

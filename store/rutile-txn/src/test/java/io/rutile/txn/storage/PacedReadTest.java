@@ -4,12 +4,10 @@ import static io.rutile.txn.testing.TestStorage.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.CommandPri;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.RawBatchPutRequest;
-import io.rutile.proto.kvrpcpb.RawDeleteRequest;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
 import io.rutile.proto.kvrpcpb.RawScanResponse;
 import io.rutile.txn.groups.BackgroundQuota;
@@ -17,8 +15,6 @@ import io.rutile.txn.testing.TestStorage;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PacedReadTest {
