@@ -295,11 +295,21 @@ public final class UnsafeRecovery {
           RecoveryPlans.forceLeaders(survey, affected, true, failedStores);
       case FORCE_LEADER -> RecoveryPlans.forceLeaders(survey, affected, false, failedStores);
       case DEMOTE_FAILED_VOTER -> RecoveryPlans.demotions(survey, affected);
-      case CREATE_EMPTY_REGION -> RecoveryPlans.emptyRegions(survey, affected, cluster::newId);
+      case CREATE_EMPTY_REGION -> emptyRegions(survey);
       case EXIT_FORCE_LEADER -> RecoveryPlans.exits(survey);
       case IDLE, COLLECT_REPORT, FINISHED, FAILED ->
           throw new IllegalArgumentException("no plans in stage " + next);
     };
+  }
+
+  private Map<Long, RecoveryPlan> emptyRegions(RecoverySurvey survey) {
+    try {
+      return RecoveryPlans.emptyRegions(survey, affected, cluster::newId);
+    } catch (RecoveryException e) {
+      // All other regions are recovered by now, and the map would reject their older epochs.
+      cluster.forgetRegions();
+      throw e;
+    }
   }
 
   private @Nullable RecoveryPlan planFor(long storeId) {

@@ -159,6 +159,7 @@ class UnsafeRecoveryTest {
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FAILED);
     assertThat(cluster.recovery.show().getLast().info()).endsWith("regions by store: {1=[10]}");
     assertThat(cluster.stores.get(1L)).containsOnlyKeys(10L);
+    assertThat(cluster.forgotten).as("so that the recovered region can be found").isTrue();
 
     cluster.stores.get(1L).clear();
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
